@@ -29,34 +29,40 @@ async function start(t: Test) {
   };
 }
 
-t.test("every field survives REST, an export and an import into another cluster", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "folio-fields-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  const source = await start(t);
-  await source.create(PRODUCT);
-  for (const kind of ["csv", "xlsx", "json"]) {
-    const target = await start(t);
-    await source.stock("export", join(folder, `stock.${kind}`));
-    await target.stock("import", join(folder, `stock.${kind}`));
-    t.hasStrict((await target.get("/api/v1/products/A")).data, PRODUCT, kind);
-  }
-});
-
-t.test("OpenAPI describes every field, and a value beyond its limits is rejected by name", async (t) => {
-  const { create, get } = await start(t);
-  const { requestBody } = (await get("/openapi.json")).paths["/api/v1/products"].post;
-  t.match(
-    requestBody.content["application/json"].schema.properties,
-    byName(({ purpose }) => ({ description: purpose })),
-  );
-  for (const { name, kind, lengthMax = 200 } of PRODUCT_FIELDS) {
-    const answer = await create({ ...PRODUCT, [name]: kind === "text" ? "x".repeat(lengthMax + 1) : -1 });
-    t.match(answer.json().error, { code: "VALIDATION_ERROR", message: `${name}: expected` });
-  }
-});
+t.test(
+  "every product field is preserved when created through REST, exported, and imported into another cluster",
+  async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), "folio-fields-"));
+    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const source = await start(t);
+    await source.create(PRODUCT);
+    for (const kind of ["csv", "xlsx", "json"]) {
+      const target = await start(t);
+      await source.stock("export", join(folder, `stock.${kind}`));
+      await target.stock("import", join(folder, `stock.${kind}`));
+      t.hasStrict((await target.get("/api/v1/products/A")).data, PRODUCT, kind);
+    }
+  },
+);
 
 t.test(
-  "an optional product field is rejected below its level, and recorded in the history from that level on",
+  "OpenAPI describes every product field, and an out-of-range value is rejected with the field name",
+  async (t) => {
+    const { create, get } = await start(t);
+    const { requestBody } = (await get("/openapi.json")).paths["/api/v1/products"].post;
+    t.match(
+      requestBody.content["application/json"].schema.properties,
+      byName(({ purpose }) => ({ description: purpose })),
+    );
+    for (const { name, kind, lengthMax = 200 } of PRODUCT_FIELDS) {
+      const answer = await create({ ...PRODUCT, [name]: kind === "text" ? "x".repeat(lengthMax + 1) : -1 });
+      t.match(answer.json().error, { code: "VALIDATION_ERROR", message: `${name}: expected` });
+    }
+  },
+);
+
+t.test(
+  "an optional product field is rejected until its feature level is reached, and is then recorded in the history",
   async (t) => {
     const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
     for (const { key, needs } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {

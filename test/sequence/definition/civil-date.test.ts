@@ -20,7 +20,7 @@ function utcDay(year: number, month: number, day: number): number {
   return date.getTime() / DAY_MS;
 }
 
-t.test("days and civil dates agree with the platform's calendar for every day of 1890 to 2110", (t) => {
+t.test("date conversion matches JavaScript's Date for every day from 1890 to 2110", (t) => {
   const last = utcDay(2110, 12, 31);
   let wrong = 0;
   for (let day = utcDay(1890, 1, 1); day <= last; day++) {
@@ -37,7 +37,7 @@ t.test("days and civil dates agree with the platform's calendar for every day of
   t.end();
 });
 
-t.test("days and civil dates agree with the platform's calendar from the year 1 to 9998", (t) => {
+t.test("date conversion matches JavaScript's Date for random days in the years 1 to 9998", (t) => {
   const days = fc.integer({ min: utcDay(1, 1, 1), max: utcDay(9998, 12, 31) });
   holds(
     t,
@@ -73,14 +73,14 @@ t.test("the day of the year and the ISO week match a naive count", (t) => {
   t.end();
 });
 
-t.test("the first days of January may belong to the last week of the year before", (t) => {
+t.test("the first days of January may fall in the previous year's last ISO week", (t) => {
   t.equal(isoWeek({ year: 2027, month: 1, day: 1 }), 53);
   t.equal(isoWeek({ year: 2024, month: 12, day: 30 }), 1);
   t.equal(isoWeek({ year: 2026, month: 1, day: 1 }), 1);
   t.end();
 });
 
-t.test("text that isn't a calendar date doesn't parse as a date", (t) => {
+t.test("parsing rejects text that isn't a valid calendar date", (t) => {
   const texts = [
     "2026-02-29",
     "2026-13-01",

@@ -10,38 +10,41 @@ import { closePeriod, confirm, DAY_MS, draw, NOBODY, reserve, reset, World } fro
 
 const ADMINISTRATOR = { ...NOBODY, isAdministrator: true };
 
-t.test("a soft-closed period is open to administrators; a hard-closed one is closed to all", async (t) => {
-  const world = new World();
-  world.number("INV");
-  const october = { documentDate: "2026-10-31" };
-  t.match(world.apply(closePeriod("INV", "2026-10", "soft")), {
-    kind: "periodClosed",
-    firstDay: "2026-10-01",
-    lastDay: "2026-10-31",
-    changed: true,
-  });
-  const closed = {
-    code: "CONFLICT",
-    field: "documentDate",
-    detail: /2026-10-31 is in a closed period.*only administrators/,
-  };
-  t.match(world.refused(draw("INV", october)), closed);
-  t.equal(world.number("INV", { ...october, provenance: ADMINISTRATOR }), "INV000002");
-  t.equal(world.number("INV", { documentDate: "2026-11-01" }), "INV000003");
-  await world.restart();
-  t.match(world.refused(draw("INV", october)), closed);
+t.test(
+  "only administrators can draw numbers in a soft-closed period, and no one can in a hard-closed one",
+  async (t) => {
+    const world = new World();
+    world.number("INV");
+    const october = { documentDate: "2026-10-31" };
+    t.match(world.apply(closePeriod("INV", "2026-10", "soft")), {
+      kind: "periodClosed",
+      firstDay: "2026-10-01",
+      lastDay: "2026-10-31",
+      changed: true,
+    });
+    const closed = {
+      code: "CONFLICT",
+      field: "documentDate",
+      detail: /2026-10-31 is in a closed period.*only administrators/,
+    };
+    t.match(world.refused(draw("INV", october)), closed);
+    t.equal(world.number("INV", { ...october, provenance: ADMINISTRATOR }), "INV000002");
+    t.equal(world.number("INV", { documentDate: "2026-11-01" }), "INV000003");
+    await world.restart();
+    t.match(world.refused(draw("INV", october)), closed);
 
-  t.match(world.apply(closePeriod("INV", "2026-10", "open")), { changed: true });
-  t.equal(world.number("INV", october), "INV000004");
-  world.apply(closePeriod("INV", "2026-Q3", "hard"));
-  const september = draw("INV", { documentDate: "2026-09-30", provenance: ADMINISTRATOR });
-  t.match(world.refused(september), { detail: /permanently closed from 2026-07-01 to 2026-09-30/ });
-  t.match(world.refused(closePeriod("INV", "2026-09-01", "open")), { code: "CONFLICT", field: "period" });
-  t.match(world.apply(closePeriod("INV", "2026-09", "soft")), { changed: false }, "for good is more than softly");
-  t.match(world.refused(september), { detail: /permanently closed/ });
-});
+    t.match(world.apply(closePeriod("INV", "2026-10", "open")), { changed: true });
+    t.equal(world.number("INV", october), "INV000004");
+    world.apply(closePeriod("INV", "2026-Q3", "hard"));
+    const september = draw("INV", { documentDate: "2026-09-30", provenance: ADMINISTRATOR });
+    t.match(world.refused(september), { detail: /permanently closed from 2026-07-01 to 2026-09-30/ });
+    t.match(world.refused(closePeriod("INV", "2026-09-01", "open")), { code: "CONFLICT", field: "period" });
+    t.match(world.apply(closePeriod("INV", "2026-09", "soft")), { changed: false }, "for good is more than softly");
+    t.match(world.refused(september), { detail: /permanently closed/ });
+  },
+);
 
-t.test("a closed period replays earlier draws, but rejects late draws and reservations", (t) => {
+t.test("a closed period still replays earlier draws, but rejects new draws and reservations", (t) => {
   const world = new World();
   t.equal(world.number("INV", { documentRef: "A" }), "INV000001");
   const ticket = world.apply(reserve("INV", DAY_MS, { late: true }));
@@ -54,7 +57,7 @@ t.test("a closed period replays earlier draws, but rejects late draws and reserv
   t.end();
 });
 
-t.test("a hard-closed period's counter can't be moved", (t) => {
+t.test("the counter of a hard-closed period can't be reset", (t) => {
   const world = new World();
   world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
   world.apply(closePeriod("INV", "2025-11", "hard"));
@@ -65,7 +68,7 @@ t.test("a hard-closed period's counter can't be moved", (t) => {
   t.end();
 });
 
-t.test("closing a year closes the sequence's fiscal year, whatever its reset rule", (t) => {
+t.test("closing a year closes the sequence's fiscal year, regardless of its reset rule", (t) => {
   const world = new World();
   world.configured("INV", { fiscalYearStart: 4, fiscalYearStartDay: 6 });
   t.match(world.apply(closePeriod("INV", "2026", "soft")), { firstDay: "2025-04-06", lastDay: "2026-04-05" });
@@ -78,7 +81,7 @@ t.test("closing a year closes the sequence's fiscal year, whatever its reset rul
   t.end();
 });
 
-t.test("a sequence has a limited number of closings, which are deleted with it", (t) => {
+t.test("the number of closed date ranges per sequence is limited, and deleting the sequence removes them", (t) => {
   const world = new World();
   world.number("INV");
   const day = daysFromCivil({ year: 2020, month: 1, day: 1 });
@@ -94,7 +97,7 @@ t.test("a sequence has a limited number of closings, which are deleted with it",
   t.end();
 });
 
-t.test("closings agree with a naive per-day calendar on every day", (t) => {
+t.test("closed date ranges match a naive model that tracks each day separately", (t) => {
   const DAYS = 60;
   const change = fc.record({
     first: fc.nat(DAYS - 1),

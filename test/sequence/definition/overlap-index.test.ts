@@ -18,22 +18,25 @@ const noPause = async () => undefined;
 const remove = (prefix: string) =>
   ({ kind: "delete", provenance: NOBODY, prefix, reason: "a slip", force: true }) as const;
 
-t.test("the index reflects definitions created, changed, deleted or installed since the first query", async (t) => {
-  const world = new World();
-  t.equal(await sharedBy(world), undefined);
-  world.configured("C10", { template: "10{SEQ:7}" });
-  t.match(await sharedBy(world), { prefix: "C10", fullNumber: /^10\d{7}$/ });
-  world.configured("C10", { template: "C10-{SEQ:7}" });
-  t.equal(await sharedBy(world), undefined);
-  const other = new World();
-  other.configured("C11", { template: "11{SEQ:7}" });
-  await world.install(other);
-  t.match(await sharedBy(world), { prefix: "C11" });
-  await world.restart();
-  t.match(await sharedBy(world), { prefix: "C11" });
-  world.apply(remove("C11"));
-  t.equal(await sharedBy(world), undefined);
-});
+t.test(
+  "the overlap index reflects definitions created, changed, deleted or loaded from a snapshot after it was built",
+  async (t) => {
+    const world = new World();
+    t.equal(await sharedBy(world), undefined);
+    world.configured("C10", { template: "10{SEQ:7}" });
+    t.match(await sharedBy(world), { prefix: "C10", fullNumber: /^10\d{7}$/ });
+    world.configured("C10", { template: "C10-{SEQ:7}" });
+    t.equal(await sharedBy(world), undefined);
+    const other = new World();
+    other.configured("C11", { template: "11{SEQ:7}" });
+    await world.install(other);
+    t.match(await sharedBy(world), { prefix: "C11" });
+    await world.restart();
+    t.match(await sharedBy(world), { prefix: "C11" });
+    world.apply(remove("C11"));
+    t.equal(await sharedBy(world), undefined);
+  },
+);
 
 t.test("the index reflects changes made while definitions are being loaded", async (t) => {
   const world = new World();
@@ -55,7 +58,7 @@ t.test("the index reflects changes made while definitions are being loaded", asy
   t.equal(await sharedBy(world), undefined);
 });
 
-t.test("a list of definitions is checked as if they were created in order", async (t) => {
+t.test("definitions in a list are checked for overlaps as if they were created one after another", async (t) => {
   const world = new World();
   world.configured("OLD", { template: "15{SEQ:7}" });
   const definitions = [
@@ -68,7 +71,7 @@ t.test("a list of definitions is checked as if they were created in order", asyn
   t.match(answer, { shared: [undefined, undefined, { prefix: "NEW" }, undefined] }, "the last one looks as before");
 });
 
-t.test("a definition is checked against thousands of others in slices", async (t) => {
+t.test("checking a definition against thousands of others yields to the event loop", async (t) => {
   const numbers = new NumbersInUse();
   for (let place = 0; place < 2000; place++) numbers.add(defaultDefinition(`C${place}-`, 0));
   numbers.add({ ...defaultDefinition("LAST", 0), template: "C{SEQ:8}" });

@@ -70,7 +70,7 @@ function walked(
   }
 }
 
-t.test("periods match a naive walk through the calendar", (t) => {
+t.test("period names and boundaries match a naive day-by-day calculation", (t) => {
   holds(
     t,
     fc.property(rules, days, (rule, day) => {
@@ -86,7 +86,7 @@ t.test("periods match a naive walk through the calendar", (t) => {
   t.end();
 });
 
-t.test("periods of one rule sort as their days do", (t) => {
+t.test("period names under the same reset rule sort chronologically", (t) => {
   holds(
     t,
     fc.property(rules, days, fc.integer({ min: 0, max: 800 }), (rule, day, distance) => {
@@ -113,7 +113,7 @@ t.test("two days share a period if and only if their periods start on the same d
   t.end();
 });
 
-t.test("a period resolves to a day inside it, and starts on its own first day", (t) => {
+t.test("a period name resolves to the first day of that period", (t) => {
   holds(
     t,
     fc.property(rules, days, (rule, day) => {
@@ -133,7 +133,7 @@ t.test("a period resolves to a day inside it, and starts on its own first day", 
   t.end();
 });
 
-t.test("a period name from another reset rule is invalid", (t) => {
+t.test("a period name is invalid if its format belongs to a different reset rule", (t) => {
   const calendar = { fiscalYearStart: 1, fiscalYearStartDay: 1 };
   const monthly = { resetRule: "monthly", ...calendar } as const;
   for (const text of ["2026", "2026-13", "2026-11-20", "", "2026-1", "next", "2026-W11", "2026-Q4"])
@@ -152,7 +152,7 @@ t.test("a period name from another reset rule is invalid", (t) => {
   t.end();
 });
 
-t.test("the time zone table determines the current day", (t) => {
+t.test("the local date is computed from the time zone's transition table", (t) => {
   const berlin = [
     { from: 0, offsetSeconds: 3600 },
     { from: Date.UTC(2026, 2, 29, 1), offsetSeconds: 7200 },
@@ -165,7 +165,7 @@ t.test("the time zone table determines the current day", (t) => {
   t.end();
 });
 
-t.test("the latest transition at or before a time applies, and UTC applies before the first", (t) => {
+t.test("the UTC offset comes from the most recent time zone transition, and is zero before the first one", (t) => {
   const table = fc
     .uniqueArray(fc.integer({ min: 0, max: 50 }), { maxLength: 8 })
     .map((froms) =>
@@ -184,7 +184,7 @@ t.test("the latest transition at or before a time applies, and UTC applies befor
   t.end();
 });
 
-t.test("a zone table is invalid if it is out of order or has an offset of more than a day", (t) => {
+t.test("a time zone table is invalid if it is out of order or has an offset of a day or more", (t) => {
   const problem = (...given: Parameters<typeof transitionsProblem>) => {
     const message = transitionsProblem(...given);
     return message && renderMessage(MESSAGES, message);

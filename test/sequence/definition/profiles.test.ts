@@ -91,7 +91,7 @@ const REFUSED: readonly (readonly [ProfileName, string, DefinitionChange])[] = [
   ["chained", "resetRule", { template: "{YYYY}/{SEQ}", resetRule: "yearly" }],
 ];
 
-t.test("each profile accepts and rejects the same numbers as its jurisdictions", (t) => {
+t.test("each country profile accepts the number formats that its jurisdiction allows and rejects the others", (t) => {
   for (const [profile, number, change] of TAKEN) {
     const world = new World();
     world.configured("INV", { ...change, profile });
@@ -107,7 +107,7 @@ t.test("each profile accepts and rejects the same numbers as its jurisdictions",
   t.end();
 });
 
-t.test("numbers that outgrow a profile's limits are never drawn", (t) => {
+t.test("a draw is rejected if its number would exceed the country profile's limits", (t) => {
   const world = new World();
   world.configured("INV", { template: "INV/2026/{SEQ:6}", start: 9_999_998, profile: "india" });
   t.match(world.refused(batch("INV", 3)), { code: "CONFLICT", detail: /allow the number "INV\/2026\/10000000"/ });
@@ -120,7 +120,7 @@ t.test("numbers that outgrow a profile's limits are never drawn", (t) => {
   t.end();
 });
 
-t.test("gap-free profiles don't allow skipping, early reservation, repeating or reusing numbers", (t) => {
+t.test("gap-free country profiles forbid skipping, repeating, reusing or reserving numbers in advance", (t) => {
   const world = new World();
   world.configured("F", { profile: "france", ...DATED });
   t.match(world.apply(reset("F", 12)), { kind: "reset" }, "it goes on behind the numbers of the system before");
@@ -138,7 +138,7 @@ t.test("gap-free profiles don't allow skipping, early reservation, repeating or 
 });
 
 t.test(
-  "a granted range ends at its last number or on its last day, and the next range starts where it is defined to",
+  "an authorized number range ends at its last number or expiry date, and the next range begins at its configured start",
   (t) => {
     const world = new World();
     world.configured("CL", { template: "{SEQ}", ...GRANT, maximum: 502, validFrom: "2026-07-01", profile: "granted" });
@@ -165,7 +165,7 @@ t.test(
   },
 );
 
-t.test("a profile stored before profiles were supported has no effect", (t) => {
+t.test("a country profile has no effect if it was stored before profiles were supported", (t) => {
   const world = new World();
   world.level = 2;
   world.configured("INV", { profile: "atlantis" });
@@ -176,7 +176,7 @@ t.test("a profile stored before profiles were supported has no effect", (t) => {
   t.end();
 });
 
-t.test("in a gap-free series, each number is the previous one plus one, whatever is requested", (t) => {
+t.test("a gap-free series issues consecutive numbers under any sequence of commands", (t) => {
   const date = fc.constantFrom("", "", "2026-11-19", "2026-11-20", "2026-12-31", "2027-01-01", "2027-04-01");
   const command = fc.oneof(
     { weight: 6, arbitrary: fc.tuple(date, fc.integer({ min: 1, max: 4 })) },

@@ -28,7 +28,7 @@ async function skipped(world: World): Promise<number> {
   return answer.series.reduce((count, { states }) => count + states.skipped, 0);
 }
 
-t.test("numbers drawn under the previous rule aren't gaps under the new one", async (t) => {
+t.test("after the reset rule changes, numbers drawn under the old rule aren't reported as gaps", async (t) => {
   const template = "{YYYY}{MM}{DD}-{IYYY}{WW}-{SITE}-{SEQ:4}";
   const rules: readonly DefinitionChange[] = [
     { resetRule: "yearly" },
@@ -55,16 +55,19 @@ t.test("numbers drawn under the previous rule aren't gaps under the new one", as
   }
 });
 
-t.test("changing the start or step doesn't report never-due numbers as gaps", async (t) => {
-  const world = new World();
-  world.configured("P", { start: 100 });
-  world.drawn(batch("P", 2));
-  world.configured("P", { start: 1, step: 10 });
-  t.same(await gaps(world), []);
-  world.drawn(draw("P"));
-  t.same(await gaps(world), []);
-  t.equal(await skipped(world), 0);
-});
+t.test(
+  "after the start or step changes, numbers that were never meant to be issued aren't reported as gaps",
+  async (t) => {
+    const world = new World();
+    world.configured("P", { start: 100 });
+    world.drawn(batch("P", 2));
+    world.configured("P", { start: 1, step: 10 });
+    t.same(await gaps(world), []);
+    world.drawn(draw("P"));
+    t.same(await gaps(world), []);
+    t.equal(await skipped(world), 0);
+  },
+);
 
 t.test("numbers skipped by a reset remain a gap, before and after a rule change", async (t) => {
   const world = new World();
@@ -83,26 +86,29 @@ t.test("numbers skipped by a reset remain a gap, before and after a rule change"
   t.same(await gaps(world), [": 2 to 4, a lost pad", "2026: 1 to 3, in the second round"]);
 });
 
-t.test("a calendar year starts at its first number even if a fiscal year of that name has numbers", async (t) => {
-  const world = new World();
-  world.time = Date.UTC(2026, 11, 20);
-  world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
-  const december = world.drawn(batch("P", 3));
-  t.equal(december.period, "2027");
-  world.configured("P", { fiscalYearStart: 1 });
-  t.equal(world.number("P"), "202612-0004", "this year goes on behind what it has");
-  world.time = Date.UTC(2027, 0, 2);
-  t.match(world.reset("P", 0), { oldValue: 0 });
-  t.match(world.reset("P", 0, { period: "2027" }), { period: "2027-FY01" }, "by its plain name, too");
-  const january = world.drawn(draw("P"));
-  t.match([january.period, january.epoch, january.ranges], ["2027-FY01", 0, [{ first: 1 }]]);
-  world.apply(release({ prefix: "P", period: "2027", counter: 2, reason: "of December" }));
-  t.same(await gaps(world), ["2027: 2 to 2, of December"]);
-  world.time = Date.UTC(2028, 0, 2);
-  t.equal(world.drawn(draw("P")).period, "2028", "no fiscal year of that name was ever used");
-  const found = await world.query({ kind: "number", fullNumber: "202701-0001", prefix: "P" });
-  t.match(found, { numbers: [{ period: "2027-FY01", counter: 1 }] });
-});
+t.test(
+  "a calendar year's counter starts from the beginning even if a fiscal year with the same name has issued numbers",
+  async (t) => {
+    const world = new World();
+    world.time = Date.UTC(2026, 11, 20);
+    world.configured("P", { template: "{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", fiscalYearStart: 4 });
+    const december = world.drawn(batch("P", 3));
+    t.equal(december.period, "2027");
+    world.configured("P", { fiscalYearStart: 1 });
+    t.equal(world.number("P"), "202612-0004", "this year goes on behind what it has");
+    world.time = Date.UTC(2027, 0, 2);
+    t.match(world.reset("P", 0), { oldValue: 0 });
+    t.match(world.reset("P", 0, { period: "2027" }), { period: "2027-FY01" }, "by its plain name, too");
+    const january = world.drawn(draw("P"));
+    t.match([january.period, january.epoch, january.ranges], ["2027-FY01", 0, [{ first: 1 }]]);
+    world.apply(release({ prefix: "P", period: "2027", counter: 2, reason: "of December" }));
+    t.same(await gaps(world), ["2027: 2 to 2, of December"]);
+    world.time = Date.UTC(2028, 0, 2);
+    t.equal(world.drawn(draw("P")).period, "2028", "no fiscal year of that name was ever used");
+    const found = await world.query({ kind: "number", fullNumber: "202701-0001", prefix: "P" });
+    t.match(found, { numbers: [{ period: "2027-FY01", counter: 1 }] });
+  },
+);
 
 t.test("switching back to a fiscal year resumes its counter", (t) => {
   const world = new World();
@@ -117,7 +123,7 @@ t.test("switching back to a fiscal year resumes its counter", (t) => {
   t.end();
 });
 
-t.test("below level 4, years with the same name share one series", (t) => {
+t.test("before feature level 4, a fiscal year and a calendar year with the same name share one series", (t) => {
   const world = new World();
   world.level = 3;
   world.time = Date.UTC(2026, 11, 20);

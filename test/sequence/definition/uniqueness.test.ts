@@ -6,7 +6,7 @@ import { changeDefinition } from "../../../src/sequence/definition-checks/valida
 import { holds } from "../holds.js";
 import { batch, configure, DAY_MS, draw, fullNumbers, reset, World } from "../world.js";
 
-t.test("a default sequence becomes a yearly one, whose numbers cannot be mistaken for the old", (t) => {
+t.test("a default sequence can switch to a yearly template whose numbers can't collide with the old ones", (t) => {
   const world = new World();
   t.equal(world.number("INV"), "INV000001");
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
@@ -16,7 +16,7 @@ t.test("a default sequence becomes a yearly one, whose numbers cannot be mistake
   t.end();
 });
 
-t.test("another width just goes on", (t) => {
+t.test("changing the padding doesn't restart the counter", (t) => {
   const world = new World();
   world.number("SG");
   world.configured("SG", { padding: 8 });
@@ -46,7 +46,7 @@ t.test("a template that could repeat already issued numbers is rejected", (t) =>
   t.end();
 });
 
-t.test("whether a format can be repeated depends on how far its counter got", (t) => {
+t.test("the collision check for a new template considers only the counter values reached so far", (t) => {
   const world = new World();
   world.configured("A", { template: "A{SEQ:4}" });
   world.number("A");
@@ -56,21 +56,24 @@ t.test("whether a format can be repeated depends on how far its counter got", (t
   t.end();
 });
 
-t.test("with the same template and new series, numbering continues after those days' numbers", (t) => {
-  const world = new World();
-  world.configured("INV", { template: "%s%d-%04d" });
-  world.drawn(batch("INV", 1200));
-  world.configured("INV", { resetRule: "yearly" });
-  t.equal(world.number("INV"), "INV2026-1201");
-  t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-1201", "the sequence may have numbered 2025");
-  world.time = Date.UTC(2027, 0, 1);
-  t.equal(world.number("INV"), "INV2027-0001", "nothing was ever issued for a day as late as that");
-  world.configured("INV", { resetRule: "never" });
-  t.equal(world.number("INV"), "INV2027-1202");
-  t.end();
-});
+t.test(
+  "when the reset rule changes but the template doesn't, numbering continues above the numbers already issued",
+  (t) => {
+    const world = new World();
+    world.configured("INV", { template: "%s%d-%04d" });
+    world.drawn(batch("INV", 1200));
+    world.configured("INV", { resetRule: "yearly" });
+    t.equal(world.number("INV"), "INV2026-1201");
+    t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-1201", "the sequence may have numbered 2025");
+    world.time = Date.UTC(2027, 0, 1);
+    t.equal(world.number("INV"), "INV2027-0001", "nothing was ever issued for a day as late as that");
+    world.configured("INV", { resetRule: "never" });
+    t.equal(world.number("INV"), "INV2027-1202");
+    t.end();
+  },
+);
 
-t.test("a series change that is undone before any draw doesn't affect later numbers", (t) => {
+t.test("changing the reset rule and reverting it before any draw doesn't affect later numbers", (t) => {
   const world = new World();
   world.configured("FX", { template: "{PREFIX}{YYYY}{MM}-{SEQ:4}", resetRule: "yearly", maximum: 100 });
   world.drawn(batch("FX", 100, { documentDate: "2025-05-05" }));
@@ -81,20 +84,23 @@ t.test("a series change that is undone before any draw doesn't affect later numb
   t.end();
 });
 
-t.test("a floor that was needed once is needed again when both kinds of series have numbers", (t) => {
-  const world = new World();
-  world.configured("FX", { template: "{PREFIX}{YYYY}{MM}-{SEQ:4}", resetRule: "yearly" });
-  world.drawn(batch("FX", 5));
-  world.configured("FX", { resetRule: "monthly" });
-  t.equal(world.number("FX"), "FX202611-0006");
-  world.configured("FX", { resetRule: "yearly" });
-  t.equal(world.number("FX"), "FX202611-0007");
-  world.configured("FX", { template: "{PREFIX}/{YYYY}{MM}-{SEQ:4}" });
-  t.equal(world.number("FX"), "FX/202611-0008", "another spelling: the series of the year goes on");
-  t.end();
-});
+t.test(
+  "switching between yearly and monthly resets always continues above the highest number issued under either rule",
+  (t) => {
+    const world = new World();
+    world.configured("FX", { template: "{PREFIX}{YYYY}{MM}-{SEQ:4}", resetRule: "yearly" });
+    world.drawn(batch("FX", 5));
+    world.configured("FX", { resetRule: "monthly" });
+    t.equal(world.number("FX"), "FX202611-0006");
+    world.configured("FX", { resetRule: "yearly" });
+    t.equal(world.number("FX"), "FX202611-0007");
+    world.configured("FX", { template: "{PREFIX}/{YYYY}{MM}-{SEQ:4}" });
+    t.equal(world.number("FX"), "FX/202611-0008", "another spelling: the series of the year goes on");
+    t.end();
+  },
+);
 
-t.test("resets respect the floor unless they are forced", (t) => {
+t.test("a reset can't go below the numbers issued under an earlier reset rule unless it is forced", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d" });
   world.drawn(batch("INV", 100));
@@ -106,7 +112,7 @@ t.test("resets respect the floor unless they are forced", (t) => {
 });
 
 t.test(
-  "numbers that a reset marks as possibly issued count as issued, both for later resets and for other series",
+  "numbers that a reset marks as possibly issued are treated as issued by later resets and by other series",
   (t) => {
     const world = new World();
     world.configured("INV", { template: "%s%d-%04d" });
@@ -122,7 +128,7 @@ t.test(
   },
 );
 
-t.test("possibly issued numbers affect only their own period", (t) => {
+t.test("numbers marked as possibly issued affect only their own period", (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{YYYY}{MM}{DD}-{SEQ:4}", resetRule: "monthly" });
   world.reset("INV", 1000, { mayBeIssued: true, period: "2026-11" });
@@ -132,14 +138,17 @@ t.test("possibly issued numbers affect only their own period", (t) => {
   t.end();
 });
 
-t.test("a sequence with no known draws still protects possibly issued numbers in its format", (t) => {
-  const world = new World();
-  world.configured("A", { template: "%s%04d" });
-  world.reset("A", 500, { mayBeIssued: true });
-  t.match(world.refused(configure("A", { template: "%s0%03d" })), { code: "CONFLICT", field: "template" });
-  t.equal(world.number("A"), "A0501");
-  t.end();
-});
+t.test(
+  "a template that could repeat possibly issued numbers is rejected, even if the sequence has no recorded draws",
+  (t) => {
+    const world = new World();
+    world.configured("A", { template: "%s%04d" });
+    world.reset("A", 500, { mayBeIssued: true });
+    t.match(world.refused(configure("A", { template: "%s0%03d" })), { code: "CONFLICT", field: "template" });
+    t.equal(world.number("A"), "A0501");
+    t.end();
+  },
+);
 
 t.test("changing the start of the fiscal year requires a new template", (t) => {
   const world = new World();
@@ -151,7 +160,7 @@ t.test("changing the start of the fiscal year requires a new template", (t) => {
   t.end();
 });
 
-t.test("a sequence has a limited number of formats", (t) => {
+t.test("the number of different formats per sequence is limited", (t) => {
   const world = new World();
   for (let form = 0; form <= 32; form++) {
     world.configured("P", { template: `${String.fromCharCode(65 + form)}-{SEQ}` });

@@ -57,7 +57,7 @@ t.test("an update sets the given fields, keeps the rest, and increments the vers
   t.end();
 });
 
-t.test("a no-op update creates no version, unless it makes a default definition explicit", (t) => {
+t.test("a no-op update doesn't create a new version, except when it first configures an auto-created sequence", (t) => {
   const first = changed({ template: "%s%06d" });
   t.equal(changeDefinition("INV", first, { template: "%s%06d", padding: 6, step: 1 }, 2000), first);
   t.match(changed({}, defaultDefinition("INV", 0)), { version: 2, explicit: true });
@@ -77,7 +77,7 @@ t.test("padding always equals the width of the template's counter", (t) => {
   t.end();
 });
 
-t.test("definition errors name the field", (t) => {
+t.test("a validation error for a definition names the invalid field", (t) => {
   const cases: readonly [DefinitionChange, string][] = [
     [{ padding: -1 }, "padding"],
     [{ padding: 17 }, "padding"],
@@ -111,7 +111,7 @@ t.test("definition errors name the field", (t) => {
   t.end();
 });
 
-t.test("a template that cannot tell the periods apart is refused", (t) => {
+t.test("a template is rejected if it doesn't distinguish the periods of the reset rule", (t) => {
   const refusals: readonly [DefinitionChange, string][] = [
     [{ resetRule: "yearly" }, "resetRule"],
     [{ resetRule: "yearly", template: "%s%06d" }, "template"],
@@ -142,12 +142,15 @@ t.test("a template that cannot tell the periods apart is refused", (t) => {
   t.end();
 });
 
-t.test("a template that cannot tell sites, partitions or types apart is refused", (t) => {
-  t.equal(refusedField({ scope: "site" }), "scope");
-  t.equal(refusedField({ scope: "site", template: "{PARTITION}-{SEQ}" }), "template");
-  t.equal(refusedField({ scope: "document_type", template: "{SITE}-{SEQ}" }), "template");
-  t.equal(refusedField({ scope: "site", template: "{SITE}-{SEQ}" }), "accepted");
-  t.equal(refusedField({ scope: "partition", template: "{PARTITION}-{SEQ}" }), "accepted");
-  t.equal(refusedField({ scope: "document_type", template: "{TYPE}-{SEQ}" }), "accepted");
-  t.end();
-});
+t.test(
+  "a template is rejected if it omits the site, partition or document type that the sequence is scoped by",
+  (t) => {
+    t.equal(refusedField({ scope: "site" }), "scope");
+    t.equal(refusedField({ scope: "site", template: "{PARTITION}-{SEQ}" }), "template");
+    t.equal(refusedField({ scope: "document_type", template: "{SITE}-{SEQ}" }), "template");
+    t.equal(refusedField({ scope: "site", template: "{SITE}-{SEQ}" }), "accepted");
+    t.equal(refusedField({ scope: "partition", template: "{PARTITION}-{SEQ}" }), "accepted");
+    t.equal(refusedField({ scope: "document_type", template: "{TYPE}-{SEQ}" }), "accepted");
+    t.end();
+  },
+);

@@ -6,7 +6,7 @@ import { configure, DAY_MS, draw, World } from "../world.js";
 
 // The world's day is 2026-11-20, a Friday.
 
-t.test("series restart weekly, quarterly, and with a fiscal year from 6 April", (t) => {
+t.test("counters can restart weekly, quarterly, or at a fiscal year that begins on 6 April", (t) => {
   const world = new World();
   world.configured("W", { template: "{IYYY}-W{WW}-{SEQ}", resetRule: "weekly" });
   t.equal(world.number("W", { documentDate: "2026-12-31" }), "2026-W53-1");
@@ -28,7 +28,7 @@ t.test("series restart weekly, quarterly, and with a fiscal year from 6 April", 
   t.end();
 });
 
-t.test("a definition says how far from today documents may be dated", (t) => {
+t.test("a definition can limit how far in the past or future a document may be dated", (t) => {
   const world = new World();
   world.configured("INV", { daysAhead: 0, daysBack: 30 });
   const dated = (documentDate: string) => draw("INV", { documentDate });
@@ -41,40 +41,46 @@ t.test("a definition says how far from today documents may be dated", (t) => {
   t.end();
 });
 
-t.test("a chronological sequence refuses a document dated before its last one, and draws nothing", async (t) => {
-  const world = new World();
-  world.configured("INV", { chronological: true, resetRule: "yearly", template: "{YYYY}-{SEQ}" });
-  t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1");
-  t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), {
-    code: "CONFLICT",
-    field: "documentDate",
-    detail: /2026-11-09 is earlier than 2026-11-10/,
-  });
-  t.equal(world.number("INV", { documentDate: "2026-11-10" }), "2026-2");
-  await world.restart();
-  t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), { code: "CONFLICT" });
-  t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1", "last year's series has dates of its own");
-  t.equal(world.number("INV"), "2026-3");
-  t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1", "a repeat draws nothing");
-  t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { code: "CONFLICT" });
-  world.configured("INV", { chronological: false });
-  t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-4");
-  world.configured("INV", { chronological: true });
-  t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-5", "the order goes on from the last one");
-});
+t.test(
+  "a chronological sequence rejects a document dated before the previous one, without consuming a number",
+  async (t) => {
+    const world = new World();
+    world.configured("INV", { chronological: true, resetRule: "yearly", template: "{YYYY}-{SEQ}" });
+    t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1");
+    t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), {
+      code: "CONFLICT",
+      field: "documentDate",
+      detail: /2026-11-09 is earlier than 2026-11-10/,
+    });
+    t.equal(world.number("INV", { documentDate: "2026-11-10" }), "2026-2");
+    await world.restart();
+    t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), { code: "CONFLICT" });
+    t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1", "last year's series has dates of its own");
+    t.equal(world.number("INV"), "2026-3");
+    t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1", "a repeat draws nothing");
+    t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { code: "CONFLICT" });
+    world.configured("INV", { chronological: false });
+    t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-4");
+    world.configured("INV", { chronological: true });
+    t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-5", "the order goes on from the last one");
+  },
+);
 
-t.test("for numbers drawn below level 3, the chronological check uses the day of the draw", (t) => {
-  const world = new World();
-  world.level = 2;
-  world.number("INV", { documentDate: "2026-11-01" });
-  world.level = 3;
-  world.apply(configure("INV", { chronological: true }));
-  t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { detail: /earlier than 2026-11-20/ });
-  t.equal(world.number("INV"), "INV000002");
-  t.end();
-});
+t.test(
+  "for numbers drawn before feature level 3, the chronological check uses the draw date instead of the document date",
+  (t) => {
+    const world = new World();
+    world.level = 2;
+    world.number("INV", { documentDate: "2026-11-01" });
+    world.level = 3;
+    world.apply(configure("INV", { chronological: true }));
+    t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { detail: /earlier than 2026-11-20/ });
+    t.equal(world.number("INV"), "INV000002");
+    t.end();
+  },
+);
 
-t.test("the dates of a chronological series never go back, whatever is asked for", (t) => {
+t.test("document dates in a chronological series never decrease, whatever dates are requested", (t) => {
   const today = daysFromCivil({ year: 2026, month: 11, day: 20 });
   holds(
     t,

@@ -1,7 +1,7 @@
 import t from "tap";
 import { batch, draw, fullNumbers, NOWHERE, reset, World } from "../world.js";
 
-t.test("a document whose date changed keeps its number, across a year's end too", async (t) => {
+t.test("a document keeps its number when its date changes, even to a different year", async (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
   const first = world.drawn(draw("INV", { documentRef: "order-77", documentDate: "2026-12-10" }));
@@ -17,30 +17,36 @@ t.test("a document whose date changed keeps its number, across a year's end too"
   t.equal(world.number("INV", { documentDate: "2026-12-11" }), "INV2026-0002");
 });
 
-t.test("a different request for a numbered document is rejected with its existing number", async (t) => {
-  const world = new World();
-  world.configured("BX", { template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
-  world.number("BX", { documentRef: "7", scope: { ...NOWHERE, site: "HQ" } });
-  const elsewhere = world.refused(draw("BX", { documentRef: "7", scope: { ...NOWHERE, site: "LAB" } }));
-  t.match(elsewhere, { code: "IDEMPOTENCY_MISMATCH", field: "documentRef", detail: /already has BX-HQ-0001/ });
-  const more = world.refused(draw("BX", { documentRef: "7", count: 2, scope: { ...NOWHERE, site: "HQ" } }));
-  t.match(more, { detail: /already has BX-HQ-0001/ });
-});
-
-t.test("a forced reset clears the document and key records of the numbers it repeats", async (t) => {
-  const world = new World();
-  t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000001");
-  world.apply(reset("T1", 0, { force: true }));
-  t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
-  t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
-  t.equal(world.number("T1", { documentRef: "7" }), "T1000002");
-  t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
-  const trail = await world.query({ kind: "audit", prefix: "T1", after: "", limit: 9, filter: { kinds: ["drawn"] } });
-  t.match(trail, { records: [{}, {}, {}], next: undefined }, "every number that was handed out is in the trail");
-});
+t.test(
+  "a conflicting request for an already numbered document is rejected, and the error gives the existing number",
+  async (t) => {
+    const world = new World();
+    world.configured("BX", { template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
+    world.number("BX", { documentRef: "7", scope: { ...NOWHERE, site: "HQ" } });
+    const elsewhere = world.refused(draw("BX", { documentRef: "7", scope: { ...NOWHERE, site: "LAB" } }));
+    t.match(elsewhere, { code: "IDEMPOTENCY_MISMATCH", field: "documentRef", detail: /already has BX-HQ-0001/ });
+    const more = world.refused(draw("BX", { documentRef: "7", count: 2, scope: { ...NOWHERE, site: "HQ" } }));
+    t.match(more, { detail: /already has BX-HQ-0001/ });
+  },
+);
 
 t.test(
-  "resetting one series keeps the replay records of the others, and a reset that repeats nothing keeps them all",
+  "a forced reset clears the document references and idempotency keys of the numbers that will be reissued",
+  async (t) => {
+    const world = new World();
+    t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000001");
+    world.apply(reset("T1", 0, { force: true }));
+    t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
+    t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
+    t.equal(world.number("T1", { documentRef: "7" }), "T1000002");
+    t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
+    const trail = await world.query({ kind: "audit", prefix: "T1", after: "", limit: 9, filter: { kinds: ["drawn"] } });
+    t.match(trail, { records: [{}, {}, {}], next: undefined }, "every number that was handed out is in the trail");
+  },
+);
+
+t.test(
+  "a reset keeps the replay records of other series, and keeps all records if no number will be reissued",
   async (t) => {
     const world = new World();
     world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
@@ -55,34 +61,40 @@ t.test(
   },
 );
 
-t.test("documents follow the old replay rule until all members are upgraded", async (t) => {
-  const world = new World();
-  world.level = 1;
-  world.number("T1", { documentRef: "7", documentDate: "2026-11-10" });
-  const other = world.refused(draw("T1", { documentRef: "7", documentDate: "2026-11-11" }));
-  t.match(other, { code: "IDEMPOTENCY_MISMATCH", detail: /were drawn with another request$/ });
-  world.apply(reset("T1", 0, { force: true }));
-  t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000001");
-  world.level = 2;
-  t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
-  t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000002");
-});
+t.test(
+  "at feature level 1, a retry for a document must have the same date, and is replayed even after a forced reset",
+  async (t) => {
+    const world = new World();
+    world.level = 1;
+    world.number("T1", { documentRef: "7", documentDate: "2026-11-10" });
+    const other = world.refused(draw("T1", { documentRef: "7", documentDate: "2026-11-11" }));
+    t.match(other, { code: "IDEMPOTENCY_MISMATCH", detail: /were drawn with another request$/ });
+    world.apply(reset("T1", 0, { force: true }));
+    t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000001");
+    world.level = 2;
+    t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
+    t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000002");
+  },
+);
 
-t.test("from level 5 on, a draw without a required document takes no number", (t) => {
-  const world = new World();
-  world.configured("INV", { documentRequired: true });
-  t.match(world.refused(draw("INV")), {
-    code: "VALIDATION_ERROR",
-    field: "documentRef",
-    detail: /requires a document_ref/,
-  });
-  t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
-  t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001", "nothing was used up");
-  world.configured("INV", { documentRequired: false });
-  t.equal(world.number("INV"), "INV000002");
-  const older = new World();
-  older.level = 4;
-  older.configured("INV", { documentRequired: true });
-  t.equal(older.number("INV"), "INV000001", "as members of an earlier version decide");
-  t.end();
-});
+t.test(
+  "at feature level 5 and above, a draw that omits a required document reference is rejected and consumes no number",
+  (t) => {
+    const world = new World();
+    world.configured("INV", { documentRequired: true });
+    t.match(world.refused(draw("INV")), {
+      code: "VALIDATION_ERROR",
+      field: "documentRef",
+      detail: /requires a document_ref/,
+    });
+    t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
+    t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001", "nothing was used up");
+    world.configured("INV", { documentRequired: false });
+    t.equal(world.number("INV"), "INV000002");
+    const older = new World();
+    older.level = 4;
+    older.configured("INV", { documentRequired: true });
+    t.equal(older.number("INV"), "INV000001", "as members of an earlier version decide");
+    t.end();
+  },
+);

@@ -4,7 +4,7 @@ import { batch, configure, counters, draw, fullNumbers, NOVEMBER, NOWHERE, reset
 const SITE = { ...NOWHERE, site: "HQ" };
 const JANUARY = Date.UTC(2027, 0, 1);
 
-t.test("an unknown prefix comes to life with the defaults", (t) => {
+t.test("drawing from an unknown prefix creates a sequence with the default settings", (t) => {
   const world = new World();
   const first = world.drawn(draw("SG"));
   t.match(first, { created: true, replayed: false, period: "", epoch: 0, messageId: "1-0", time: NOVEMBER, count: 1 });
@@ -15,7 +15,7 @@ t.test("an unknown prefix comes to life with the defaults", (t) => {
   t.end();
 });
 
-t.test("without auto-creation, an unknown prefix is not found until it is configured", (t) => {
+t.test("with auto-creation disabled, drawing from an unknown prefix returns NOT_FOUND until it is configured", (t) => {
   const world = new World();
   world.apply(seed({ autoCreate: false }));
   t.match(world.refused(draw("SG")), { code: "NOT_FOUND", field: "prefix" });
@@ -24,7 +24,7 @@ t.test("without auto-creation, an unknown prefix is not found until it is config
   t.end();
 });
 
-t.test("only the first seed of the settings counts", (t) => {
+t.test("only the first command that seeds the cluster settings takes effect", (t) => {
   const world = new World();
   t.equal(world.machine.isSeeded, false);
   world.apply(seed({ autoCreate: false }));
@@ -36,7 +36,7 @@ t.test("only the first seed of the settings counts", (t) => {
   t.end();
 });
 
-t.test("an invalid prefix, count or date is rejected by name, and the counter doesn't move", (t) => {
+t.test("an invalid prefix, count or date is rejected with the field name, and consumes no number", (t) => {
   const world = new World();
   for (const prefix of ["", ".a", "a b", "a/b", "ä", "x".repeat(51), "a\n"]) {
     t.match(world.refused(draw(prefix)), { code: "VALIDATION_ERROR", field: "prefix" }, prefix);
@@ -51,7 +51,7 @@ t.test("an invalid prefix, count or date is rejected by name, and the counter do
   t.end();
 });
 
-t.test("a batch is one range, whatever its size", (t) => {
+t.test("a batch of any size is returned as a single range", (t) => {
   const world = new World();
   const drawn = world.drawn(batch("SG", 1_000_000));
   t.same(drawn.ranges, [{ first: 1, last: 1_000_000 }]);
@@ -59,7 +59,7 @@ t.test("a batch is one range, whatever its size", (t) => {
   t.end();
 });
 
-t.test("start, step and maximum hold, and a batch that does not fit draws nothing", (t) => {
+t.test("draws respect start, step and maximum, and a batch that would exceed the maximum consumes no numbers", (t) => {
   const world = new World();
   world.configured("P", { start: 10, step: 5, maximum: 27 });
   t.match(world.refused(batch("P", 5)), { code: "EXHAUSTED", field: "count" });
@@ -72,7 +72,7 @@ t.test("start, step and maximum hold, and a batch that does not fit draws nothin
   t.end();
 });
 
-t.test("numbers go up to the last safe integer and not past it", (t) => {
+t.test("numbers can reach the maximum safe integer but never exceed it", (t) => {
   const world = new World();
   world.configured("P", {});
   world.reset("P", Number.MAX_SAFE_INTEGER - 2);
@@ -96,7 +96,7 @@ t.test("an inactive sequence rejects draws without losing any number", (t) => {
   t.end();
 });
 
-t.test("a new year is a new series, and the old one goes on for documents of the old year", (t) => {
+t.test("a new year starts a new series, and documents dated in the previous year continue that year's series", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
   t.equal(world.number("INV"), "INV2026-0001");
@@ -126,7 +126,7 @@ t.test("the day starts at midnight in the sequence's time zone", (t) => {
   t.end();
 });
 
-t.test("months and fiscal years have their own counters", (t) => {
+t.test("each month or fiscal year has its own counter", (t) => {
   const world = new World();
   world.configured("M", { template: "{YY}{MM}-{SEQ}", resetRule: "monthly" });
   world.configured("F", { template: "{FY}-{SEQ}", resetRule: "yearly", fiscalYearStart: 4 });
@@ -138,7 +138,7 @@ t.test("months and fiscal years have their own counters", (t) => {
   t.end();
 });
 
-t.test("a two-digit year names the years 1970 to 2069 only", (t) => {
+t.test("a template with a two-digit year accepts only dates from 1970 to 2069", (t) => {
   const world = new World();
   world.configured("Y", { template: "{YY}-{SEQ}", anyDate: true });
   t.equal(world.number("Y", { documentDate: "2069-12-31" }), "69-1");
@@ -147,7 +147,7 @@ t.test("a two-digit year names the years 1970 to 2069 only", (t) => {
   t.end();
 });
 
-t.test("each site has its own counter, and a draw must name the site", (t) => {
+t.test("in a site-scoped sequence, each site has its own counter and every draw must specify a site", (t) => {
   const world = new World();
   world.configured("S", { template: "{SITE}-{TYPE}/{SEQ:3}", scope: "site" });
   const scope = { ...SITE, documentType: "CN" };
@@ -165,14 +165,14 @@ t.test("each site has its own counter, and a draw must name the site", (t) => {
   t.end();
 });
 
-t.test("fields that the sequence doesn't use are journalled but have no effect", (t) => {
+t.test("scope fields that the sequence doesn't use have no effect on its numbers", (t) => {
   const world = new World();
   t.equal(world.number("SG", { scope: SITE }), "SG000001");
   t.equal(world.number("SG", { scope: { ...SITE, site: "BR" } }), "SG000002");
   t.end();
 });
 
-t.test("a new step continues from the last number; a new start affects only new series", (t) => {
+t.test("a changed step applies from the last issued number, and a changed start affects only new series", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%d", resetRule: "yearly" });
   world.number("INV");
@@ -182,7 +182,7 @@ t.test("a new step continues from the last number; a new start affects only new 
   t.end();
 });
 
-t.test("a maximum below what was issued is refused", (t) => {
+t.test("setting the maximum below an already issued number is rejected", (t) => {
   const world = new World();
   world.drawn(batch("SG", 10));
   t.match(world.refused(configure("SG", { maximum: 9 })), { code: "CONFLICT", field: "maximum" });
@@ -191,7 +191,7 @@ t.test("a maximum below what was issued is refused", (t) => {
   t.end();
 });
 
-t.test("a definition changes only from the version that the caller saw", (t) => {
+t.test("a definition update is rejected unless its expected version matches the current version", (t) => {
   const world = new World();
   t.match(world.refused(configure("P", {}, { expectedVersion: 1 })), { code: "PRECONDITION_FAILED" });
   t.match(world.apply(configure("P", {}, { expectedVersion: 0 })), { created: true, changed: true });
@@ -208,7 +208,7 @@ t.test("a definition changes only from the version that the caller saw", (t) => 
   t.end();
 });
 
-t.test("a sample definition never overrides an existing one", (t) => {
+t.test("a create-if-absent definition never overwrites an existing one", (t) => {
   const world = new World();
   t.match(world.apply(configure("P", { step: 2 }, { ifAbsent: true })), { created: true });
   t.match(world.apply(configure("P", { step: 3 }, { ifAbsent: true })), {
@@ -223,7 +223,7 @@ t.test("a sample definition never overrides an existing one", (t) => {
   t.end();
 });
 
-t.test("a reset moves the counter of one series, and the next number is one step further", (t) => {
+t.test("a reset sets the counter of a single series, and the next number is the new value plus the step", (t) => {
   const world = new World();
   t.match(world.refused(reset("INV", 5)), { code: "NOT_FOUND" });
   world.configured("INV", { template: "%s%d-%d", resetRule: "yearly", step: 5, maximum: 1000 });
@@ -244,7 +244,7 @@ t.test("a reset moves the counter of one series, and the next number is one step
   t.end();
 });
 
-t.test("an invalid reset is rejected by field name", (t) => {
+t.test("an invalid reset is rejected with the name of the invalid field", (t) => {
   const world = new World();
   world.configured("S", { template: "{SITE}/{YYYY}/{SEQ}", scope: "site", resetRule: "yearly", maximum: 100 });
   const scope = SITE;
@@ -259,7 +259,7 @@ t.test("an invalid reset is rejected by field name", (t) => {
   t.end();
 });
 
-t.test("a global sequence that shows a site is reset without one", (t) => {
+t.test("a globally scoped sequence can be reset without a site, even if its template includes one", (t) => {
   const world = new World();
   world.configured("G", { template: "{SITE}/{SEQ}" });
   t.match(world.reset("G", 9), { newValue: 9 });

@@ -8,32 +8,38 @@ function key(lane: number, turn: number, nonce = "nonce-01"): { readonly idempot
   return { idempotencyKey: `~Jd83kd0aLq2fXw7b.${lane}~${turn}~${nonce}` };
 }
 
-t.test("a delayed duplicate draws nothing once its lane has advanced or its number was released", (t) => {
-  const world = new World();
-  const first = world.drawn(draw("SG", key(1, 1)));
-  t.same(world.drawn(draw("SG", key(1, 1))), { ...first, replayed: true, created: false });
-  t.match(world.apply(draw("SG", { idempotencyKey: `"${key(1, 1).idempotencyKey}"` })), { replayed: true });
-  t.match(world.apply(batch("SG", 2, key(1, 1))), { code: "IDEMPOTENCY_MISMATCH" });
-  t.equal(world.number("DN", key(1, 2)), "DN000001");
-  t.match(world.apply(draw("SG", key(1, 1))), TOO_LATE);
-  t.match(world.apply(draw("SG", key(1, 2))), TOO_LATE, "that turn drew from another sequence");
-  world.apply(release({ prefix: "DN", counter: 1 }));
-  t.match(world.apply(draw("DN", key(1, 2))), TOO_LATE);
-  t.equal(world.number("SG", key(1, 3)), "SG000002");
-  t.end();
-});
+t.test(
+  "a delayed duplicate request consumes no number after its idempotency lane has advanced or its number was released",
+  (t) => {
+    const world = new World();
+    const first = world.drawn(draw("SG", key(1, 1)));
+    t.same(world.drawn(draw("SG", key(1, 1))), { ...first, replayed: true, created: false });
+    t.match(world.apply(draw("SG", { idempotencyKey: `"${key(1, 1).idempotencyKey}"` })), { replayed: true });
+    t.match(world.apply(batch("SG", 2, key(1, 1))), { code: "IDEMPOTENCY_MISMATCH" });
+    t.equal(world.number("DN", key(1, 2)), "DN000001");
+    t.match(world.apply(draw("SG", key(1, 1))), TOO_LATE);
+    t.match(world.apply(draw("SG", key(1, 2))), TOO_LATE, "that turn drew from another sequence");
+    world.apply(release({ prefix: "DN", counter: 1 }));
+    t.match(world.apply(draw("DN", key(1, 2))), TOO_LATE);
+    t.equal(world.number("SG", key(1, 3)), "SG000002");
+    t.end();
+  },
+);
 
-t.test("of two copies of a client only one gets the turn; a refusal leaves it open", (t) => {
-  const world = new World();
-  world.number("SG", key(1, 1));
-  world.refused(draw("SG", { ...key(1, 2, "rejected"), documentDate: "1900-01-01" }));
-  t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
-  t.match(world.apply(draw("SG", key(1, 2, "the-copy"))), TOO_LATE);
-  t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
-  t.end();
-});
+t.test(
+  "when two clients share an idempotency lane, only one can use each position, and a rejected draw doesn't use it up",
+  (t) => {
+    const world = new World();
+    world.number("SG", key(1, 1));
+    world.refused(draw("SG", { ...key(1, 2, "rejected"), documentDate: "1900-01-01" }));
+    t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
+    t.match(world.apply(draw("SG", key(1, 2, "the-copy"))), TOO_LATE);
+    t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
+    t.end();
+  },
+);
 
-t.test("a lane belongs to its caller, also after the caller was renamed", (t) => {
+t.test("an idempotency lane stays with its caller even after the caller is renamed", (t) => {
   const world = new World();
   const as = (principal: string, ...earlierPrincipals: string[]) => ({
     provenance: { ...NOBODY, principal },
@@ -49,69 +55,81 @@ t.test("a lane belongs to its caller, also after the caller was renamed", (t) =>
   t.end();
 });
 
-t.test("a first attempt at level 5 is replayed at level 6, and its lane continues", async (t) => {
-  const world = new World();
-  world.level = 5;
-  world.number("SG", key(1, 7));
-  t.equal(world.number("SG", key(1, 6)), "SG000002", "level 5 knows no order of turns");
-  t.same(await world.rows().then((rows) => rows.filter((row) => row.key.includes("/lane/"))), []);
-  t.equal(world.machine.tables.keyUsage().lanelessKeysEnd, undefined);
-  world.level = 6;
-  t.equal(world.number("SG", key(1, 7)), "SG000001");
-  t.equal(world.number("SG", key(1, 8)), "SG000003");
-  await world.restart();
-  t.equal(world.number("SG", key(1, 7)), "SG000001");
-  world.time += DAY_MS + 1;
-  t.equal(world.number("SG", key(1, 8)), "SG000003", "the row stays while any turn would be taken without it");
-  world.time += HOUR_MS;
-  t.match(world.apply(draw("SG", key(1, 8))), TOO_LATE);
-});
+t.test(
+  "a draw made at feature level 5 is replayed at feature level 6, and its idempotency lane remains usable",
+  async (t) => {
+    const world = new World();
+    world.level = 5;
+    world.number("SG", key(1, 7));
+    t.equal(world.number("SG", key(1, 6)), "SG000002", "level 5 knows no order of turns");
+    t.same(await world.rows().then((rows) => rows.filter((row) => row.key.includes("/lane/"))), []);
+    t.equal(world.machine.tables.keyUsage().lanelessKeysEnd, undefined);
+    world.level = 6;
+    t.equal(world.number("SG", key(1, 7)), "SG000001");
+    t.equal(world.number("SG", key(1, 8)), "SG000003");
+    await world.restart();
+    t.equal(world.number("SG", key(1, 7)), "SG000001");
+    world.time += DAY_MS + 1;
+    t.equal(world.number("SG", key(1, 8)), "SG000003", "the row stays while any turn would be taken without it");
+    world.time += HOUR_MS;
+    t.match(world.apply(draw("SG", key(1, 8))), TOO_LATE);
+  },
+);
 
-t.test("ordinary keys of level 6 do not make apply take unknown turns", (t) => {
-  const world = new World();
-  world.number("SG", { idempotencyKey: "mine" });
-  t.match(world.apply(draw("SG", key(1, 2))), TOO_LATE);
-  t.end();
-});
+t.test(
+  "at feature level 6, an out-of-order request on an idempotency lane is rejected even if ordinary keys are stored",
+  (t) => {
+    const world = new World();
+    world.number("SG", { idempotencyKey: "mine" });
+    t.match(world.apply(draw("SG", key(1, 2))), TOO_LATE);
+    t.end();
+  },
+);
 
-t.test("2000 turns on three lanes need three keys, through restarts, snapshots and sweeps", async (t) => {
-  let [world, other] = [new World(), new World()];
-  world.apply(seed({ keysMax: 3 }));
-  const turnOf = (turn: number) => world.entry([1, 2, 3].map((lane) => draw("SG", key(lane, turn)))).results;
-  for (let turn = 1; turn <= 2000; turn++) {
-    world.time += 100_000;
-    turnOf(turn);
-    if (turn % 500 !== 0) continue;
-    await world.machine.sweep(10);
-    if (turn % 1000 === 0) await world.restart();
-    else {
-      await other.install(world);
-      [world, other] = [other, world];
+t.test(
+  "2000 draws on each of three idempotency lanes store only three keys, across restarts, snapshots and sweeps",
+  async (t) => {
+    let [world, other] = [new World(), new World()];
+    world.apply(seed({ keysMax: 3 }));
+    const turnOf = (turn: number) => world.entry([1, 2, 3].map((lane) => draw("SG", key(lane, turn)))).results;
+    for (let turn = 1; turn <= 2000; turn++) {
+      world.time += 100_000;
+      turnOf(turn);
+      if (turn % 500 !== 0) continue;
+      await world.machine.sweep(10);
+      if (turn % 1000 === 0) await world.restart();
+      else {
+        await other.install(world);
+        [world, other] = [other, world];
+      }
+      t.match(turnOf(turn)[2], { replayed: true, ranges: [{ first: 3 * turn }] });
     }
-    t.match(turnOf(turn)[2], { replayed: true, ranges: [{ first: 3 * turn }] });
-  }
-  t.same(world.machine.idempotencyKeys(world.time), { count: 3, max: 3 });
-  t.equal((await world.scan("m1/k/", "m1/k0")).length, 3);
-  t.match(world.refused(draw("SG", key(4, 1))), { code: "NOT_EXECUTED", detail: /KEYS_MAX: send a document_ref/ });
-  world.level = 5;
-  t.equal(
-    world.refused(draw("SG", key(4, 1))).detail,
-    "as many idempotency keys are remembered as may be: try again later",
-  );
-});
+    t.same(world.machine.idempotencyKeys(world.time), { count: 3, max: 3 });
+    t.equal((await world.scan("m1/k/", "m1/k0")).length, 3);
+    t.match(world.refused(draw("SG", key(4, 1))), { code: "NOT_EXECUTED", detail: /KEYS_MAX: send a document_ref/ });
+    world.level = 5;
+    t.equal(
+      world.refused(draw("SG", key(4, 1))).detail,
+      "as many idempotency keys are remembered as may be: try again later",
+    );
+  },
+);
 
-t.test("a lane that was idle for 25 hours has expired, and only a first turn draws", async (t) => {
-  const world = new World();
-  world.apply(seed({ keysMax: 1 }));
-  world.number("SG", key(1, 1));
-  world.number("SG", key(1, 2));
-  await world.checkpoint();
-  world.time += 25 * HOUR_MS;
-  t.equal(world.machine.idempotencyKeys(world.time).count, 0);
-  t.match(
-    [2, 3].map((turn) => world.apply(draw("SG", key(1, turn)))),
-    [TOO_LATE, TOO_LATE],
-  );
-  t.equal((await world.machine.sweep(10)).deleted, 1);
-  t.equal(world.number("SG", key(2, 1)), "SG000003");
-});
+t.test(
+  "an idempotency lane expires after 25 idle hours, and the client must start a new lane to draw again",
+  async (t) => {
+    const world = new World();
+    world.apply(seed({ keysMax: 1 }));
+    world.number("SG", key(1, 1));
+    world.number("SG", key(1, 2));
+    await world.checkpoint();
+    world.time += 25 * HOUR_MS;
+    t.equal(world.machine.idempotencyKeys(world.time).count, 0);
+    t.match(
+      [2, 3].map((turn) => world.apply(draw("SG", key(1, turn)))),
+      [TOO_LATE, TOO_LATE],
+    );
+    t.equal((await world.machine.sweep(10)).deleted, 1);
+    t.equal(world.number("SG", key(2, 1)), "SG000003");
+  },
+);

@@ -7,7 +7,7 @@ import { numberRenderer } from "../../../src/sequence/format/render.js";
 
 const NOWHERE = { site: "", partition: "", documentType: "" };
 
-t.test("a full number yields its latest possible date, which renders the same number again", (t) => {
+t.test("parsing a full number gives the latest date that would render the same number", (t) => {
   for (const [template, settings, day, last] of [
     ["N-{SEQ:3}", {}, "2025-03-05", ""],
     ["N{YYYY}-{SEQ:3}", { resetRule: "yearly" }, "2025-03-05", "2025-12-31"],
@@ -38,7 +38,7 @@ t.test("a full number yields its latest possible date, which renders the same nu
   t.end();
 });
 
-t.test("each site has its own consecutive numbers", (t) => {
+t.test("parsing a site-scoped number identifies the site's series and the counter within it", (t) => {
   const read = placeReader({ ...defaultDefinition("D", 0), template: "D-{SITE}-{SEQ:2}", scope: "site" });
   const places = ["D-A-01", "D-B-01", "D-A-02", "D-A-B-03"].map((text) => read(text));
   t.match(places, [

@@ -19,7 +19,7 @@ async function nextOf(world: World, site: string): Promise<string | undefined> {
   return answer.kind === "status" ? answer.nextFullNumber : undefined;
 }
 
-t.test("one site has one counter, however it is spelled", async (t) => {
+t.test("site names that differ only in Unicode form or whitespace share one counter", async (t) => {
   const world = worldOfSites(2);
   const spellings = [COMPOSED, DECOMPOSED, ` ${COMPOSED}`, `${DECOMPOSED} `, `${COMPOSED}\u00a0`];
   for (const [place, site] of spellings.entries()) {
@@ -33,21 +33,28 @@ t.test("one site has one counter, however it is spelled", async (t) => {
   t.match(world.refused(draw("BX", at(" "))), { field: "site" }, "blanks alone are no site");
 });
 
-t.test("series stored under older spellings continue, and no number is repeated", async (t) => {
-  const world = worldOfSites(1);
-  t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0001`);
-  for (const counter of [1, 2, 3]) t.equal(world.number("BX", at(DECOMPOSED)), `BX-${DECOMPOSED}-000${counter}`);
-  t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED} -0001`);
-  world.level = 2;
-  t.equal(await nextOf(world, COMPOSED), `BX-${COMPOSED}-0004`);
-  t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0004`);
-  t.equal(world.number("BX", at(DECOMPOSED)), `BX-${COMPOSED}-0005`);
-  await world.restart();
-  t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED}-0006`);
-  t.match(world.refused(reset("BX", 2, at(COMPOSED))), { code: "CONFLICT" }, "what the others issued is not repeated");
-});
+t.test(
+  "a series stored under an unnormalized site name continues after the upgrade without repeating a number",
+  async (t) => {
+    const world = worldOfSites(1);
+    t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0001`);
+    for (const counter of [1, 2, 3]) t.equal(world.number("BX", at(DECOMPOSED)), `BX-${DECOMPOSED}-000${counter}`);
+    t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED} -0001`);
+    world.level = 2;
+    t.equal(await nextOf(world, COMPOSED), `BX-${COMPOSED}-0004`);
+    t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0004`);
+    t.equal(world.number("BX", at(DECOMPOSED)), `BX-${COMPOSED}-0005`);
+    await world.restart();
+    t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED}-0006`);
+    t.match(
+      world.refused(reset("BX", 2, at(COMPOSED))),
+      { code: "CONFLICT" },
+      "what the others issued is not repeated",
+    );
+  },
+);
 
-t.test("one document has one number, however it is spelled", async (t) => {
+t.test("document references that differ only in Unicode form or whitespace get the same number", async (t) => {
   const world = new World();
   const spellings = ["order-9", "order-9 ", " order-9", "order-9\u00a0"];
   for (const documentRef of spellings) t.equal(world.number("INV", { documentRef }), "INV000001");
@@ -56,15 +63,22 @@ t.test("one document has one number, however it is spelled", async (t) => {
   t.equal(world.number("INV", { documentRef: "order-10" }), "INV000003");
 });
 
-t.test("older documents and keys are found under their original spelling", async (t) => {
-  const world = worldOfSites(1);
-  const first = world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" });
-  const several = world.drawn(batch("BX", 2, { ...at(DECOMPOSED), documentRef: DECOMPOSED }));
-  world.level = 2;
-  t.equal(world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" }), first, "by its key");
-  t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), first, "to the byte");
-  const again = world.drawn(batch("BX", 2, { ...at(COMPOSED), documentRef: COMPOSED }));
-  t.same(fullNumbers(again), fullNumbers(several));
-  world.apply(reset("BX", 0, { ...at(COMPOSED), force: true }));
-  t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), `BX-${COMPOSED}-0001`);
-});
+t.test(
+  "draws stored with unnormalized document references or site names are still replayed after the upgrade",
+  async (t) => {
+    const world = worldOfSites(1);
+    const first = world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" });
+    const several = world.drawn(batch("BX", 2, { ...at(DECOMPOSED), documentRef: DECOMPOSED }));
+    world.level = 2;
+    t.equal(
+      world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" }),
+      first,
+      "by its key",
+    );
+    t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), first, "to the byte");
+    const again = world.drawn(batch("BX", 2, { ...at(COMPOSED), documentRef: COMPOSED }));
+    t.same(fullNumbers(again), fullNumbers(several));
+    world.apply(reset("BX", 0, { ...at(COMPOSED), force: true }));
+    t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), `BX-${COMPOSED}-0001`);
+  },
+);

@@ -21,31 +21,40 @@ function redatedAndVoided(level: number): World {
 }
 
 for (const level of [3, 6, 7]) {
-  t.test(`a key from level ${level} never returns another document's number`, async (t) => {
-    const world = redatedAndVoided(level);
-    t.equal(world.number("A", { ...JANUARY, documentRef: "z" }), "A2026-2");
-    await world.restart();
-    t.equal(world.number("A", RETRY), "A2026-3");
-    t.equal(world.number("A", RETRY), "A2026-3");
-  });
+  t.test(
+    `after a document is redated, an idempotency key from feature level ${level} never returns another document's number`,
+    async (t) => {
+      const world = redatedAndVoided(level);
+      t.equal(world.number("A", { ...JANUARY, documentRef: "z" }), "A2026-2");
+      await world.restart();
+      t.equal(world.number("A", RETRY), "A2026-3");
+      t.equal(world.number("A", RETRY), "A2026-3");
+    },
+  );
 
-  t.test(`a key from level ${level} draws anew when the new year has not reached its counter`, async (t) => {
-    const world = redatedAndVoided(level);
-    world.apply(voided("A", 1, { period: "2026" }));
-    t.equal(world.number("A", RETRY), "A2026-2");
-  });
+  t.test(
+    `after a redated document is voided, a retry with its key from feature level ${level} draws the new year's next number`,
+    async (t) => {
+      const world = redatedAndVoided(level);
+      world.apply(voided("A", 1, { period: "2026" }));
+      t.equal(world.number("A", RETRY), "A2026-2");
+    },
+  );
 
-  t.test(`a key from level ${level} follows its document to a new number, or is free for any call`, async (t) => {
-    const world = redatedAndVoided(level);
-    t.equal(world.number("A", { ...JANUARY, documentRef: "x" }), "A2026-2");
-    t.equal(world.number("A", RETRY), "A2026-2");
-    for (const other of [draw("A", { idempotencyKey: "k" }), batch("A", 2, RETRY), reserve("A", 9, RETRY)]) {
-      t.match(redatedAndVoided(level).apply(other), { replayed: false });
-    }
-  });
+  t.test(
+    `after a redated document is voided, its key from feature level ${level} returns its new number or can be reused`,
+    async (t) => {
+      const world = redatedAndVoided(level);
+      t.equal(world.number("A", { ...JANUARY, documentRef: "x" }), "A2026-2");
+      t.equal(world.number("A", RETRY), "A2026-2");
+      for (const other of [draw("A", { idempotencyKey: "k" }), batch("A", 2, RETRY), reserve("A", 9, RETRY)]) {
+        t.match(redatedAndVoided(level).apply(other), { replayed: false });
+      }
+    },
+  );
 }
 
-t.test("entries of level 6 are replayed by the rule they were decided by", async (t) => {
+t.test("at feature level 6, a retry for a redated document is still replayed under the old rule", async (t) => {
   const world = redatedAndVoided(6);
   world.level = 6;
   t.match(world.apply(draw("A", RETRY)), { replayed: true, period: "2026" });

@@ -8,7 +8,7 @@ import { batch, DAY_MS, draw, fullNumbers, NOBODY, NOWHERE, release, reserve, se
 
 const HOUR_MS = 3_600_000;
 
-t.test("the same key and request give the same answer, and draw nothing", (t) => {
+t.test("a retry with the same idempotency key returns the same response and consumes no number", (t) => {
   const world = new World();
   const first = world.drawn(draw("SG", { idempotencyKey: "order 1" }));
   world.time += HOUR_MS;
@@ -33,50 +33,59 @@ t.test("a replay is byte-identical, even after the definition changed", (t) => {
   t.end();
 });
 
-t.test("a key reused for another request is rejected; the requester's identity isn't compared", (t) => {
-  const world = new World();
-  const key = { idempotencyKey: "k" };
-  world.number("SG", key);
-  t.match(world.apply(draw("SG", { ...key, provenance: { ...NOBODY, clientId: "c", requestId: "r" } })), {
-    replayed: true,
-  });
-  t.match(
-    world.apply(draw("SG", { ...key, contiguous: true })),
-    { replayed: true },
-    "one number is contiguous either way",
-  );
-  const others: Partial<Draw>[] = [
-    { documentDate: "2026-11-20" },
-    { documentRef: "d" },
-    { scope: { ...NOWHERE, site: "HQ" } },
-    { scope: { ...NOWHERE, partition: "HQ" } },
-    { scope: { ...NOWHERE, documentType: "HQ" } },
-  ];
-  for (const other of others) {
-    t.match(world.refused(draw("SG", { ...key, ...other })), { code: "IDEMPOTENCY_MISMATCH", field: "idempotencyKey" });
-  }
-  const other = { idempotencyKey: "l" };
-  world.drawn(batch("SG", 3, other));
-  t.match(world.refused(batch("SG", 4, other)), { code: "IDEMPOTENCY_MISMATCH" });
-  t.match(world.refused(batch("SG", 3, { ...other, contiguous: false })), { code: "IDEMPOTENCY_MISMATCH" });
-  t.end();
-});
+t.test(
+  "reusing an idempotency key for a different request is rejected, but the client id and request id may differ",
+  (t) => {
+    const world = new World();
+    const key = { idempotencyKey: "k" };
+    world.number("SG", key);
+    t.match(world.apply(draw("SG", { ...key, provenance: { ...NOBODY, clientId: "c", requestId: "r" } })), {
+      replayed: true,
+    });
+    t.match(
+      world.apply(draw("SG", { ...key, contiguous: true })),
+      { replayed: true },
+      "one number is contiguous either way",
+    );
+    const others: Partial<Draw>[] = [
+      { documentDate: "2026-11-20" },
+      { documentRef: "d" },
+      { scope: { ...NOWHERE, site: "HQ" } },
+      { scope: { ...NOWHERE, partition: "HQ" } },
+      { scope: { ...NOWHERE, documentType: "HQ" } },
+    ];
+    for (const other of others) {
+      t.match(world.refused(draw("SG", { ...key, ...other })), {
+        code: "IDEMPOTENCY_MISMATCH",
+        field: "idempotencyKey",
+      });
+    }
+    const other = { idempotencyKey: "l" };
+    world.drawn(batch("SG", 3, other));
+    t.match(world.refused(batch("SG", 4, other)), { code: "IDEMPOTENCY_MISMATCH" });
+    t.match(world.refused(batch("SG", 3, { ...other, contiguous: false })), { code: "IDEMPOTENCY_MISMATCH" });
+    t.end();
+  },
+);
 
-t.test("a key identifies one call by its caller to a sequence, whatever the operation", (t) => {
-  const world = new World();
-  const key = { idempotencyKey: "k" };
-  const mismatch = { code: "IDEMPOTENCY_MISMATCH", field: "idempotencyKey" };
-  t.equal(world.number("A", key), "A000001");
-  t.equal(world.number("B", key), "B000001", "each sequence has its own");
-  t.match(world.refused(batch("A", 1, key)), mismatch);
-  t.match(world.refused(reserve("A", HOUR_MS, key)), mismatch);
-  t.match(world.apply(release({ ...key, prefix: "A", counter: 1 })), mismatch);
-  t.equal(world.number("B", { ...key, provenance: { ...NOBODY, principal: "bob" } }), "B000002");
-  t.match(world.drawn(draw("A", key)), { replayed: true });
-  t.end();
-});
+t.test(
+  "an idempotency key is scoped to a caller and a sequence, and can't be reused for a different operation",
+  (t) => {
+    const world = new World();
+    const key = { idempotencyKey: "k" };
+    const mismatch = { code: "IDEMPOTENCY_MISMATCH", field: "idempotencyKey" };
+    t.equal(world.number("A", key), "A000001");
+    t.equal(world.number("B", key), "B000001", "each sequence has its own");
+    t.match(world.refused(batch("A", 1, key)), mismatch);
+    t.match(world.refused(reserve("A", HOUR_MS, key)), mismatch);
+    t.match(world.apply(release({ ...key, prefix: "A", counter: 1 })), mismatch);
+    t.equal(world.number("B", { ...key, provenance: { ...NOBODY, principal: "bob" } }), "B000002");
+    t.match(world.drawn(draw("A", key)), { replayed: true });
+    t.end();
+  },
+);
 
-t.test("a key can be reused once its numbers no longer belong to anyone", (t) => {
+t.test("an idempotency key can be reused after its numbers are released", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   world.number("A", key);
@@ -86,31 +95,34 @@ t.test("a key can be reused once its numbers no longer belong to anyone", (t) =>
   t.end();
 });
 
-t.test("below level 4, a key is scoped to an operation and a prefix, and its draws still replay later", (t) => {
-  const world = new World();
-  const key = { idempotencyKey: "k" };
-  world.level = 3;
-  t.equal(world.number("A", key), "A000001");
-  t.equal(world.number("B", key), "B000001");
-  t.match(world.drawn(batch("A", 1, key)), { replayed: false, ranges: [{ first: 2, last: 2 }] });
-  world.number("C", { idempotencyKey: "c" });
-  world.level = 4;
-  for (const [prefix, number] of [
-    ["A", "A000001"],
-    ["B", "B000001"],
-  ] as const) {
-    t.equal(world.number(prefix, key), number);
-  }
-  t.match(world.drawn(batch("A", 1, key)), { replayed: true, ranges: [{ first: 2, last: 2 }] });
-  t.match(world.refused(batch("C", 1, { idempotencyKey: "c" })), { code: "IDEMPOTENCY_MISMATCH" });
-  t.equal(world.number("C", { idempotencyKey: "new" }), "C000002");
-  t.match(world.refused(batch("C", 1, { idempotencyKey: "new" })), { code: "IDEMPOTENCY_MISMATCH" });
-  world.time += 2 * DAY_MS;
-  t.equal(world.number("A", key), "A000003", "its time has passed");
-  t.end();
-});
+t.test(
+  "before feature level 4, idempotency keys are scoped by operation and prefix, and they still replay after the upgrade",
+  (t) => {
+    const world = new World();
+    const key = { idempotencyKey: "k" };
+    world.level = 3;
+    t.equal(world.number("A", key), "A000001");
+    t.equal(world.number("B", key), "B000001");
+    t.match(world.drawn(batch("A", 1, key)), { replayed: false, ranges: [{ first: 2, last: 2 }] });
+    world.number("C", { idempotencyKey: "c" });
+    world.level = 4;
+    for (const [prefix, number] of [
+      ["A", "A000001"],
+      ["B", "B000001"],
+    ] as const) {
+      t.equal(world.number(prefix, key), number);
+    }
+    t.match(world.drawn(batch("A", 1, key)), { replayed: true, ranges: [{ first: 2, last: 2 }] });
+    t.match(world.refused(batch("C", 1, { idempotencyKey: "c" })), { code: "IDEMPOTENCY_MISMATCH" });
+    t.equal(world.number("C", { idempotencyKey: "new" }), "C000002");
+    t.match(world.refused(batch("C", 1, { idempotencyKey: "new" })), { code: "IDEMPOTENCY_MISMATCH" });
+    world.time += 2 * DAY_MS;
+    t.equal(world.number("A", key), "A000003", "its time has passed");
+    t.end();
+  },
+);
 
-t.test("a keyed reservation is replayed for as long as it is active", (t) => {
+t.test("a reservation with an idempotency key is replayed for as long as the reservation is active", (t) => {
   const world = new World();
   const asked = reserve("A", HOUR_MS, { idempotencyKey: "k" });
   const first = world.apply(asked);
@@ -126,22 +138,25 @@ t.test("a keyed reservation is replayed for as long as it is active", (t) => {
   t.end();
 });
 
-t.test("a release under a key frees a number once, though its caller has drawn it again", (t) => {
-  const world = new World();
-  world.configured("A", { gapPolicy: "reuse" });
-  world.number("A");
-  const asked = release({ prefix: "A", counter: 1, idempotencyKey: "k" });
-  t.match(world.apply(asked), { kind: "released", repeated: false });
-  t.equal(world.number("A"), "A000001");
-  t.match(world.apply(asked), { kind: "released", repeated: true, ranges: [{ first: 1, last: 1 }] });
-  t.equal(world.number("A"), "A000002", "1 is still its caller's");
-  t.match(world.apply({ ...asked, counter: 2 }), { code: "IDEMPOTENCY_MISMATCH" });
-  t.match(world.refused(draw("A", { idempotencyKey: "k" })), { code: "IDEMPOTENCY_MISMATCH" });
-  t.match(world.apply({ ...asked, idempotencyKey: "l" }), { kind: "released", repeated: false });
-  t.end();
-});
+t.test(
+  "retrying a release with the same idempotency key doesn't release a number that has since been drawn again",
+  (t) => {
+    const world = new World();
+    world.configured("A", { gapPolicy: "reuse" });
+    world.number("A");
+    const asked = release({ prefix: "A", counter: 1, idempotencyKey: "k" });
+    t.match(world.apply(asked), { kind: "released", repeated: false });
+    t.equal(world.number("A"), "A000001");
+    t.match(world.apply(asked), { kind: "released", repeated: true, ranges: [{ first: 1, last: 1 }] });
+    t.equal(world.number("A"), "A000002", "1 is still its caller's");
+    t.match(world.apply({ ...asked, counter: 2 }), { code: "IDEMPOTENCY_MISMATCH" });
+    t.match(world.refused(draw("A", { idempotencyKey: "k" })), { code: "IDEMPOTENCY_MISMATCH" });
+    t.match(world.apply({ ...asked, idempotencyKey: "l" }), { kind: "released", repeated: false });
+    t.end();
+  },
+);
 
-t.test("keys may contain any characters and never collide", (t) => {
+t.test("idempotency keys can contain any characters without colliding", (t) => {
   const keys = [
     "a",
     "a/b",
@@ -166,7 +181,7 @@ t.test("keys may contain any characters and never collide", (t) => {
   t.end();
 });
 
-t.test("a key quoted as a structured field is the same key", (t) => {
+t.test("an idempotency key quoted as an HTTP structured field is equivalent to the unquoted key", (t) => {
   const world = new World();
   const number = (idempotencyKey: string) => world.number("A", { idempotencyKey });
   const spellings = [
@@ -185,37 +200,43 @@ t.test("a key quoted as a structured field is the same key", (t) => {
   t.end();
 });
 
-t.test("a quoted key is a different key until all members are upgraded; its draws still replay later", (t) => {
-  const world = new World();
-  const number = (idempotencyKey: string) => world.number("A", { idempotencyKey });
-  world.level = 1;
-  t.equal(number("order-1"), "A000001");
-  t.equal(number('"order-1"'), "A000002");
-  t.equal(number('"order-2"'), "A000003");
-  world.level = 2;
-  t.equal(number("order-1"), "A000001");
-  t.equal(number('"order-1"'), "A000002");
-  for (const key of ['"order-2"', "order-2"]) t.equal(number(key), "A000003", key);
-  t.equal(number('"order-3"'), "A000004");
-  t.end();
-});
+t.test(
+  "before feature level 2, quoted and unquoted idempotency keys are distinct, and both still replay after the upgrade",
+  (t) => {
+    const world = new World();
+    const number = (idempotencyKey: string) => world.number("A", { idempotencyKey });
+    world.level = 1;
+    t.equal(number("order-1"), "A000001");
+    t.equal(number('"order-1"'), "A000002");
+    t.equal(number('"order-2"'), "A000003");
+    world.level = 2;
+    t.equal(number("order-1"), "A000001");
+    t.equal(number('"order-1"'), "A000002");
+    for (const key of ['"order-2"', "order-2"]) t.equal(number(key), "A000003", key);
+    t.equal(number('"order-3"'), "A000004");
+    t.end();
+  },
+);
 
-t.test("a key expires at the end of its retention, whether or not its row was deleted", async (t) => {
-  const world = new World();
-  world.apply(seed({ retentionMs: 1000 }));
-  const key = { idempotencyKey: "k" };
-  world.number("A", key);
-  world.time += 999;
-  t.match(world.drawn(draw("A", key)), { replayed: true });
-  world.time += 1;
-  t.match(world.drawn(draw("A", key)), { replayed: false, ranges: [{ first: 2 }] });
-  world.time += 2000;
-  world.number("B");
-  t.same(await world.machine.sweep(10), { examined: 1, deleted: 1, wrapped: true });
-  t.match(world.drawn(draw("A", key)), { replayed: false, ranges: [{ first: 3 }] });
-});
+t.test(
+  "an idempotency key expires when its retention period ends, whether or not its row has been deleted",
+  async (t) => {
+    const world = new World();
+    world.apply(seed({ retentionMs: 1000 }));
+    const key = { idempotencyKey: "k" };
+    world.number("A", key);
+    world.time += 999;
+    t.match(world.drawn(draw("A", key)), { replayed: true });
+    world.time += 1;
+    t.match(world.drawn(draw("A", key)), { replayed: false, ranges: [{ first: 2 }] });
+    world.time += 2000;
+    world.number("B");
+    t.same(await world.machine.sweep(10), { examined: 1, deleted: 1, wrapped: true });
+    t.match(world.drawn(draw("A", key)), { replayed: false, ranges: [{ first: 3 }] });
+  },
+);
 
-t.test("a refusal is not remembered: the same key may try again", (t) => {
+t.test("a rejection isn't stored, so the request can be retried with the same idempotency key", (t) => {
   const world = new World();
   world.configured("A", { isActive: false });
   t.match(world.refused(draw("A", { idempotencyKey: "k" })), { code: "CONFLICT" });
@@ -224,7 +245,7 @@ t.test("a refusal is not remembered: the same key may try again", (t) => {
   t.end();
 });
 
-t.test("at the key cap, new keys are rejected, replays work, and an expiring hour frees room at once", (t) => {
+t.test("at the idempotency key limit, new keys are rejected and replays still work until older keys expire", (t) => {
   const world = new World();
   world.apply(seed({ keysMax: 2, retentionMs: HOUR_MS }));
   world.number("A", { idempotencyKey: "1" });
@@ -245,7 +266,7 @@ t.test("at the key cap, new keys are rejected, replays work, and an expiring hou
   t.end();
 });
 
-t.test("a document keeps its number forever, whoever asks and however", (t) => {
+t.test("a document reference always returns the same number, regardless of the caller or the operation", (t) => {
   const world = new World();
   const first = world.drawn(draw("INV", { documentRef: "SO-1" }));
   world.time += 1000 * DAY_MS;
@@ -267,7 +288,7 @@ t.test("a document keeps its number forever, whoever asks and however", (t) => {
   t.end();
 });
 
-t.test("a key used for a document that has its number belongs to that request", (t) => {
+t.test("an idempotency key sent with an already numbered document can't be reused for another document", (t) => {
   const world = new World();
   world.number("INV", { documentRef: "SO-1" });
   t.match(world.drawn(draw("INV", { documentRef: "SO-1", idempotencyKey: "k" })), { replayed: true });
@@ -276,7 +297,7 @@ t.test("a key used for a document that has its number belongs to that request", 
   t.end();
 });
 
-t.test("a document's number is still replayed when the key table is full", (t) => {
+t.test("a document's number is still replayed when the idempotency key table is full", (t) => {
   const world = new World();
   world.apply(seed({ keysMax: 1 }));
   world.number("INV", { documentRef: "SO-1", idempotencyKey: "a" });
@@ -285,7 +306,7 @@ t.test("a document's number is still replayed when the key table is full", (t) =
   t.end();
 });
 
-t.test("a key always gets the same response within its retention, in any order of retries", (t) => {
+t.test("an idempotency key returns the same response throughout its retention period, in any order of retries", (t) => {
   const request = fc.record({
     idempotencyKey: fc.constantFrom("", "a", "b", "c"),
     documentRef: fc.constantFrom("", "", "d"),
@@ -326,7 +347,7 @@ t.test("a key always gets the same response within its retention, in any order o
   t.end();
 });
 
-t.test("a renamed caller's keys still replay its earlier draws", (t) => {
+t.test("after a caller is renamed, its idempotency keys still replay its earlier draws", (t) => {
   const world = new World();
   const key = { idempotencyKey: "k" };
   const by = (principal: string, ...earlierPrincipals: string[]): Partial<Draw> => ({
@@ -345,7 +366,7 @@ t.test("a renamed caller's keys still replay its earlier draws", (t) => {
   t.end();
 });
 
-t.test("below level 3, an idempotency key is scoped to the API key that sent it", (t) => {
+t.test("before feature level 3, an idempotency key is scoped to the API key that sent it", (t) => {
   const world = new World();
   world.level = 2;
   const key = { idempotencyKey: "k" };

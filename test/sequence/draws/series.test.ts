@@ -19,29 +19,32 @@ import { holds } from "../holds.js";
 
 const LAST = Number.MAX_SAFE_INTEGER;
 
-t.test("the next counter is the first slot above the floor, or none past the maximum", (t) => {
-  const small = fc.nat(60);
-  holds(
-    t,
-    fc.property(
-      small,
-      fc.integer({ min: 1, max: 9 }),
-      small,
-      fc.option(small, { nil: undefined }),
-      fc.integer({ min: -1, max: 60 }),
-      (start, step, more, current, floor) => {
-        const slots = { start, step, maximum: start + more };
-        let next = current === undefined ? start : current + step;
-        while (next <= floor) next += step;
-        return nextCounter(slots, current, floor) === (next > slots.maximum ? undefined : next);
-      },
-    ),
-    { numRuns: 3000 },
-  );
-  t.end();
-});
+t.test(
+  "the next counter is the first step-aligned value above the floor, or undefined if that exceeds the maximum",
+  (t) => {
+    const small = fc.nat(60);
+    holds(
+      t,
+      fc.property(
+        small,
+        fc.integer({ min: 1, max: 9 }),
+        small,
+        fc.option(small, { nil: undefined }),
+        fc.integer({ min: -1, max: 60 }),
+        (start, step, more, current, floor) => {
+          const slots = { start, step, maximum: start + more };
+          let next = current === undefined ? start : current + step;
+          while (next <= floor) next += step;
+          return nextCounter(slots, current, floor) === (next > slots.maximum ? undefined : next);
+        },
+      ),
+      { numRuns: 3000 },
+    );
+    t.end();
+  },
+);
 
-t.test("there is room for as many numbers as there are slots", (t) => {
+t.test("the remaining capacity equals the number of counter values left up to the maximum", (t) => {
   holds(
     t,
     fc.property(fc.nat(100), fc.integer({ min: 1, max: 9 }), fc.nat(100), (next, step, more) => {
@@ -53,7 +56,7 @@ t.test("there is room for as many numbers as there are slots", (t) => {
   t.end();
 });
 
-t.test("nothing overflows at the end of the safe integers", (t) => {
+t.test("counter arithmetic doesn't overflow near the maximum safe integer", (t) => {
   const slots = { start: 1, step: LAST, maximum: LAST };
   t.equal(nextCounter(slots, undefined, NO_FLOOR), 1);
   t.equal(roomFrom(slots, 1), 1);
@@ -67,7 +70,7 @@ t.test("nothing overflows at the end of the safe integers", (t) => {
   t.end();
 });
 
-t.test("before its first number, a series is one step below its start", (t) => {
+t.test("before the first draw, a series' current counter is one step below its start value", (t) => {
   t.equal(currentCounter({ start: 1, step: 1, maximum: LAST }, undefined, NO_FLOOR), 0);
   t.equal(currentCounter({ start: 1, step: 10, maximum: LAST }, undefined, NO_FLOOR), -9);
   t.equal(currentCounter({ start: 1, step: 10, maximum: LAST }, undefined, 25), 21);
@@ -124,7 +127,7 @@ t.test("a forward reset skips the numbers in between and reports them", (t) => {
   t.end();
 });
 
-t.test("a reset to the current value skips nothing and doesn't break the run", (t) => {
+t.test("a reset to the current value skips no numbers and doesn't split the issued range", (t) => {
   const run = new Run();
   run.draw(3);
   t.same(run.reset(3, false), { oldValue: 3, newEpoch: false, skipped: undefined });
@@ -133,7 +136,7 @@ t.test("a reset to the current value skips nothing and doesn't break the run", (
   t.end();
 });
 
-t.test("a reset that went too far can be undone if nothing was drawn since", (t) => {
+t.test("a reset that jumped too far ahead can be undone if no number has been drawn since", (t) => {
   const run = new Run();
   run.draw(3);
   run.reset(1000, false);
@@ -143,7 +146,7 @@ t.test("a reset that went too far can be undone if nothing was drawn since", (t)
   t.end();
 });
 
-t.test("a reset below what was drawn needs force, and then begins an epoch", (t) => {
+t.test("a reset below an issued number requires force, and starts a new epoch", (t) => {
   const run = new Run();
   run.draw(10);
   t.match(run.reset(9, false), { code: "CONFLICT" });
@@ -154,7 +157,7 @@ t.test("a reset below what was drawn needs force, and then begins an epoch", (t)
   t.end();
 });
 
-t.test("an unnecessary force doesn't start a new epoch", (t) => {
+t.test("a forced reset doesn't start a new epoch if force wasn't needed", (t) => {
   const run = new Run();
   run.draw(2);
   t.match(run.reset(2, true), { newEpoch: false });
@@ -162,7 +165,7 @@ t.test("an unnecessary force doesn't start a new epoch", (t) => {
   t.end();
 });
 
-t.test("a new step continues from the last number and starts a new run", (t) => {
+t.test("after the step changes, numbering continues from the last number in a new range", (t) => {
   const run = new Run();
   run.draw(2);
   run.slots.step = 10;
@@ -172,7 +175,7 @@ t.test("a new step continues from the last number and starts a new run", (t) => 
   t.end();
 });
 
-t.test("a series that adopted a floor enforces it", (t) => {
+t.test("an unforced reset can't move a series below its floor", (t) => {
   const series = newSeries("P", "", "");
   applyFloor(series, 100, 1);
   t.match(
@@ -188,7 +191,7 @@ t.test("a series that adopted a floor enforces it", (t) => {
   t.end();
 });
 
-t.test("every slot of an epoch is in one state: issued, skipped or not yet reached", (t) => {
+t.test("every counter value in an epoch has exactly one state: issued, skipped or not yet reached", (t) => {
   const operation = fc.oneof(
     fc.record({ draw: fc.integer({ min: 1, max: 5 }) }),
     fc.record({ to: fc.nat(60), force: fc.boolean() }),

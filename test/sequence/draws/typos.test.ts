@@ -21,19 +21,22 @@ t.test("a draw doesn't create a sequence that differs from another only in lette
   t.equal(world.number("INVOICE"), "INVOICE000001");
 });
 
-t.test("the case check finds older sequences too, and both keep working if both exist", async (t) => {
-  const world = new World();
-  world.level = 1;
-  for (const prefix of ["SG", "sg", "po"]) world.number(prefix);
-  world.level = 2;
-  t.equal(world.number("sg"), "sg000002");
-  t.equal(world.number("SG"), "SG000002");
-  t.match(world.refused(draw("PO")), { detail: /there is po/ });
-  world.apply(seed({ autoCreate: false }));
-  t.match(world.refused(draw("PO")), { code: "NOT_FOUND", detail: "there is no sequence PO" });
-});
+t.test(
+  "the letter case check covers sequences created before the upgrade, and existing case variants keep working",
+  async (t) => {
+    const world = new World();
+    world.level = 1;
+    for (const prefix of ["SG", "sg", "po"]) world.number(prefix);
+    world.level = 2;
+    t.equal(world.number("sg"), "sg000002");
+    t.equal(world.number("SG"), "SG000002");
+    t.match(world.refused(draw("PO")), { detail: /there is po/ });
+    world.apply(seed({ autoCreate: false }));
+    t.match(world.refused(draw("PO")), { code: "NOT_FOUND", detail: "there is no sequence PO" });
+  },
+);
 
-t.test("a document dated years from today is refused, unless its sequence takes any date", async (t) => {
+t.test("a document dated years from today is rejected unless the sequence allows any date", async (t) => {
   const world = new World();
   const dated = (documentDate: string) => draw("TYC", { documentDate });
   t.match(world.refused(dated("2062-12-18")), {

@@ -74,7 +74,7 @@ t.test("each prefix's hash chain covers exactly the records in its audit trail",
   t.ok(long > 30, "chains had links");
 });
 
-t.test("hash chains start with the first entry at level 3", async (t) => {
+t.test("audit hash chains start with the first log entry at feature level 3", async (t) => {
   const world = new World();
   world.level = 2;
   world.entry([draw("SG"), batch("SG", 3), draw("INV")]);
@@ -91,7 +91,7 @@ t.test("hash chains start with the first entry at level 3", async (t) => {
   t.match(await kept(), [{}, {}, {}, { key: "m1/a/SG/0000000000000003", value: /^0a20/ }, { key: "m1/h/SG" }]);
 });
 
-t.test("a record's serialization never changes, because that would break the chains", (t) => {
+t.test("the serialized form of audit records is stable, because the hash chains depend on it", (t) => {
   const world = new World();
   const provenance = { ...NOBODY, principal: "key:erp", clientId: 'a "till"' };
   const zone = { timeZone: "Etc/GMT-1", zoneTransitions: [{ from: 0, offsetSeconds: 3600 }] };

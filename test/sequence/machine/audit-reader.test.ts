@@ -62,26 +62,29 @@ async function busyWorld(): Promise<World> {
   return world;
 }
 
-t.test("pages in both orders, of one sequence and of all, hold the same records, none twice", async (t) => {
-  const world = await busyWorld();
-  const { records: everything } = await all(world, { limit: 1000 });
-  t.equal(everything.length, 341);
-  for (const prefix of [undefined, "A", "C"]) {
-    const expected = idsOf(everything.filter((record) => prefix === undefined || record.prefix === prefix));
-    const of = prefix === undefined ? {} : { prefix };
-    for (const limit of [1, 7, expected.length, 1000]) {
-      const ascending = await all(world, { ...of, limit });
-      const descending = await all(world, { ...of, limit, newestFirst: true });
-      t.same(idsOf(ascending.records), expected);
-      t.same(idsOf(descending.records), expected.toReversed());
-      const least = Math.ceil(expected.length / limit);
-      t.same([ascending.pages, descending.pages], [least, least], "the last page knows that it is the last");
+t.test(
+  "audit pagination returns each record exactly once in either sort order, for one sequence or all of them",
+  async (t) => {
+    const world = await busyWorld();
+    const { records: everything } = await all(world, { limit: 1000 });
+    t.equal(everything.length, 341);
+    for (const prefix of [undefined, "A", "C"]) {
+      const expected = idsOf(everything.filter((record) => prefix === undefined || record.prefix === prefix));
+      const of = prefix === undefined ? {} : { prefix };
+      for (const limit of [1, 7, expected.length, 1000]) {
+        const ascending = await all(world, { ...of, limit });
+        const descending = await all(world, { ...of, limit, newestFirst: true });
+        t.same(idsOf(ascending.records), expected);
+        t.same(idsOf(descending.records), expected.toReversed());
+        const least = Math.ceil(expected.length / limit);
+        t.same([ascending.pages, descending.pages], [least, least], "the last page knows that it is the last");
+      }
     }
-  }
-  t.same(await world.query({ kind: "audit", prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
-});
+    t.same(await world.query({ kind: "audit", prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
+  },
+);
 
-t.test("time bounds hold in both orders, also where the cluster's clock was set back in between", async (t) => {
+t.test("time range filters work in both sort orders, even if the cluster clock was set back", async (t) => {
   const world = new World();
   const start = world.time;
   const at = (hours: number) => start + hours * 3_600_000;
@@ -123,7 +126,7 @@ t.test("time bounds hold in both orders, also where the cluster's clock was set 
   }
 });
 
-t.test("a time deep in a long journal is found without a full scan", async (t) => {
+t.test("filtering a long journal by time doesn't require a full scan", async (t) => {
   const world = new World();
   const start = world.time;
   for (let entry = 0; entry < 3000; entry++) {
@@ -138,7 +141,7 @@ t.test("a time deep in a long journal is found without a full scan", async (t) =
   }
 });
 
-t.test("a document in a long journal is found without a full scan, in one sequence or in all", async (t) => {
+t.test("filtering a long journal by document doesn't require a full scan, with or without a prefix", async (t) => {
   const world = new World();
   world.number("A", { documentRef: "order-1" });
   world.number("B", { documentRef: "order-1" });
@@ -167,37 +170,43 @@ t.test("a document in a long journal is found without a full scan, in one sequen
   t.match(confirmed, { records: [{ kind: "confirmed", messageId: `${world.index}-0` }], next: undefined });
 });
 
-t.test("a document that drew again after a forced reset or a deletion shows both draws", async (t) => {
-  const world = new World();
-  world.configured("S", { template: "{SITE}-{SEQ}", scope: "site" });
-  const site = (name: string) => ({ documentRef: "order-1", scope: { ...NOWHERE, site: name } });
-  world.number("S", site("HQ"));
-  world.apply(reset("S", 0, { force: true, reason: "slip", scope: { ...NOWHERE, site: "HQ" } }));
-  t.equal(world.number("S", site("BR")), "BR-1", "another series, which never began anew");
-  world.number("D", { documentRef: "order-1" });
-  world.apply({ kind: "delete", provenance: NOBODY, prefix: "D", reason: "slip", force: true });
-  world.configured("D", {});
-  world.number("D", { documentRef: "order-1" });
-  const filter = { documentRef: "order-1" };
-  t.same(idsOf((await page(world, { prefix: "S", filter })).records), ["2-0", "4-0"]);
-  t.same(idsOf((await page(world, { prefix: "D", filter })).records), ["5-0", "8-0"]);
-  t.same(idsOf((await page(world, { filter })).records), ["2-0", "4-0", "5-0", "8-0"]);
-});
+t.test(
+  "if a document is renumbered after a forced reset or a sequence deletion, its audit trail shows both draws",
+  async (t) => {
+    const world = new World();
+    world.configured("S", { template: "{SITE}-{SEQ}", scope: "site" });
+    const site = (name: string) => ({ documentRef: "order-1", scope: { ...NOWHERE, site: name } });
+    world.number("S", site("HQ"));
+    world.apply(reset("S", 0, { force: true, reason: "slip", scope: { ...NOWHERE, site: "HQ" } }));
+    t.equal(world.number("S", site("BR")), "BR-1", "another series, which never began anew");
+    world.number("D", { documentRef: "order-1" });
+    world.apply({ kind: "delete", provenance: NOBODY, prefix: "D", reason: "slip", force: true });
+    world.configured("D", {});
+    world.number("D", { documentRef: "order-1" });
+    const filter = { documentRef: "order-1" };
+    t.same(idsOf((await page(world, { prefix: "S", filter })).records), ["2-0", "4-0"]);
+    t.same(idsOf((await page(world, { prefix: "D", filter })).records), ["5-0", "8-0"]);
+    t.same(idsOf((await page(world, { filter })).records), ["2-0", "4-0", "5-0", "8-0"]);
+  },
+);
 
-t.test("a document shows what it drew, lost and had confirmed", async (t) => {
-  const world = new World();
-  world.number("A", { documentRef: "order-1" });
-  world.apply(release({ prefix: "A", counter: 1 }));
-  world.number("A", { documentRef: "order-1" });
-  world.apply(reserve("B", 1000));
-  world.apply(confirm({ prefix: "B", reservation: "4-0", documentRef: "order-1" }));
-  const filter = { documentRef: "order-1" };
-  for (let entry = 0; entry < 600; entry++) world.number("C");
-  t.same(idsOf((await all(world, { prefix: "A", filter })).records), ["1-0", "3-0"]);
-  t.same(idsOf((await all(world, { filter, newestFirst: true })).records), ["5-0", "3-0", "1-0"]);
-});
+t.test(
+  "a document's audit trail includes its confirmations and all its draws, even those later released",
+  async (t) => {
+    const world = new World();
+    world.number("A", { documentRef: "order-1" });
+    world.apply(release({ prefix: "A", counter: 1 }));
+    world.number("A", { documentRef: "order-1" });
+    world.apply(reserve("B", 1000));
+    world.apply(confirm({ prefix: "B", reservation: "4-0", documentRef: "order-1" }));
+    const filter = { documentRef: "order-1" };
+    for (let entry = 0; entry < 600; entry++) world.number("C");
+    t.same(idsOf((await all(world, { prefix: "A", filter })).records), ["1-0", "3-0"]);
+    t.same(idsOf((await all(world, { filter, newestFirst: true })).records), ["5-0", "3-0", "1-0"]);
+  },
+);
 
-t.test("a journal follower always gets a resume offset, and each record once", async (t) => {
+t.test("a client that tails the journal gets each record once, and always gets an offset to resume from", async (t) => {
   const world = new World();
   t.match(await events(world), { records: [], next: "0-0", isMore: false, appliedIndex: 0 });
   t.match(await events(world, { after: "latest" }), { records: [], next: "0-0" });
@@ -213,7 +222,7 @@ t.test("a journal follower always gets a resume offset, and each record once", a
   t.match(await events(world, { after: "2-1", prefix: "LATER" }), { records: [{ messageId: "3-0" }], next: "3-0" });
 });
 
-t.test("a follower's offset survives a snapshot install and a restart", async (t) => {
+t.test("a journal reader's offset stays valid after a snapshot install and a restart", async (t) => {
   const [behind, ahead] = [new World(), new World()];
   for (let entry = 0; entry < 200; entry++) {
     const commands = [draw("A"), draw("B")];
@@ -240,7 +249,7 @@ t.test("a follower's offset survives a snapshot install and a restart", async (t
   t.same(seen, idsOf((await all(ahead, { limit: 1000 })).records));
 });
 
-t.test("every issued number is reported once, wherever the reader resumes", async (t) => {
+t.test("the event feed reports every issued number exactly once, from any resume offset", async (t) => {
   const world = new World();
   world.configured("S", { template: "{PREFIX}{YYYY}-{SEQ}{CHECK:luhn}", step: 5, gapPolicy: "reuse" });
   const expected: string[] = [];

@@ -194,7 +194,7 @@ function withNormalForms(one: Command): Command {
   return composed === undefined || decomposed === undefined ? one : { ...one, composed, decomposed };
 }
 
-t.test("a command round-trips through its encoding", (t) => {
+t.test("every command round-trips through encoding and decoding", (t) => {
   holds(
     t,
     fc.property(command, (one) => {
@@ -205,7 +205,7 @@ t.test("a command round-trips through its encoding", (t) => {
   t.end();
 });
 
-t.test("the prefix is found without decoding the rest", (t) => {
+t.test("a command's prefix can be read without decoding the whole command", (t) => {
   holds(
     t,
     fc.property(command, (one) => prefixOfCommand(encodeCommand(one)) === ("prefix" in one ? one.prefix : undefined)),
@@ -213,20 +213,20 @@ t.test("the prefix is found without decoding the rest", (t) => {
   t.end();
 });
 
-t.test("every command kind has its own result name, which distinguishes its records", (t) => {
+t.test("every command type has a unique result name", (t) => {
   const results = Object.values(COMMANDS).map(({ result }) => result);
   t.equal(new Set(results).size, results.length);
   t.end();
 });
 
-t.test("empty fields cost nothing", (t) => {
+t.test("empty fields add no bytes to an encoded command", (t) => {
   const nobody = { provenance: { ...NOBODY, principal: "" } };
   t.equal(encodeCommand(draw("SG", nobody)).length, 8);
   t.equal(encodeCommand(batch("SG", 1_000_000, { ...nobody, contiguous: false })).length, 12);
   t.end();
 });
 
-t.test("negative and unsafe integers never get into the log", (t) => {
+t.test("encoding a command rejects negative and unsafe integers", (t) => {
   for (const count of [-1, 1.5, Number.NaN, 2 ** 53]) {
     t.throws(() => encodeCommand(batch("SG", count)), /safe integer/);
     t.throws(() => encodeCommand(reset("SG", count)), /safe integer/);
@@ -236,13 +236,13 @@ t.test("negative and unsafe integers never get into the log", (t) => {
   t.end();
 });
 
-t.test("undecodable command bytes are a broken invariant", (t) => {
+t.test("decoding invalid command bytes raises an invariant violation", (t) => {
   t.throws(() => decodeCommand(new Uint8Array(0)), /unknown command type/);
   t.equal(prefixOfCommand(new Uint8Array(0)), undefined);
   t.end();
 });
 
-t.test("a record has what the journal needs, and is never empty", (t) => {
+t.test("a command's result record contains the fields that the journal needs, and is never empty", (t) => {
   const world = new World();
   const kept = (one: Command) => decodeResult(world.entry([one]).records[0] ?? new Uint8Array(0));
   t.match(kept(seed()), { $case: "seeded" });

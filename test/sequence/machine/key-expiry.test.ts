@@ -34,7 +34,7 @@ async function outcomesAt(t: Test, offMs: number): Promise<readonly string[]> {
   return outcomes;
 }
 
-t.test("all nodes agree on the entry at which a key expires, whatever their own clocks say", async (t) => {
+t.test("an idempotency key expires at the same log entry on every node, regardless of local clocks", async (t) => {
   const expected = ["drawn", "drawn", "refused", "refused"];
   for (const offMs of [0, -30 * DAY_MS, 30 * DAY_MS]) t.same(await outcomesAt(t, offMs), expected, `${offMs} ms`);
 });

@@ -13,30 +13,33 @@ const entry = fc.tuple(arbitraryEntry, fc.constantFrom("nothing", "nothing", "fl
 const rowsWithoutKeys = async (world: World) =>
   (await world.rows()).filter(({ key: name }) => !name.startsWith("m1/k/"));
 
-t.test("two machines that apply the same entries agree, whenever they flush, restart and sweep", async (t) => {
-  let restarts = 0;
-  const property = fc.asyncProperty(fc.array(entry, { maxLength: 25, size: "max" }), async (entries) => {
-    const steady = new World();
-    const shaken = new World();
-    for (const [{ commands, waitMs }, after] of entries) {
-      steady.time += waitMs;
-      shaken.time += waitMs;
-      const one = steady.entry(commands);
-      const other = shaken.entry(commands);
-      deepEqual(other, one);
-      if (after === "flush") shaken.machine.flush();
-      if (after === "sweep") await shaken.machine.sweep(2);
-      if (after !== "restart") continue;
-      restarts++;
-      await shaken.restart();
-    }
-    deepEqual(await rowsWithoutKeys(shaken), await rowsWithoutKeys(steady));
-  });
-  await fc.assert(property, { numRuns: 100 });
-  t.ok(restarts > 50, "there were restarts");
-});
+t.test(
+  "two state machines that apply the same entries agree, regardless of when they flush, restart or sweep",
+  async (t) => {
+    let restarts = 0;
+    const property = fc.asyncProperty(fc.array(entry, { maxLength: 25, size: "max" }), async (entries) => {
+      const steady = new World();
+      const shaken = new World();
+      for (const [{ commands, waitMs }, after] of entries) {
+        steady.time += waitMs;
+        shaken.time += waitMs;
+        const one = steady.entry(commands);
+        const other = shaken.entry(commands);
+        deepEqual(other, one);
+        if (after === "flush") shaken.machine.flush();
+        if (after === "sweep") await shaken.machine.sweep(2);
+        if (after !== "restart") continue;
+        restarts++;
+        await shaken.restart();
+      }
+      deepEqual(await rowsWithoutKeys(shaken), await rowsWithoutKeys(steady));
+    });
+    await fc.assert(property, { numRuns: 100 });
+    t.ok(restarts > 50, "there were restarts");
+  },
+);
 
-t.test("a busy series is one record per flush, and one index row per entry", async (t) => {
+t.test("many draws from one series write one series record per flush and one index row per log entry", async (t) => {
   const world = new World();
   const draws = Array.from({ length: 50 }, () => draw("SG"));
   world.entry(draws);
@@ -57,7 +60,7 @@ t.test("a busy series is one record per flush, and one index row per entry", asy
   ]);
 });
 
-t.test("keys of the state are printable ASCII and bounded, whatever callers send", async (t) => {
+t.test("storage keys are printable ASCII and limited in length, regardless of caller input", async (t) => {
   const world = new World();
   world.configured("S", { template: "{SITE}-{SEQ}", scope: "site" });
   const wild = ["ü/😀", "x".repeat(200), "a b", "%", "#"];
@@ -69,7 +72,7 @@ t.test("keys of the state are printable ASCII and bounded, whatever callers send
   t.equal(rows.filter(({ key: name }) => name.startsWith("m1/s/")).length, wild.length);
 });
 
-t.test("finished runs of a series are kept apart", async (t) => {
+t.test("each completed range of a series is stored in its own row", async (t) => {
   const world = new World();
   world.drawn(batch("P", 5));
   world.reset("P", 10);
@@ -80,7 +83,7 @@ t.test("finished runs of a series are kept apart", async (t) => {
   t.same(keys, ["m1/g/P///0000000000000000/0000000000000000", "m1/g/P///0000000000000000/0000000000000001"]);
 });
 
-t.test("a sweep deletes what has expired, some rows at a time, and starts again at the end", async (t) => {
+t.test("a sweep deletes expired keys in batches, and wraps around when it reaches the end", async (t) => {
   const world = new World();
   world.apply(seed({ retentionMs: 1000 }));
   for (const name of ["a", "b", "c", "d", "e"]) world.number("P", { idempotencyKey: name });
@@ -92,7 +95,7 @@ t.test("a sweep deletes what has expired, some rows at a time, and starts again 
   t.equal((await world.scan("m1/k/", "m1/k0")).length, 2);
 });
 
-t.test("a row that is replaced while the sweep reads stays", async (t) => {
+t.test("a sweep doesn't delete a row that is replaced while the sweep is running", async (t) => {
   const world = new World();
   world.apply(seed({ retentionMs: 1000 }));
   world.number("P", { idempotencyKey: "a" });
@@ -104,7 +107,7 @@ t.test("a row that is replaced while the sweep reads stays", async (t) => {
   t.match(world.drawn(draw("P", { idempotencyKey: "a" })), { replayed: true, messageId: replaced.messageId });
 });
 
-t.test("entry time that goes back is a broken invariant", (t) => {
+t.test("a log entry timestamp that goes backwards raises an invariant violation", (t) => {
   const world = new World();
   world.number("P");
   world.time -= 1;
@@ -116,7 +119,7 @@ interface Row {
   value: number;
 }
 
-t.test("a table keeps unflushed rows, however many rows pass through it", (t) => {
+t.test("a table's cache never evicts unflushed rows", (t) => {
   holds(
     t,
     fc.property(
@@ -150,7 +153,7 @@ t.test("a table keeps unflushed rows, however many rows pass through it", (t) =>
   t.end();
 });
 
-t.test("an hour that elapsed at a refused entry is remembered across a restart", async (t) => {
+t.test("time that elapsed before a rejected command still counts toward key expiry after a restart", async (t) => {
   const steady = new World();
   const shaken = new World();
   for (const world of [steady, shaken]) {
@@ -163,7 +166,7 @@ t.test("an hour that elapsed at a refused entry is remembered across a restart",
   t.same(await shaken.rows(), await steady.rows());
 });
 
-t.test("a cluster whose clock is centuries off draws nothing", (t) => {
+t.test("draws are rejected when the cluster clock is centuries off", (t) => {
   const world = new World();
   world.time = Date.UTC(9999, 0, 1);
   t.match(world.refused(draw("P")), { code: "NOT_EXECUTED", detail: /year 9999/ });

@@ -7,7 +7,7 @@ async function find(world: World, fullNumber: string, prefix?: string) {
   return answer.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
 }
 
-t.test("a full number leads to its draw: who, when, and for which document", async (t) => {
+t.test("looking up a full number returns who drew it, when, and for which document", async (t) => {
   const world = new World();
   world.configured("RE", { template: "%s-%04d-%05d", resetRule: "yearly" });
   world.drawn(batch("RE", 16));
@@ -30,17 +30,20 @@ t.test("a full number leads to its draw: who, when, and for which document", asy
   t.same(await find(world, "RE-2026-00017", "XY"), []);
 });
 
-t.test("numbers are found among many draws in one entry, after a restart, and whatever the step is", async (t) => {
-  const world = new World();
-  world.configured("P", { step: 10, start: 5 });
-  world.entry([draw("P"), draw("Q"), batch("P", 3), draw("P")]);
-  await world.restart();
-  t.same(await find(world, "P000025"), [{ prefix: "P", counter: 25, messageId: "2-2" }]);
-  t.same(await find(world, "P000045"), [{ prefix: "P", counter: 45, messageId: "2-3" }]);
-  t.same(await find(world, "P000024"), [], "it lies between two numbers");
-});
+t.test(
+  "a lookup finds a number among many draws in one log entry, even after a restart and with a custom step",
+  async (t) => {
+    const world = new World();
+    world.configured("P", { step: 10, start: 5 });
+    world.entry([draw("P"), draw("Q"), batch("P", 3), draw("P")]);
+    await world.restart();
+    t.same(await find(world, "P000025"), [{ prefix: "P", counter: 25, messageId: "2-2" }]);
+    t.same(await find(world, "P000045"), [{ prefix: "P", counter: 45, messageId: "2-3" }]);
+    t.same(await find(world, "P000024"), [], "it lies between two numbers");
+  },
+);
 
-t.test("if two sequences write the same text, both are returned unless a prefix is given", async (t) => {
+t.test("if two sequences issued the same full number, a lookup returns both unless a prefix is given", async (t) => {
   const world = new World();
   world.configured("1", { template: "1{SEQ:8}" });
   world.configured("10", { template: "10{SEQ:7}" });
@@ -56,22 +59,25 @@ t.test("if two sequences write the same text, both are returned unless a prefix 
   );
 });
 
-t.test("a number that a forced reset repeated has two draws, also when all happened in one entry", async (t) => {
-  const world = new World();
-  world.number("A");
-  world.entry([draw("A"), reset("A", 0, { force: true }), batch("A", 2), reset("A", 1, { force: true }), draw("A")]);
-  world.number("A");
-  t.same(
-    (await find(world, "A000002")).map(({ messageId }) => messageId),
-    ["2-0", "2-2", "2-4"],
-  );
-  t.same(
-    (await find(world, "A000001")).map(({ messageId }) => messageId),
-    ["1-0", "2-2"],
-  );
-});
+t.test(
+  "looking up a number reissued after a forced reset returns every draw, even within a single log entry",
+  async (t) => {
+    const world = new World();
+    world.number("A");
+    world.entry([draw("A"), reset("A", 0, { force: true }), batch("A", 2), reset("A", 1, { force: true }), draw("A")]);
+    world.number("A");
+    t.same(
+      (await find(world, "A000002")).map(({ messageId }) => messageId),
+      ["2-0", "2-2", "2-4"],
+    );
+    t.same(
+      (await find(world, "A000001")).map(({ messageId }) => messageId),
+      ["1-0", "2-2"],
+    );
+  },
+);
 
-t.test("numbers of earlier templates and of deleted sequences are found", async (t) => {
+t.test("a lookup finds numbers issued with an earlier template or by a deleted sequence", async (t) => {
   const world = new World();
   world.number("INV");
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
@@ -90,7 +96,7 @@ t.test("numbers of earlier templates and of deleted sequences are found", async 
   t.equal((await find(world, "INV000001")).length, 2, "what changes after the first search counts as well");
 });
 
-t.test("a site's number is found however its letters are composed", async (t) => {
+t.test("a lookup finds a number regardless of the Unicode normalization form of its site name", async (t) => {
   const world = new World();
   world.apply(configure("S", { template: "{SITE}/{SEQ:3}", scope: "site" }));
   world.number("S", { scope: { ...NOWHERE, site: "Köln" } });

@@ -16,7 +16,7 @@ function outcomesOf(world: World, index: number): unknown[] {
   );
 }
 
-t.test("the journal returns each command's original result, whatever happened later", async (t) => {
+t.test("the journal returns each command's original result, regardless of later commands", async (t) => {
   const kinds = new Map<string, number>();
   const history = fc.array(fc.tuple(arbitraryEntry, fc.constantFrom("go on", "go on", "restart", "reload")), {
     minLength: 1,
@@ -61,7 +61,7 @@ t.test("a number is reported in the format it was issued in, not the current one
   t.same(outcomesOf(world, 5), [replayed]);
 });
 
-t.test("every kind of refusal comes back as it was, word for word", async (t) => {
+t.test("every kind of rejection is read back from the journal with its exact original message", async (t) => {
   const world = new World();
   world.apply(seed({ autoCreate: false, keysMax: 0 }));
   world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", maximum: 3 });

@@ -25,7 +25,7 @@ function audit(world: World, prefix: string, more: { after?: string; limit?: num
   return ask(world, { kind: "audit", prefix, after: "", limit: 100, filter: {}, ...more });
 }
 
-t.test("every query reports an unused prefix as absent", async (t) => {
+t.test("every query returns 'absent' for an unknown prefix", async (t) => {
   const world = new World();
   t.same(await world.query({ kind: "status", prefix: "SG", scope: NOWHERE }), { kind: "absent" });
   t.same(await world.query({ kind: "definition", prefix: "SG" }), { kind: "absent" });
@@ -33,7 +33,7 @@ t.test("every query reports an unused prefix as absent", async (t) => {
   t.same(await world.query({ kind: "audit", prefix: "SG", after: "", limit: 1, filter: {} }), { kind: "absent" });
 });
 
-t.test("a status shows the current series' position and the total across all series", async (t) => {
+t.test("a status query returns the current series' counter and the total issued across all series", async (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly", step: 2 });
   t.match(await status(world, "INV"), {
@@ -68,7 +68,7 @@ t.test("a status shows the current series' position and the total across all ser
   });
 });
 
-t.test("a status shows no next number when there is none, or when it cannot be written", async (t) => {
+t.test("a status query omits the next number if the series is exhausted or a required site is missing", async (t) => {
   const world = new World();
   world.configured("P", { maximum: 1 });
   world.number("P");
@@ -80,7 +80,7 @@ t.test("a status shows no next number when there is none, or when it cannot be w
   t.match(await status(world, "S", { ...NOWHERE, site: "BR" }), { currentCounter: 0, nextFullNumber: "BR-1" });
 });
 
-t.test("a preview shows what draws then get, and draws nothing", async (t) => {
+t.test("a preview returns the upcoming numbers without consuming them", async (t) => {
   const world = new World();
   world.configured("P", { step: 5, maximum: 18 });
   world.number("P");
@@ -89,7 +89,7 @@ t.test("a preview shows what draws then get, and draws nothing", async (t) => {
   t.equal(world.number("P"), "P000006");
 });
 
-t.test("definitions come in pages by prefix, the newest state of each", async (t) => {
+t.test("definitions are paginated in prefix order, and each is listed at its latest version", async (t) => {
   const world = new World();
   for (const prefix of ["B", "A-1", "A", "A.1", "a", "A0"]) world.configured(prefix, {});
   await world.restart();
@@ -187,7 +187,7 @@ t.test("the audit trail lists who did what, in order, and omits commands that ha
   ]);
 });
 
-t.test("pages of the audit trail join without a gap or a repeat, across checkpoints", async (t) => {
+t.test("audit trail pagination neither skips nor repeats records, even across checkpoints", async (t) => {
   const world = new World();
   for (let entry = 0; entry < 70; entry++) {
     world.time += DAY_MS;
@@ -219,7 +219,7 @@ t.test("pages of the audit trail join without a gap or a repeat, across checkpoi
   }
 });
 
-t.test("filters return matching records, and a filter that matches nothing still terminates", async (t) => {
+t.test("audit filters return only matching records, and a search with no matches still terminates", async (t) => {
   const world = new World();
   const start = world.time;
   for (let entry = 0; entry < 600; entry++) {
@@ -246,30 +246,33 @@ t.test("filters return matching records, and a filter that matches nothing still
   t.same((await audit(world, "P", { filter: { clientId: "c2" }, after: "598-0" })).records, []);
 });
 
-t.test("a cursor that isn't a message id gives an empty page", async (t) => {
+t.test("an audit cursor that isn't a valid message id returns an empty page", async (t) => {
   const world = new World();
   world.number("P");
   t.same(await audit(world, "P", { after: "soon" }), { kind: "audit", records: [], next: undefined });
 });
 
-t.test("audit pages are read one at a time and in slices, so the node can do other work", async (t) => {
-  const world = new World();
-  for (let block = 0; block < 40; block++) world.entry(Array.from({ length: 20 }, () => draw("SG")));
-  let running = 0;
-  let pauses = 0;
-  const queries = world.queries(async () => {
-    pauses++;
-    running++;
-    t.equal(running, 1, "only one page is being read");
-    await new Promise((resolve) => setImmediate(resolve));
-    running--;
-  });
-  const page = () =>
-    queries.run({ kind: "audit", prefix: "SG", after: "", limit: 1000, filter: { clientId: "nobody" } }, world.time);
-  const answers = await Promise.all([page(), page(), page()]);
-  t.same(
-    answers.map((answer) => answer.kind === "audit" && answer.records.length),
-    [0, 0, 0],
-  );
-  t.ok(pauses >= 3 * 8, `${pauses} pauses in three reads of 800 commands`);
-});
+t.test(
+  "audit pages are read one at a time, yielding to the event loop so that the node can do other work",
+  async (t) => {
+    const world = new World();
+    for (let block = 0; block < 40; block++) world.entry(Array.from({ length: 20 }, () => draw("SG")));
+    let running = 0;
+    let pauses = 0;
+    const queries = world.queries(async () => {
+      pauses++;
+      running++;
+      t.equal(running, 1, "only one page is being read");
+      await new Promise((resolve) => setImmediate(resolve));
+      running--;
+    });
+    const page = () =>
+      queries.run({ kind: "audit", prefix: "SG", after: "", limit: 1000, filter: { clientId: "nobody" } }, world.time);
+    const answers = await Promise.all([page(), page(), page()]);
+    t.same(
+      answers.map((answer) => answer.kind === "audit" && answer.records.length),
+      [0, 0, 0],
+    );
+    t.ok(pauses >= 3 * 8, `${pauses} pauses in three reads of 800 commands`);
+  },
+);

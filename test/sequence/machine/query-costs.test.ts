@@ -27,7 +27,7 @@ async function worldOf(sequences: number): Promise<World> {
   return world;
 }
 
-t.test("a number search reads only sequences that could have written it, however many there are", async (t) => {
+t.test("a number lookup reads only the sequences that could have issued it, no matter how many exist", async (t) => {
   const question: Query = { kind: "number", fullNumber: "C7-0001", prefix: undefined };
   const [few, many] = [await readsFor(await worldOf(10), question), await readsFor(await worldOf(500), question)];
   t.match(few.answer, { numbers: [{ fullNumber: "C7-0001" }] });
@@ -35,14 +35,17 @@ t.test("a number search reads only sequences that could have written it, however
   t.equal(many.keys.length, few.keys.length);
 });
 
-t.test("the first new definition after a start is checked only against its neighbours", async (t) => {
-  const definitions = [{ ...defaultDefinition("C7-0", 0), template: "{PREFIX}{SEQ:3}" }];
-  const { keys, answer } = await readsFor(await worldOf(500), { kind: "sharedNumbers", definitions });
-  t.match(answer, { shared: [{ prefix: "C7-" }] });
-  t.same(keys, ["m1/formats"], "the definitions are read in pages");
-});
+t.test(
+  "after startup, the first overlap check for a new definition doesn't read every stored definition individually",
+  async (t) => {
+    const definitions = [{ ...defaultDefinition("C7-0", 0), template: "{PREFIX}{SEQ:3}" }];
+    const { keys, answer } = await readsFor(await worldOf(500), { kind: "sharedNumbers", definitions });
+    t.match(answer, { shared: [{ prefix: "C7-" }] });
+    t.same(keys, ["m1/formats"], "the definitions are read in pages");
+  },
+);
 
-t.test("a page of gaps reads each entry of the journal once", async (t) => {
+t.test("listing a page of gaps reads each journal entry only once", async (t) => {
   const world = new World();
   world.configured("P", {});
   const old = Array.from({ length: 300 }, (_, place) => takeOver("P", 2 * place + 2));
@@ -65,7 +68,7 @@ t.test("a page of gaps reads each entry of the journal once", async (t) => {
   );
 });
 
-t.test("concurrent number lookups share one read of their entry", async (t) => {
+t.test("concurrent lookups of numbers in the same log entry share a single read", async (t) => {
   const world = new World();
   world.entry(Array.from({ length: 100 }, () => draw("P")));
   await world.restart();
@@ -120,7 +123,7 @@ t.test("a number's current holder is found without reading all earlier holders",
   t.match(numbersIn(await readsFor(world, { ...question, drawsMost: 2 })), [{}, { draw: { documentRef: "last" } }]);
 });
 
-t.test("drawing released numbers skips reserved ones only once", async (t) => {
+t.test("draws from the reuse pool don't rescan reserved numbers each time", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse" });
   world.entry(Array.from({ length: 1000 }, (_, place) => reserve("P", DAY_MS + place)));
@@ -158,7 +161,7 @@ t.test("drawing released numbers skips reserved ones only once", async (t) => {
   t.equal(world.number("P"), "P000001");
 });
 
-t.test("a read is cancelled when its caller leaves, and queued reads proceed", async (t) => {
+t.test("a read is cancelled when its caller disconnects, and queued reads proceed", async (t) => {
   const world = new World();
   world.entry(Array.from({ length: 200 }, () => draw("P")));
   world.entry(Array.from({ length: 200 }, (_, place) => voided("P", place + 1)));
@@ -182,7 +185,7 @@ t.test("a read is cancelled when its caller leaves, and queued reads proceed", a
   t.ok(pauses > 4, "the node does other things in between");
 });
 
-t.test("an export page is cut when it grows too large, and the next page continues from there", async (t) => {
+t.test("an export page ends at the size limit, and the next page resumes where it stopped", async (t) => {
   const world = new World();
   const provenance = { principal: "a", clientId: "x".repeat(200), generatedBy: "", correlationId: "", requestId: "" };
   for (let entry = 0; entry < 20; entry++) world.entry(Array.from({ length: 100 }, () => draw("P", { provenance })));
@@ -200,35 +203,38 @@ t.test("an export page is cut when it grows too large, and the next page continu
   t.ok(lengths.length > 2 && Math.max(...lengths) < 400_000, lengths.join(" "));
 });
 
-t.test("a preview matches the next draw: released numbers first, and none if it would be rejected", async (t) => {
-  const world = new World();
-  world.configured("P", { gapPolicy: "reuse", maximum: 7 });
-  for (let count = 0; count < 5; count++) world.number("P");
-  for (const counter of [4, 2]) {
-    world.apply({
-      ...voided("P", counter),
-      kind: "release",
-      reservation: "",
-      fullNumber: "",
-      messageId: "",
-      reason: "not needed",
-    });
-  }
-  const scope = { site: "", partition: "", documentType: "" };
-  const preview = async () => {
-    const answer = await world.query({ kind: "preview", prefix: "P", scope, count: 9 });
-    return answer.kind === "preview" ? answer.fullNumbers : [];
-  };
-  const promised = await preview();
-  t.match(await world.query({ kind: "status", prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });
-  t.same(
-    promised.map(() => world.number("P")),
-    promised,
-  );
-  t.equal(promised.length, 4);
-  t.same(await preview(), []);
-  world.configured("P", { maximum: 9 });
-  t.equal((await preview()).length, 2);
-  world.configured("P", { isActive: false });
-  t.same(await preview(), []);
-});
+t.test(
+  "a preview matches the next draws: it lists released numbers first, and is empty if the draw would be rejected",
+  async (t) => {
+    const world = new World();
+    world.configured("P", { gapPolicy: "reuse", maximum: 7 });
+    for (let count = 0; count < 5; count++) world.number("P");
+    for (const counter of [4, 2]) {
+      world.apply({
+        ...voided("P", counter),
+        kind: "release",
+        reservation: "",
+        fullNumber: "",
+        messageId: "",
+        reason: "not needed",
+      });
+    }
+    const scope = { site: "", partition: "", documentType: "" };
+    const preview = async () => {
+      const answer = await world.query({ kind: "preview", prefix: "P", scope, count: 9 });
+      return answer.kind === "preview" ? answer.fullNumbers : [];
+    };
+    const promised = await preview();
+    t.match(await world.query({ kind: "status", prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });
+    t.same(
+      promised.map(() => world.number("P")),
+      promised,
+    );
+    t.equal(promised.length, 4);
+    t.same(await preview(), []);
+    world.configured("P", { maximum: 9 });
+    t.equal((await preview()).length, 2);
+    world.configured("P", { isActive: false });
+    t.same(await preview(), []);
+  },
+);

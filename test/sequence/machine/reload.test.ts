@@ -27,7 +27,7 @@ t.test("installing a snapshot discards all in-memory state", async (t) => {
   });
 });
 
-t.test("a machine that installed another's snapshot behaves identically", async (t) => {
+t.test("a state machine that installs a snapshot behaves identically to the one that created it", async (t) => {
   const entries = fc.array(arbitraryEntry, { maxLength: 12, size: "max" });
   const property = fc.asyncProperty(entries, entries, entries, async (behind, ahead, later) => {
     const one = new World();
@@ -49,41 +49,38 @@ t.test("a machine that installed another's snapshot behaves identically", async 
   t.pass("in 60 histories");
 });
 
-t.test(
-  "reading a page of the audit trail continues, and stays correct, when a snapshot is installed midway",
-  async (t) => {
-    const world = new World();
-    const other = new World();
-    for (let block = 0; block < 60; block++) {
-      const commands = Array.from({ length: 20 }, () => draw("SG"));
-      if (block < 40) world.entry(commands);
-      other.entry(commands);
-      if (block === 50) other.configured("SG", { template: "N-{SEQ}" });
-    }
-    let pauses = 0;
-    const queries = world.queries(async () => {
-      pauses++;
-      if (pauses === 3) await world.install(other);
-    });
-    const ask = (after: string) => queries.run({ kind: "audit", prefix: "SG", after, limit: 1000, filter: {} }, 0);
-    const records: AuditRecord[] = [];
-    for (let after: string | undefined = ""; after !== undefined; ) {
-      const answer = await ask(after);
-      if (answer.kind !== "audit") throw new Error(answer.kind);
-      records.push(...answer.records);
-      after = answer.next;
-    }
-    const drawn = records.filter(({ kind }) => kind === "drawn");
-    t.same(
-      drawn.map(({ ranges }) => ranges?.[0]?.first),
-      Array.from({ length: 1200 }, (_, place) => place + 1),
-    );
-    t.equal(drawn[0]?.firstFullNumber, "SG000001");
-    t.equal(drawn.at(-1)?.firstFullNumber, "N-1200");
-  },
-);
+t.test("an audit trail read returns correct results when a snapshot is installed partway through", async (t) => {
+  const world = new World();
+  const other = new World();
+  for (let block = 0; block < 60; block++) {
+    const commands = Array.from({ length: 20 }, () => draw("SG"));
+    if (block < 40) world.entry(commands);
+    other.entry(commands);
+    if (block === 50) other.configured("SG", { template: "N-{SEQ}" });
+  }
+  let pauses = 0;
+  const queries = world.queries(async () => {
+    pauses++;
+    if (pauses === 3) await world.install(other);
+  });
+  const ask = (after: string) => queries.run({ kind: "audit", prefix: "SG", after, limit: 1000, filter: {} }, 0);
+  const records: AuditRecord[] = [];
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const answer = await ask(after);
+    if (answer.kind !== "audit") throw new Error(answer.kind);
+    records.push(...answer.records);
+    after = answer.next;
+  }
+  const drawn = records.filter(({ kind }) => kind === "drawn");
+  t.same(
+    drawn.map(({ ranges }) => ranges?.[0]?.first),
+    Array.from({ length: 1200 }, (_, place) => place + 1),
+  );
+  t.equal(drawn[0]?.firstFullNumber, "SG000001");
+  t.equal(drawn.at(-1)?.firstFullNumber, "N-1200");
+});
 
-t.test("status, preview and definitions are those of the installed snapshot at once", async (t) => {
+t.test("status, preview and definition queries reflect an installed snapshot immediately", async (t) => {
   const world = new World();
   const other = new World();
   for (const each of [world, other]) each.drawn(batch("SG", 5));
@@ -102,7 +99,7 @@ t.test("status, preview and definitions are those of the installed snapshot at o
   });
 });
 
-t.test("a sweep in progress deletes nothing that is live in the installed snapshot", async (t) => {
+t.test("a sweep that overlaps a snapshot install doesn't delete keys that are live in the snapshot", async (t) => {
   const world = new World();
   const other = new World();
   for (const each of [world, other]) {

@@ -21,7 +21,7 @@ const entry = fc.oneof(
   },
 );
 
-t.test("a node with warm caches decides and writes the same as a freshly started one", async (t) => {
+t.test("a node with warm caches produces the same results and rows as a freshly restarted node", async (t) => {
   const steps = fc.tuple(entry, fc.constantFrom("nothing", "nothing", "checkpoint"));
   const property = fc.asyncProperty(fc.array(steps, { maxLength: 25, size: "max" }), async (history) => {
     const steady = new World();

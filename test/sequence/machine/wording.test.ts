@@ -23,29 +23,35 @@ async function play(level: number) {
   return { details, stored: { journal: journalLink(world.state, world.index), rows: await world.rows() } };
 }
 
-t.test("rewording changes what callers read, but neither the journal's hash nor any row", async (t) => {
+t.test("rewording error messages changes responses, but not the journal hash or any stored row", async (t) => {
   const [before, after] = [await play(9), await reworded(() => play(9))];
   t.ok(new Set(before.details).size > 20, "many different refusals");
   t.ok(after.details.every((detail) => detail.startsWith("Sorry: ")));
   t.same(after.stored, before.stored);
 });
 
-t.test("below level 9, refusals keep their frozen wording", async (t) => {
-  t.same(await reworded(() => play(8)), await play(8));
-});
+t.test(
+  "before feature level 9, rejections keep their original wording even if the messages are reworded",
+  async (t) => {
+    t.same(await reworded(() => play(8)), await play(8));
+  },
+);
 
-t.test("a stored sentence keeps its wording, and a stored id gets today's", async (t) => {
-  const world = new World();
-  world.level = 8;
-  world.apply(draw("A", { count: 0 }));
-  world.level = 9;
-  world.apply(reset("B", 1));
-  const details = await reworded(async () =>
-    [1, 2].flatMap((index) =>
-      (readJournal(world.state, index)?.commands ?? []).map(({ payload, record }) =>
-        world.machine.outcomeOf(payload, record, { index, ordinal: 0, time: world.time }),
+t.test(
+  "a rejection stored as text keeps its wording, while one stored as a message id uses the current wording",
+  async (t) => {
+    const world = new World();
+    world.level = 8;
+    world.apply(draw("A", { count: 0 }));
+    world.level = 9;
+    world.apply(reset("B", 1));
+    const details = await reworded(async () =>
+      [1, 2].flatMap((index) =>
+        (readJournal(world.state, index)?.commands ?? []).map(({ payload, record }) =>
+          world.machine.outcomeOf(payload, record, { index, ordinal: 0, time: world.time }),
+        ),
       ),
-    ),
-  );
-  t.match(details, [{ detail: /^count must be an integer from 1 to 1000000$/ }, { detail: /^Sorry: .* B/ }]);
-});
+    );
+    t.match(details, [{ detail: /^count must be an integer from 1 to 1000000$/ }, { detail: /^Sorry: .* B/ }]);
+  },
+);

@@ -12,7 +12,7 @@ function inZone(prefix: string, timeZone: string, zoneTransitions: Definition["z
   return { ...defaultDefinition(prefix, 1_700_000_000_000), timeZone, zoneTransitions, daysAhead: 7, seriesCode: "S" };
 }
 
-test("definitions of one time zone share its table, and are read whole", async (t) => {
+test("decoded definitions with the same time zone share one transition table and lose no fields", async (t) => {
   const zones = new SharedZones();
   const definitions = ["A", "B", "C"].map((prefix) => inZone(prefix, "Europe/Berlin", BERLIN));
   const read = definitions.map((definition) => zones.decode(encodeDefinition(definition)));
@@ -20,7 +20,7 @@ test("definitions of one time zone share its table, and are read whole", async (
   t.equal(new Set(read.map(({ zoneTransitions }) => zoneTransitions)).size, 1);
 });
 
-test("a table that changed under its name is read anew", async (t) => {
+test("a cached time zone table isn't reused if the zone's transitions have changed", async (t) => {
   const zones = new SharedZones();
   const tables = [BERLIN, BERLIN.slice(0, 150), [...BERLIN, { from: 9_000_000_000_000, offsetSeconds: 0 }], []];
   for (const table of [...tables, ...tables]) {

@@ -23,14 +23,14 @@ function note({ books, isAbandoned, judgedQueries }: LifeRun): void {
   }
 }
 
-t.test("random lives of sequences agree with the ledger", async (t) => {
+t.test("randomly generated sequence histories match the reference model", async (t) => {
   const failure = await playLives({ seed: 1, count: LIVES, shrinks: true, onLife: note });
   if (failure !== undefined) t.fail(failure);
   t.ok(total.abandoned < LIVES / 10, "few lives end early, in a fault of an older level");
   t.ok(total.open < total.verdicts * 0.03, `${total.open} of ${total.verdicts} verdicts accept either outcome`);
 });
 
-t.test("the lives use every command and query, directly and through REST", async (t) => {
+t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {
   const wanted = [...Object.keys(COMMANDS), ...Object.keys(QUERY_JUDGES), "direct", "REST"];
   t.same(
     wanted.filter((name) => !produced.has(name)),
@@ -39,7 +39,7 @@ t.test("the lives use every command and query, directly and through REST", async
   );
 });
 
-t.test("the generator has values for every setting and profile", async (t) => {
+t.test("the generator covers every setting and country profile", async (t) => {
   const changes = [...FORMATS, ...CHANGES, ...PROFILED];
   const known = new Set(changes.flatMap((change) => [...Object.keys(change), change.profile]));
   const missing = [...SETTING_NAMES, ...PROFILE_NAMES].filter((name) => !known.has(name));

@@ -20,7 +20,7 @@ function restored(): World {
   return world;
 }
 
-t.test("from level 6, importing an older list fills the numbers that a newer list skipped", async (t) => {
+t.test("at feature level 6 and above, importing older numbers fills the gaps left by an earlier import", async (t) => {
   const world = new World();
   world.level = 5;
   world.configured("A", PLAIN);
@@ -39,20 +39,23 @@ t.test("from level 6, importing an older list fills the numbers that a newer lis
   t.equal(world.number("A"), "A-107");
 });
 
-t.test("after a restore, the full list returns the lost numbers to their documents", async (t) => {
-  const world = restored();
-  const list = [1, 2, 3, 4, 5].map((counter) => takeOver("A", counter, { documentRef: `b${counter}` }));
-  t.equal(world.number("A"), "A-14");
-  t.match(
-    world.entry(list).results,
-    [true, true, true, false, false].map((repeated) => ({ repeated })),
-  );
-  t.equal(world.number("A", { documentRef: "b4" }), "A-4");
-  t.same(await gapsOf(world), ["6-13 skipped"]);
-  t.match(world.refused(takeOver("A", 4, { documentRef: "b6" })), { field: "documentRef" });
-  t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { ...CONFLICT, field: "first" });
-  t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 already has the number A-4/ });
-});
+t.test(
+  "after a restore from backup, importing the full list of issued numbers reassigns lost numbers to their documents",
+  async (t) => {
+    const world = restored();
+    const list = [1, 2, 3, 4, 5].map((counter) => takeOver("A", counter, { documentRef: `b${counter}` }));
+    t.equal(world.number("A"), "A-14");
+    t.match(
+      world.entry(list).results,
+      [true, true, true, false, false].map((repeated) => ({ repeated })),
+    );
+    t.equal(world.number("A", { documentRef: "b4" }), "A-4");
+    t.same(await gapsOf(world), ["6-13 skipped"]);
+    t.match(world.refused(takeOver("A", 4, { documentRef: "b6" })), { field: "documentRef" });
+    t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { ...CONFLICT, field: "first" });
+    t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 already has the number A-4/ });
+  },
+);
 
 t.test("after a restore, an import can't claim a number that Folio has drawn since", async (t) => {
   const world = restored();
@@ -75,7 +78,7 @@ t.test("after a restore, an import can't claim a number that Folio has drawn sin
   );
 });
 
-t.test("an import that extends past the safety distance advances the counter", async (t) => {
+t.test("after a restore, importing numbers beyond the safety margin advances the counter", async (t) => {
   const world = restored();
   t.match(world.apply(takeOver("A", 1, { count: 15 })), { count: 12 });
   t.match(world.apply(takeOver("A", 18, { behind: 15 })), { count: 1 });
@@ -83,13 +86,13 @@ t.test("an import that extends past the safety distance advances the counter", a
   t.equal(world.number("A"), "A-19");
 });
 
-t.test("a released number does not count as imported, since it may be drawn again", async (t) => {
+t.test("importing a released number is rejected, because it may be drawn again", async (t) => {
   const world = restored();
   world.apply(release({ prefix: "A", counter: 2 }));
   t.match(world.refused(takeOver("A", 1, { count: 5 })).detail, /^A-2 is in the import list, but was released/);
 });
 
-t.test("an import doesn't fill numbers that another series or epoch may have issued", async (t) => {
+t.test("an import is rejected if another series or epoch may have issued its numbers", async (t) => {
   const floored = new World();
   floored.configured("A", { template: "{PREFIX}{YYYY}-{SEQ}" });
   floored.apply(batch("A", 5));
@@ -118,7 +121,7 @@ t.test("an import can fill gaps in a re-created sequence, and validation reports
   });
 });
 
-t.test("importing a number that isn't aligned with a run's step is rejected", async (t) => {
+t.test("importing a number that isn't aligned with the step of an existing range is rejected", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10, step: 10 });
   world.apply(takeOver("A", 50, { count: 2 }));
@@ -127,17 +130,20 @@ t.test("importing a number that isn't aligned with a run's step is rejected", as
   t.same(await gapsOf(world), ["10-10 skipped", "40-40 skipped"]);
 });
 
-t.test("at the limit of filled ranges, only an import that adds a range is rejected", async (t) => {
-  const world = new World();
-  world.configured("A", PLAIN);
-  world.reset("A", 100_000);
-  world.entry(Array.from({ length: FILLS_MAX }, (_, place) => takeOver("A", 2 * place + 1)));
-  await world.restart();
-  t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
-  t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });
-  t.match(world.apply(takeOver("A", 1, { count: 4 })), { count: 2 }, "2 and 4 extend the ranges before them");
-  t.equal(world.number("A"), "A-100001");
-});
+t.test(
+  "when the limit on filled ranges is reached, only imports that would add a new range are rejected",
+  async (t) => {
+    const world = new World();
+    world.configured("A", PLAIN);
+    world.reset("A", 100_000);
+    world.entry(Array.from({ length: FILLS_MAX }, (_, place) => takeOver("A", 2 * place + 1)));
+    await world.restart();
+    t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
+    t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });
+    t.match(world.apply(takeOver("A", 1, { count: 4 })), { count: 2 }, "2 and 4 extend the ranges before them");
+    t.equal(world.number("A"), "A-100001");
+  },
+);
 
 /** Step 10. The document a has A-25, and A-20 is imported. */
 function offStep(level: number): World {
@@ -151,7 +157,7 @@ function offStep(level: number): World {
   return world;
 }
 
-t.test("an import can't insert a number between two consecutive numbers of a larger step", async (t) => {
+t.test("an import can't insert a number between two consecutive numbers when the step is greater than 1", async (t) => {
   const world = offStep(7);
   for (const command of [takeOver("A", 30), takeOver("A", 15), takeOver("A", 22, { count: 2 })]) {
     t.match(world.refused(command), { code: "CONFLICT", detail: /would lie between two numbers/ });
@@ -160,31 +166,37 @@ t.test("an import can't insert a number between two consecutive numbers of a lar
   t.equal(world.number("A", { documentRef: "a" }), "A-25");
 });
 
-t.test("a number that a level 6 import made unreachable is found again with its document", async (t) => {
-  const world = offStep(6);
-  t.match(world.apply(takeOver("A", 30)), { repeated: false });
-  t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
-  world.level = 7;
-  world.apply(voided("A", 30));
-  t.equal(world.number("A", { documentRef: "a" }), "A-25");
-  t.match(world.apply(voided("A", 25)), { kind: "voided" });
-  t.equal(world.number("A", { documentRef: "a" }), "A-110");
-  const validation = await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 });
-  t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
-});
+t.test(
+  "a number made unreachable by an import at feature level 6 is found with its document after the upgrade",
+  async (t) => {
+    const world = offStep(6);
+    t.match(world.apply(takeOver("A", 30)), { repeated: false });
+    t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
+    world.level = 7;
+    world.apply(voided("A", 30));
+    t.equal(world.number("A", { documentRef: "a" }), "A-25");
+    t.match(world.apply(voided("A", 25)), { kind: "voided" });
+    t.equal(world.number("A", { documentRef: "a" }), "A-110");
+    const validation = await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 });
+    t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
+  },
+);
 
-t.test("releasing an off-step number leaves its neighbours in the reuse pool", async (t) => {
-  const world = new World();
-  world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
-  world.level = 6;
-  for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
-  world.level = 7;
-  for (const counter of [10, 20, 30, 15]) world.apply(release({ prefix: "A", counter }));
-  t.same(
-    [1, 2, 3, 4, 5].map(() => world.number("A")),
-    ["A-10", "A-15", "A-20", "A-30", "A-40"],
-  );
-});
+t.test(
+  "releasing a number that isn't aligned with the step keeps the adjacent numbers in the reuse pool",
+  async (t) => {
+    const world = new World();
+    world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
+    world.level = 6;
+    for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
+    world.level = 7;
+    for (const counter of [10, 20, 30, 15]) world.apply(release({ prefix: "A", counter }));
+    t.same(
+      [1, 2, 3, 4, 5].map(() => world.number("A")),
+      ["A-10", "A-15", "A-20", "A-30", "A-40"],
+    );
+  },
+);
 
 t.test("importing numbers that Folio drew after a reset is rejected unless the documents match", async (t) => {
   const world = new World();
@@ -201,7 +213,7 @@ t.test("importing numbers that Folio drew after a reset is rejected unless the d
   t.match(world.apply(list), { count: 2 }, "as it was decided at level 6");
 });
 
-t.test("a void number can only be re-imported for its original document", async (t) => {
+t.test("a voided number can be re-imported only for its original document", async (t) => {
   const world = restored();
   world.apply(takeOver("A", 4, { documentRef: "b4" }));
   for (const counter of [3, 4]) {
@@ -240,22 +252,25 @@ function cutPool(more: { readonly date?: string }): World {
   return world;
 }
 
-t.test("a reuse pool that level 6 split off-step leaves gaps, and draws continue", async (t) => {
-  const world = cutPool({ date: "2026-11-01" });
-  t.same([world.number("A"), world.number("A")], ["A-15", "A-40"]);
-  world.apply(voided("A", 20));
-  await world.restart();
-  t.match(await world.query({ kind: "status", prefix: "A", scope: NOWHERE }), { released: 2 });
-});
+t.test(
+  "draws continue from a reuse pool that was split at a misaligned number at feature level 6, leaving gaps",
+  async (t) => {
+    const world = cutPool({ date: "2026-11-01" });
+    t.same([world.number("A"), world.number("A")], ["A-15", "A-40"]);
+    world.apply(voided("A", 20));
+    await world.restart();
+    t.match(await world.query({ kind: "status", prefix: "A", scope: NOWHERE }), { released: 2 });
+  },
+);
 
-t.test("a released number that level 6 dropped from the reuse pool can be voided", async (t) => {
+t.test("a released number that was dropped from the reuse pool at feature level 6 can still be voided", async (t) => {
   const world = cutPool({});
   t.match(world.apply(voided("A", 15)), { kind: "voided" });
   await world.restart();
   t.equal(world.number("A"), "A-10");
 });
 
-t.test("a gap keeps its reason when a number before it is imported after `start` has changed", async (t) => {
+t.test("a gap keeps its recorded reason when `start` is changed and a lower number is then imported", async (t) => {
   const skippedAgain = async (before: number, after: number) => {
     const world = new World();
     world.level = before;
@@ -272,7 +287,7 @@ t.test("a gap keeps its reason when a number before it is imported after `start`
   t.same(await skippedAgain(6, 7), { first: 2, last: 3 }, "as it was decided at level 7");
 });
 
-t.test("a reset lists the numbers that it skips below a raised `start`", async (t) => {
+t.test("after `start` is raised, numbers below it that a reset skips are still listed as gaps", async (t) => {
   const gapsAt = (level: number) => {
     const world = new World();
     world.level = level;
@@ -287,7 +302,7 @@ t.test("a reset lists the numbers that it skips below a raised `start`", async (
   t.same(await gapsAt(7), ["1-7 skipped"], "as it was decided at level 7");
 });
 
-t.test("resets of a sequence that was deleted and created again skip nothing below `start`", async (t) => {
+t.test("in a deleted and re-created sequence, resets don't record numbers below `start` as skipped", async (t) => {
   const gapsAt = async (level: number) => {
     const world = new World();
     world.level = level;
@@ -302,7 +317,7 @@ t.test("resets of a sequence that was deleted and created again skip nothing bel
   t.same(await gapsAt(7), [0, ["100-108 skipped"]], "level 7 still records too many, but they aren't listed");
 });
 
-t.test("a number is found even if its batch spans a reset that was undone", async (t) => {
+t.test("a lookup finds a number even if its batch spans a reset that was undone", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10 });
   for (const value of [10, 8]) world.reset("A", value);
@@ -313,48 +328,57 @@ t.test("a number is found even if its batch spans a reset that was undone", asyn
   t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "also after a forced reset");
 });
 
-t.test("after a reset that skipped nothing, an import reports the gap up to the first number", async (t) => {
-  const gapsAt = (level: number) => {
+t.test(
+  "after a reset that skipped no numbers, importing a lower number reports the whole gap up to the first draw",
+  async (t) => {
+    const gapsAt = (level: number) => {
+      const world = new World();
+      world.level = level;
+      world.configured("A", { ...PLAIN, start: 20, step: 2 });
+      world.reset("A", 19);
+      t.equal(world.number("A"), "A-21");
+      world.apply(takeOver("A", 11));
+      return gapsOf(world);
+    };
+    t.same(await gapsAt(8), ["13-19 skipped"]);
+    t.same(await gapsAt(7), ["13-17 skipped"], "as it was decided at level 7");
+  },
+);
+
+t.test(
+  "at feature level 7, a series' first reset writes the same row as the release that introduced that level",
+  async (t) => {
     const world = new World();
-    world.level = level;
-    world.configured("A", { ...PLAIN, start: 20, step: 2 });
-    world.reset("A", 19);
-    t.equal(world.number("A"), "A-21");
-    world.apply(takeOver("A", 11));
-    return gapsOf(world);
-  };
-  t.same(await gapsAt(8), ["13-19 skipped"]);
-  t.same(await gapsAt(7), ["13-17 skipped"], "as it was decided at level 7");
-});
+    world.level = 7;
+    world.configured("A", { ...PLAIN, step: 10 });
+    world.reset("A", 45);
+    const rows = await world.rows();
+    // The dated range begins at -8, one above the counter before the first draw.
+    t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
+  },
+);
 
-t.test("the first reset at level 7 writes the same row as the level 7 release did", async (t) => {
-  const world = new World();
-  world.level = 7;
-  world.configured("A", { ...PLAIN, step: 10 });
-  world.reset("A", 45);
-  const rows = await world.rows();
-  // The dated range begins at -8, one above the counter before the first draw.
-  t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
-});
+t.test(
+  "a misaligned number within a range imported at feature level 6 is never reported as already imported",
+  async (t) => {
+    const importAt = (level: number) => {
+      const world = new World();
+      world.level = 6;
+      world.configured("A", PLAIN);
+      world.apply(batch("A", 2));
+      world.configured("A", { step: 10 });
+      world.reset("A", 47);
+      world.apply(takeOver("A", 0, { count: 3, expectedVersion: 2 }));
+      world.level = level;
+      world.reset("A", 147, { mayBeIssued: true });
+      return world.apply(takeOver("A", 1, { count: 2, expectedVersion: 2 }));
+    };
+    t.match(importAt(8), { code: "CONFLICT", detail: /^A-11 lies between two steps/ });
+    t.match(importAt(7), { repeated: true }, "as it was decided at level 7");
+  },
+);
 
-t.test("an off-step number inside a level 6 import is never reported as already imported", async (t) => {
-  const importAt = (level: number) => {
-    const world = new World();
-    world.level = 6;
-    world.configured("A", PLAIN);
-    world.apply(batch("A", 2));
-    world.configured("A", { step: 10 });
-    world.reset("A", 47);
-    world.apply(takeOver("A", 0, { count: 3, expectedVersion: 2 }));
-    world.level = level;
-    world.reset("A", 147, { mayBeIssued: true });
-    return world.apply(takeOver("A", 1, { count: 2, expectedVersion: 2 }));
-  };
-  t.match(importAt(8), { code: "CONFLICT", detail: /^A-11 lies between two steps/ });
-  t.match(importAt(7), { repeated: true }, "as it was decided at level 7");
-});
-
-t.test("a lookup finds a filled number in an epoch that has drawn and skipped nothing", async (t) => {
+t.test("a lookup finds an imported number in an epoch with no draws or skipped numbers", async (t) => {
   const world = new World();
   world.configured("A", PLAIN);
   world.reset("A", 7);

@@ -4,28 +4,31 @@ import { draw, release, takeOver, World } from "../world.js";
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
 const LAST_YEAR = { documentDate: "2025-12-31" };
 
-t.test("a series continues after its imported numbers, and knows their documents", async (t) => {
-  const world = new World();
-  world.configured("INV", YEARLY);
-  t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, count: 3 })), { kind: "takenOver", repeated: false });
-  t.match(world.apply(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 })), { repeated: false });
-  t.match(world.apply(takeOver("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 })), {
-    skipped: { first: 5, last: 6 },
-  });
-  await world.restart();
-  t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-4" }), "INV2025-0004");
-  t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-8" }), "INV2025-0008");
-  t.equal(world.number("INV"), "INV2026-0001");
+t.test(
+  "after an import, numbering continues from the last imported number, and imported documents keep their numbers",
+  async (t) => {
+    const world = new World();
+    world.configured("INV", YEARLY);
+    t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, count: 3 })), { kind: "takenOver", repeated: false });
+    t.match(world.apply(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 })), { repeated: false });
+    t.match(world.apply(takeOver("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 })), {
+      skipped: { first: 5, last: 6 },
+    });
+    await world.restart();
+    t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-4" }), "INV2025-0004");
+    t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-8" }), "INV2025-0008");
+    t.equal(world.number("INV"), "INV2026-0001");
 
-  const found = await world.query({ kind: "number", fullNumber: "INV2025-0002", prefix: "INV" });
-  t.match(found, {
-    numbers: [{ state: "issued", draw: { kind: "takenOver", reason: "from the old system", count: 3 } }],
-  });
-  const gaps = await world.query({ kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["skipped"] });
-  t.match(gaps, {
-    gaps: [{ period: "2025", first: 5, last: 6, changes: [{ kind: "takenOver", documentRef: "order-7" }] }],
-  });
-});
+    const found = await world.query({ kind: "number", fullNumber: "INV2025-0002", prefix: "INV" });
+    t.match(found, {
+      numbers: [{ state: "issued", draw: { kind: "takenOver", reason: "from the old system", count: 3 } }],
+    });
+    const gaps = await world.query({ kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["skipped"] });
+    t.match(gaps, {
+      gaps: [{ period: "2025", first: 5, last: 6, changes: [{ kind: "takenOver", documentRef: "order-7" }] }],
+    });
+  },
+);
 
 t.test("importing the same numbers again changes nothing", (t) => {
   const world = new World();
@@ -78,31 +81,37 @@ t.test("imported numbers of any date don't block chronological draws", (t) => {
   t.end();
 });
 
-t.test("a document's numbers from before a new series don't vouch for the same counters in it", async (t) => {
-  const world = new World();
-  world.configured("A", { template: "OLD-{SEQ}" });
-  t.match(world.apply(takeOver("A", 1, { count: 3, documentRef: "x" })), { kind: "takenOver" });
-  world.configured("A", { template: "NEW-{SEQ}" });
-  world.reset("A", 0);
-  t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
-  const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
-  t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to y");
-});
+t.test(
+  "a document's numbers from a previous series don't let it import the same counter values into a new series",
+  async (t) => {
+    const world = new World();
+    world.configured("A", { template: "OLD-{SEQ}" });
+    t.match(world.apply(takeOver("A", 1, { count: 3, documentRef: "x" })), { kind: "takenOver" });
+    world.configured("A", { template: "NEW-{SEQ}" });
+    world.reset("A", 0);
+    t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
+    const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
+    t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to y");
+  },
+);
 
-t.test("after a restore, a list may repeat a released import together with the drawn numbers after it", async (t) => {
-  const world = new World();
-  world.configured("A", { template: "A-{SEQ}" });
-  world.apply(takeOver("A", 1, { count: 2 }));
-  world.number("A");
-  world.reset("A", 13, { mayBeIssued: true });
-  const list = takeOver("A", 1, { count: 3 });
-  world.apply(release({ prefix: "A", counter: 2 }));
-  t.match(world.apply(list), { kind: "takenOver", repeated: true });
-  world.apply(release({ prefix: "A", counter: 3 }));
-  t.match(world.apply(list), { code: "CONFLICT", detail: /^A-3 / }, "but not a released draw");
-});
+t.test(
+  "after a restore, re-importing a range succeeds if an imported number was released, but not if a drawn one was",
+  async (t) => {
+    const world = new World();
+    world.configured("A", { template: "A-{SEQ}" });
+    world.apply(takeOver("A", 1, { count: 2 }));
+    world.number("A");
+    world.reset("A", 13, { mayBeIssued: true });
+    const list = takeOver("A", 1, { count: 3 });
+    world.apply(release({ prefix: "A", counter: 2 }));
+    t.match(world.apply(list), { kind: "takenOver", repeated: true });
+    world.apply(release({ prefix: "A", counter: 3 }));
+    t.match(world.apply(list), { code: "CONFLICT", detail: /^A-3 / }, "but not a released draw");
+  },
+);
 
-t.test("a document's batch doesn't vouch for a list with the same ends and another step", async (t) => {
+t.test("an import is rejected if it has the same bounds as the document's batch but a different step", async (t) => {
   const world = new World();
   world.configured("A", { template: "A-{SEQ}", step: 2 });
   world.drawn(draw("A", { count: 2, batch: true, documentRef: "x" }));

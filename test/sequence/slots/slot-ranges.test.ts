@@ -24,7 +24,7 @@ const replacement = fc.record({
   isRemoval: fc.boolean(),
 });
 
-t.test("replacing slots changes those within the bounds and no others, whatever the steps", async (t) => {
+t.test("replacing a range of slots affects only the slots within its bounds, for any step size", async (t) => {
   const property = fc.property(fc.array(replacement, { maxLength: 30 }), (replacements) => {
     const ranges: Labelled[] = [];
     for (const { first, count, step, label, isRemoval } of replacements) {

@@ -31,7 +31,7 @@ function reserved(world: World, limitMs = 1000, more: Parameters<typeof reserve>
 
 const rangesOf = (result: CommandResult) => ("ranges" in result ? result.ranges : result);
 
-t.test("the lowest released number is handed out first under `reuse`, and stays a gap under `keep`", (t) => {
+t.test("released numbers are reissued lowest first under the `reuse` gap policy, and remain gaps under `keep`", (t) => {
   for (const gapPolicy of ["reuse", "keep"]) {
     const world = new World();
     world.configured("INV", { gapPolicy });
@@ -55,7 +55,7 @@ t.test("a contiguous batch skips released numbers; a non-contiguous one uses the
   t.end();
 });
 
-t.test("a release clears document and key replays, so the same request draws again", (t) => {
+t.test("after a number is released, a request with the same document and idempotency key draws a new number", (t) => {
   const world = reusing();
   const request = draw("INV", { documentRef: "SO-1", idempotencyKey: "k" });
   t.same(fullNumbers(world.drawn(request)), ["INV000001"]);
@@ -67,7 +67,7 @@ t.test("a release clears document and key replays, so the same request draws aga
   t.end();
 });
 
-t.test("a partly released batch is no longer replayed, and the error names the released part", (t) => {
+t.test("retrying a partly released batch is rejected, and the error lists the released numbers", (t) => {
   const world = reusing();
   const request = batch("INV", 3, { documentRef: "SO-1", idempotencyKey: "k", contiguous: false });
   world.drawn(request);
@@ -83,7 +83,7 @@ t.test("a partly released batch is no longer replayed, and the error names the r
   t.end();
 });
 
-t.test("releasing a number by its draw doesn't affect a later holder", (t) => {
+t.test("a release that names the original draw doesn't affect a later holder of the same number", (t) => {
   const world = reusing();
   const first = world.drawn(draw("INV"));
   const mine = release({ prefix: "INV", counter: 1, messageId: first.messageId });
@@ -94,7 +94,7 @@ t.test("releasing a number by its draw doesn't affect a later holder", (t) => {
   t.end();
 });
 
-t.test("void is final, and a confirmed number is never released", (t) => {
+t.test("a voided number can't be released or confirmed, and a confirmed number can't be released", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 2));
   world.apply(voided("INV", 1));
@@ -108,7 +108,7 @@ t.test("void is final, and a confirmed number is never released", (t) => {
   t.end();
 });
 
-t.test("numbers that were skipped or never drawn can't be settled", (t) => {
+t.test("numbers that were skipped or never drawn can't be released", (t) => {
   const world = reusing();
   world.drawn(draw("INV"));
   world.reset("INV", 5);
@@ -119,7 +119,7 @@ t.test("numbers that were skipped or never drawn can't be settled", (t) => {
   t.end();
 });
 
-t.test("an expired reservation returns its numbers by the next draw, regardless of sweeps", (t) => {
+t.test("an expired reservation's numbers are available to the next draw without waiting for a sweep", (t) => {
   const world = reusing();
   const { messageId, expiresAt } = reserved(world, 1000, { count: 2 });
   t.equal(expiresAt, world.time + 1000);
@@ -147,7 +147,7 @@ t.test("setting the cluster's clock back doesn't revive an expired reservation",
   t.end();
 });
 
-t.test("a reservation is confirmed for a document, which has its numbers from then on", (t) => {
+t.test("confirming a reservation for a document assigns the reserved numbers to that document", (t) => {
   const world = reusing();
   const { messageId } = reserved(world);
   const request = confirm({ prefix: "INV", reservation: messageId, documentRef: "SO-1" });
@@ -160,7 +160,7 @@ t.test("a reservation is confirmed for a document, which has its numbers from th
   t.end();
 });
 
-t.test("a batch is confirmed and released number by number, by counter or full number", (t) => {
+t.test("numbers in a reserved batch can be confirmed or released individually, by counter or by full number", (t) => {
   const world = reusing();
   const { messageId: reservation } = reserved(world, 1000, { count: 4 });
   t.same(rangesOf(world.apply(confirm({ prefix: "INV", reservation, counter: 1, documentRef: "SO-1" }))), [
@@ -179,23 +179,26 @@ t.test("a batch is confirmed and released number by number, by counter or full n
   t.end();
 });
 
-t.test("late numbers are gap-free and chronological, though some documents are abandoned", (t) => {
-  const world = reusing();
-  const tickets = Array.from({ length: 4 }, () => reserved(world, 60_000, { late: true }));
-  t.ok(tickets.every(({ ranges }) => ranges.length === 0));
-  const numbers = [2, 0, 3].map((place) => {
-    world.time += 1000;
-    return rangesOf(world.apply(confirm({ prefix: "INV", reservation: tickets[place]?.messageId ?? "" })));
-  });
-  t.same(numbers, [[{ first: 1, last: 1 }], [{ first: 2, last: 2 }], [{ first: 3, last: 3 }]]);
-  const abandoned = tickets[1]?.messageId ?? "";
-  t.match(world.apply(release({ prefix: "INV", reservation: abandoned })), { kind: "released", ranges: [] });
-  t.match(world.refused(confirm({ prefix: "INV", reservation: abandoned })), { code: "CONFLICT" });
-  t.equal(world.number("INV"), "INV000004");
-  t.end();
-});
+t.test(
+  "numbers assigned at confirmation are gap-free and chronological, even if some reservations are abandoned",
+  (t) => {
+    const world = reusing();
+    const tickets = Array.from({ length: 4 }, () => reserved(world, 60_000, { late: true }));
+    t.ok(tickets.every(({ ranges }) => ranges.length === 0));
+    const numbers = [2, 0, 3].map((place) => {
+      world.time += 1000;
+      return rangesOf(world.apply(confirm({ prefix: "INV", reservation: tickets[place]?.messageId ?? "" })));
+    });
+    t.same(numbers, [[{ first: 1, last: 1 }], [{ first: 2, last: 2 }], [{ first: 3, last: 3 }]]);
+    const abandoned = tickets[1]?.messageId ?? "";
+    t.match(world.apply(release({ prefix: "INV", reservation: abandoned })), { kind: "released", ranges: [] });
+    t.match(world.refused(confirm({ prefix: "INV", reservation: abandoned })), { code: "CONFLICT" });
+    t.equal(world.number("INV"), "INV000004");
+    t.end();
+  },
+);
 
-t.test("numbers released from another period are reused only in that period", (t) => {
+t.test("a released number is reused only within its own period", (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", gapPolicy: "reuse" });
   world.drawn(batch("INV", 3, { documentDate: "2026-05-01" }));
@@ -206,7 +209,7 @@ t.test("numbers released from another period are reused only in that period", (t
   t.end();
 });
 
-t.test("released numbers aren't reused after a recovery, as lost entries may have redrawn them", (t) => {
+t.test("released numbers aren't reused after a recovery, because lost log entries may have reissued them", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 5));
   t.same(reserved(world, 1000).ranges, [{ first: 6, last: 6 }]);
@@ -219,7 +222,7 @@ t.test("released numbers aren't reused after a recovery, as lost entries may hav
   t.end();
 });
 
-t.test("a forced reset ends reservations of the numbers that it repeats", (t) => {
+t.test("a forced reset cancels reservations for the numbers that will be reissued", (t) => {
   const world = reusing();
   const { messageId } = reserved(world);
   world.apply(reset("INV", 0, { force: true }));
@@ -228,7 +231,7 @@ t.test("a forced reset ends reservations of the numbers that it repeats", (t) =>
   t.end();
 });
 
-t.test("bad reservations name the field and what was expected", (t) => {
+t.test("an invalid reservation request is rejected with the name of the invalid field", (t) => {
   const world = reusing();
   const bad = [
     [reserve("INV", 0), "limitMs"],
@@ -247,7 +250,7 @@ t.test("bad reservations name the field and what was expected", (t) => {
   t.end();
 });
 
-t.test("settle commands are rejected until all members support them", (t) => {
+t.test("reserve, confirm, release and void commands are rejected until all cluster members support them", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 3));
   world.level = 2;

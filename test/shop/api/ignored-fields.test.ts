@@ -5,7 +5,7 @@ import { CART, openShop } from "./whole-shop.js";
 const NOTES = "/api/v1/orders/1/credit-notes";
 const HEADER = "folio-ignored-fields";
 
-t.test("a response names every field that the call ignored", async (t) => {
+t.test("a response lists every request field that was ignored", async (t) => {
   const { orders, place, stock } = await openShop(t);
   const plain = await orders("POST", "/api/v1/orders", CART);
   t.strictSame([Object.keys(plain.body), plain.headers[HEADER]], [["success", "data"], undefined]);
@@ -25,7 +25,7 @@ t.test("a response names every field that the call ignored", async (t) => {
   }
 });
 
-t.test("in strict mode, a request with an ignored field is rejected and changes nothing", async (t) => {
+t.test("in strict mode, a request with an unknown field is rejected and changes nothing", async (t) => {
   const { orders, place, replica, lamps } = await openShop(t, { rejectsUnknownFields: true });
   await place();
   t.match(await orders("POST", NOTES, { reduce_by: 5 }), { status: 400, body: { error: { message: /reduce_by/ } } });

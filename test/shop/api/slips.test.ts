@@ -221,7 +221,7 @@ t.test("no stock or order route silently ignores a misspelled or misplaced field
   }
 });
 
-t.test("an order's lines may include product names, and lines may be null", async (t) => {
+t.test("an order's line items may include product names, and `lines` may be null", async (t) => {
   const { orders } = await openShop(t);
   const statusOf = async (body: object) => (await orders("POST", "/api/v1/orders", body)).status;
   t.equal(await statusOf({ ...CART, shipping_address: "x", lines: [{ ...LINE, line: 1, name: "A lamp" }] }), 201);

@@ -23,7 +23,7 @@ function shelf(failing?: number) {
 const products = PRODUCTS.map((productId) => ({ productId, name: productId, available: 5, price: 1, version: 0 }));
 const creation = { author, body: { $case: "create", value: { products } } } as const;
 
-t.test("a long list is proposed in chunks, and each item gets its own outcome", async (t) => {
+t.test("a large batch is proposed in chunks, and each item gets its own result", async (t) => {
   const { stock, sizes } = shelf();
   const created = await stock.change(creation);
   t.equal(created.filter(({ refusal }) => refusal === "").length, PRODUCTS.length);
@@ -42,7 +42,7 @@ t.test("a long list is proposed in chunks, and each item gets its own outcome", 
   );
 });
 
-t.test("if a chunk fails, earlier chunks stay applied and no outcome is reported for the rest", async (t) => {
+t.test("if a chunk fails, earlier chunks stay applied and the remaining items are reported as errors", async (t) => {
   const { stock } = shelf(2);
   const outcomes = await stock.change(creation);
   const refusals = outcomes.map(({ refusal }) => refusal);
@@ -58,7 +58,7 @@ t.test("if a chunk fails, earlier chunks stay applied and no outcome is reported
   );
 });
 
-t.test("a duplicate idempotency key in a long list is detected across chunks", async (t) => {
+t.test("a duplicate idempotency key in a large batch is detected across chunks", async (t) => {
   const { stock } = shelf();
   await stock.change(creation);
   const changes = PRODUCTS.map((_, place) => {

@@ -10,7 +10,7 @@ function left(centre: LoneReplica): number {
 }
 
 t.test(
-  "a disconnected store sells no more than its share, keeps its sales across a restart, and settles them once",
+  "an offline store sells only its allocated stock, keeps its sales across a restart, and syncs them exactly once",
   async (t) => {
     const centre = await centralNodeWith(4);
     const directory = t.testdir();
@@ -68,7 +68,7 @@ t.test("a sale whose response is lost in a disconnect is recorded exactly once",
   await store.stop();
 });
 
-t.test("a sale with an unknown outcome is never reported as not made", async (t) => {
+t.test("a sale with an unknown outcome is never reported as rejected", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -83,7 +83,7 @@ t.test("a sale with an unknown outcome is never reported as not made", async (t)
   await store.stop();
 });
 
-t.test("a disconnected store without a share shows its last known stock and sells nothing", async (t) => {
+t.test("an offline store with no allocated stock shows the last known quantities and rejects sales", async (t) => {
   const centre = await centralNodeWith(0);
   const store = await openStore(t, centre, t.testdir());
   await until(async () => (await store.call("GET", "/health")).status === 200);
@@ -99,7 +99,7 @@ t.test("a disconnected store without a share shows its last known stock and sell
   await store.stop();
 });
 
-t.test("two nodes can't act as the same store while it has a share", async (t) => {
+t.test("two nodes can't act as the same store while it has allocated stock", async (t) => {
   const centre = await centralNodeWith(4);
   const directory = t.testdir();
   const one = await openStore(t, centre, join(directory, "one"));
@@ -114,23 +114,26 @@ t.test("two nodes can't act as the same store while it has a share", async (t) =
   await two.stop();
 });
 
-t.test("a store's sales can be settled in another cluster, even though its journal doesn't start at 1", async (t) => {
-  const directory = t.testdir();
-  for (const lifetime of ["the first cluster", "another one"]) {
-    const centre = await centralNodeWith(4);
-    const store = await openStore(t, centre, directory);
-    await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
-    store.line.cut();
-    t.match(await store.sell(1, 2, lifetime), { status: 200, body: { newQuantity: 3 } });
-    store.line.mend();
-    await until(() => Promise.resolve(store.backend.unsettledSales === 0));
-    t.equal(left(centre), 9, lifetime);
-    t.match(await store.sell(1, 3, "b"), { status: 200, body: { newVersion: 4 } });
-    await store.stop();
-  }
-});
+t.test(
+  "a store can sync its sales to a different cluster, even though its journal no longer starts at 1",
+  async (t) => {
+    const directory = t.testdir();
+    for (const lifetime of ["the first cluster", "another one"]) {
+      const centre = await centralNodeWith(4);
+      const store = await openStore(t, centre, directory);
+      await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+      store.line.cut();
+      t.match(await store.sell(1, 2, lifetime), { status: 200, body: { newQuantity: 3 } });
+      store.line.mend();
+      await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+      t.equal(left(centre), 9, lifetime);
+      t.match(await store.sell(1, 3, "b"), { status: 200, body: { newVersion: 4 } });
+      await store.stop();
+    }
+  },
+);
 
-t.test("a sale retried during its write isn't confirmed until it is on disk", async (t) => {
+t.test("a sale that is retried while being written isn't confirmed until it is on disk", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -157,18 +160,21 @@ t.test("stores whose ids share a prefix don't share idempotency keys", async (t)
   await two.stop();
 });
 
-t.test("a store whose state may be wrong shows no stock, and sells nothing from its share", async (t) => {
-  const centre = await centralNodeWith(4);
-  const store = await openStore(t, centre, t.testdir());
-  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
-  store.line.cut();
-  await until(async () => (await store.call("GET", "/health")).status === 503);
-  Object.assign(store.line, { isDistrusted: true });
-  t.throws(() => store.backend.product("A"), { code: "NOT_EXECUTED" });
-  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "1" };
-  const by = { principal: "", requestId: "", keyId: undefined, numberFrom: undefined };
-  t.match(await store.backend.update([sale], by), [{ refusal: "server_error" }]);
-  Object.assign(store.line, { isDistrusted: false });
-  t.match(await store.sell(1, 2, "1"), { status: 200 });
-  await store.stop();
-});
+t.test(
+  "when a store's local state can't be trusted, it rejects stock reads and doesn't sell its allocated stock",
+  async (t) => {
+    const centre = await centralNodeWith(4);
+    const store = await openStore(t, centre, t.testdir());
+    await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+    store.line.cut();
+    await until(async () => (await store.call("GET", "/health")).status === 503);
+    Object.assign(store.line, { isDistrusted: true });
+    t.throws(() => store.backend.product("A"), { code: "NOT_EXECUTED" });
+    const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "1" };
+    const by = { principal: "", requestId: "", keyId: undefined, numberFrom: undefined };
+    t.match(await store.backend.update([sale], by), [{ refusal: "server_error" }]);
+    Object.assign(store.line, { isDistrusted: false });
+    t.match(await store.sell(1, 2, "1"), { status: 200 });
+    await store.stop();
+  },
+);

@@ -10,7 +10,7 @@ import { centralNodeWith, openStore } from "./lone-store.js";
 
 const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /use a new key/ } };
 
-t.test("at a store, a key identifies one sale, whether connected, disconnected or reconnected", async (t) => {
+t.test("an idempotency key identifies a single sale whether the store is online, offline or reconnected", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -39,20 +39,23 @@ t.test("at a store, a key identifies one sale, whether connected, disconnected o
   await store.stop();
 });
 
-t.test("while a sale's outcome is unknown, another sale with its key isn't made", async (t) => {
-  const centre = await centralNodeWith(4);
-  const store = await openStore(t, centre, t.testdir());
-  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
-  store.line.cutAtNextCall();
-  t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } });
-  t.match(await store.sell(1, 2, "a"), { status: 500, body: { errorType: "timeout" } });
-  store.line.mend();
-  await until(async () => (await store.call("GET", "/health")).status === 200);
-  t.match(await store.sell(1, 2, "a"), TAKEN);
-  await store.stop();
-});
+t.test(
+  "while a sale's outcome is unknown, a different sale with the same idempotency key isn't executed",
+  async (t) => {
+    const centre = await centralNodeWith(4);
+    const store = await openStore(t, centre, t.testdir());
+    await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+    store.line.cutAtNextCall();
+    t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } });
+    t.match(await store.sell(1, 2, "a"), { status: 500, body: { errorType: "timeout" } });
+    store.line.mend();
+    await until(async () => (await store.call("GET", "/health")).status === 200);
+    t.match(await store.sell(1, 2, "a"), TAKEN);
+    await store.stop();
+  },
+);
 
-t.test("a sale whose response was lost stays in doubt until the cluster responds to its retry", async (t) => {
+t.test("if a sale's response is lost, its outcome stays unknown until the cluster responds to a retry", async (t) => {
   const centre = await centralNodeWith(0);
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
@@ -76,7 +79,7 @@ t.test("a sale whose response was lost stays in doubt until the cluster responds
   await store.stop();
 });
 
-t.test("cross-site pages can't make sales through a store's page", async (t) => {
+t.test("cross-origin browser requests can't make sales through a store's web UI", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
   const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a", numberSequence: "INV" };
@@ -92,28 +95,32 @@ t.test("cross-site pages can't make sales through a store's page", async (t) => 
   await store.stop();
 });
 
-t.test("the cluster's first key disables the built-in key, and a store accepts the new one", async (t) => {
-  const centre = await centralNodeWith(4);
-  let ring = new KeyRing([], false);
-  const held = new ReplicatedKeys(
-    () => ring,
-    () => 1,
-  );
-  const keys = new ApiKeys({ clients: [], admins: ["boss"] }, held);
-  const callers = new ClusterCallers(keys);
-  const accessFor = (clients: readonly string[]) => new StockAccess({ clients, admins: ["boss"] }, () => keys.isClosed);
-  const store = await openStore(t, centre, t.testdir({ one: {} }), "s1", { access: accessFor([]), callers });
-  const read = async (key: string) => (await store.call("GET", "/api/inventory/A", undefined, key)).status;
-  t.same([await read("demo"), await read("boss")], [200, 200], "an administrator's key of the settings ends nothing");
-  const limits = { limits: NO_LIMITS, formerNames: [], changedAt: 1, changedBy: "boss" };
-  const digest = createHash("sha256").update("till-key").digest("hex");
-  ring = new KeyRing([{ name: "till", role: "drawer", keys: [{ digest, madeAt: 1 }], ...limits }], true);
-  centre.sequence.tables.putKeyRing(ring);
-  t.same([await read("demo"), await read("till-key")], [401, 200]);
-  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a" };
-  const sell = (key: string) => store.call("POST", "/v1/store/inventory/updates", sale, key);
-  t.match(await sell("demo"), { status: 401 });
-  t.match(await sell("till-key"), { status: 200, body: { applied: true } });
-  t.equal(accessFor(["demo"]).caller("demo").length > 0, true, "API_KEYS=demo keeps it");
-  await store.stop();
-});
+t.test(
+  "creating the cluster's first API key disables a store's built-in key, and the store accepts the new key",
+  async (t) => {
+    const centre = await centralNodeWith(4);
+    let ring = new KeyRing([], false);
+    const held = new ReplicatedKeys(
+      () => ring,
+      () => 1,
+    );
+    const keys = new ApiKeys({ clients: [], admins: ["boss"] }, held);
+    const callers = new ClusterCallers(keys);
+    const accessFor = (clients: readonly string[]) =>
+      new StockAccess({ clients, admins: ["boss"] }, () => keys.isClosed);
+    const store = await openStore(t, centre, t.testdir({ one: {} }), "s1", { access: accessFor([]), callers });
+    const read = async (key: string) => (await store.call("GET", "/api/inventory/A", undefined, key)).status;
+    t.same([await read("demo"), await read("boss")], [200, 200], "an administrator's key of the settings ends nothing");
+    const limits = { limits: NO_LIMITS, formerNames: [], changedAt: 1, changedBy: "boss" };
+    const digest = createHash("sha256").update("till-key").digest("hex");
+    ring = new KeyRing([{ name: "till", role: "drawer", keys: [{ digest, madeAt: 1 }], ...limits }], true);
+    centre.sequence.tables.putKeyRing(ring);
+    t.same([await read("demo"), await read("till-key")], [401, 200]);
+    const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a" };
+    const sell = (key: string) => store.call("POST", "/v1/store/inventory/updates", sale, key);
+    t.match(await sell("demo"), { status: 401 });
+    t.match(await sell("till-key"), { status: 200, body: { applied: true } });
+    t.equal(accessFor(["demo"]).caller("demo").length > 0, true, "API_KEYS=demo keeps it");
+    await store.stop();
+  },
+);

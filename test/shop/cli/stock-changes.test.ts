@@ -50,7 +50,7 @@ t.test("the CLI adds, removes, counts and transfers stock, and the history recor
   t.match(await stock("history", ...table), { stdout: /3 from s1.*4 to s1/s });
 });
 
-t.test("a list that was exported can be changed and read again, as CSV, xlsx and JSON", async (t) => {
+t.test("an exported product list can be edited and re-imported as CSV, XLSX or JSON", async (t) => {
   const { folder, stock, load, write } = await start(t);
   const odd = '{"product_id":"=0012","name":"Té; \\"grün\\" & <b>","available":3,"price":0.5,"location":"-7"}\n';
   t.match(await load(await write("odd.ndjson", odd)), { code: 0 });
@@ -75,7 +75,7 @@ t.test("a list that was exported can be changed and read again, as CSV, xlsx and
   t.match((await readFile(join(folder, "stock.csv"), "utf8")).split("\r\n")[1], /^'=0012,/);
 });
 
-t.test("an ambiguous list is rejected with the line number", async (t) => {
+t.test("an ambiguous product list is rejected with the line number", async (t) => {
   const { load, write } = await start(t);
   for (const [list, message] of [
     ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimal places.*found 1.234/],

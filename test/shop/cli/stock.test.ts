@@ -36,7 +36,7 @@ t.test("the old system's product file round-trips through import and export", as
   t.match(await folio([...read, "admin-demo"]), { code: 2, stderr: /product X: available/ });
 });
 
-t.test("a stock command sent to a node's REST port is told which port to use", async (t) => {
+t.test("running a stock command against a node's REST port fails with a hint about the correct port", async (t) => {
   const { app } = await startTestServer(t);
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   const refused = { code: 2, stderr: /REST port doesn't serve stock.*INVENTORY_PORT=8090 npm start/s };
@@ -54,7 +54,7 @@ t.test("stock import --samples loads 100 sample products", async (t) => {
   t.match(await folio(`stock import --server ${server}`), { code: 2 });
 });
 
-t.test("stock is set aside for a store", async (t) => {
+t.test("stock allot allocates stock to a store, and requires --force to reduce the allocation", async (t) => {
   const server = await stockAt(t);
   const at = `--server ${server} --api-key admin-demo`;
   t.match(await folio(`stock import --samples ${at}`), { code: 0 });

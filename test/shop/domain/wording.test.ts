@@ -56,15 +56,21 @@ t.test("rewording the shop's messages changes responses, but nothing that is sto
   t.equal(JSON.stringify(after.stored), JSON.stringify(before.stored));
 });
 
-t.test("below level 9, the shop stores its frozen wording", async (t) => {
-  for (const log of LOGS)
-    t.equal(findDifference(log, await reworded(() => replay(THIS_VERSION, log.entries))), undefined);
-});
+t.test(
+  "before feature level 9, the shop stores the original wording of its messages even if they are reworded",
+  async (t) => {
+    for (const log of LOGS)
+      t.equal(findDifference(log, await reworded(() => replay(THIS_VERSION, log.entries))), undefined);
+  },
+);
 
-t.test("a stored sentence isn't decoded as a message id, even if its product id looks like one", async (t) => {
-  const world = new World(undefined, undefined, 8);
-  const productId = '\u001e{"id":"stockOverflow","values":{}}';
-  world.create(productId, 5);
-  const count = { productId, delta: 0, version: 1, idempotencyKey: "k", counted: 1, held: { pieces: 0, version: 7 } };
-  t.equal(world.update(count)?.detail, `${productId} keeps changing: retry`);
-});
+t.test(
+  "stored error text isn't decoded as a message id, even if it contains a product id that looks like one",
+  async (t) => {
+    const world = new World(undefined, undefined, 8);
+    const productId = '\u001e{"id":"stockOverflow","values":{}}';
+    world.create(productId, 5);
+    const count = { productId, delta: 0, version: 1, idempotencyKey: "k", counted: 1, held: { pieces: 0, version: 7 } };
+    t.equal(world.update(count)?.detail, `${productId} keeps changing: retry`);
+  },
+);

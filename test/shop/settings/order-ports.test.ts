@@ -1,7 +1,7 @@
 import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 
-t.test("users and orders have their own ports, with limits under the legacy names", (t) => {
+t.test("the user and order services have their own ports, and their rate limits use the legacy variable names", (t) => {
   const { orders } = loadConfig({
     USERS_PORT: "8081",
     ORDERS_PORT: "8082",
@@ -29,7 +29,7 @@ t.test("users and orders have their own ports, with limits under the legacy name
   t.end();
 });
 
-t.test("login is enabled when both secrets are set, and never with a well-known secret", (t) => {
+t.test("login is enabled only when both secrets are set, and a weak JWT secret is rejected", (t) => {
   const secrets = { AUTH_JWT_SECRET: "0123456789abcdef0123456789abcdef", AUTH_CLIENT_SECRET: "s" };
   const { login } = loadConfig({ ...secrets, AUTH_CLIENT_ROLES: "admin, user" }).orders;
   t.match(login, { clientId: "admin", clientRoles: ["admin", "user"], lifetimeMinutes: 60, serviceRoles: ["service"] });

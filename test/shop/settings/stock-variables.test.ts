@@ -2,7 +2,7 @@ import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { fault } from "../../node/config/config-fault.js";
 
-t.test("the stock port's limits are set by their legacy variable names", async (t) => {
+t.test("the stock port's rate limits are configured with the legacy environment variables", async (t) => {
   const preset = {
     port: 8081,
     metricsPort: undefined,
@@ -30,7 +30,7 @@ t.test("the stock port's limits are set by their legacy variable names", async (
   });
 });
 
-t.test("a store has a port, and a page if it is given one", async (t) => {
+t.test("a store has a default API port, and serves a web UI only if STORE_PAGE_PORT is set", async (t) => {
   t.strictSame(loadConfig({ STORE_ID: "s1" }).store, { id: "s1", port: 8083, pagePort: undefined });
   const { store } = loadConfig({ STORE_ID: "s2", STORE_PORT: "8084", STORE_PAGE_PORT: "3011" });
   t.strictSame(store, { id: "s2", port: 8084, pagePort: 3011 });
@@ -38,7 +38,7 @@ t.test("a store has a port, and a page if it is given one", async (t) => {
   t.equal(fault({ STORE_ID: "a store" }).variable, "STORE_ID");
 });
 
-t.test("an invalid value or a port conflict names the variable", async (t) => {
+t.test("the error for an invalid value or a port conflict names the environment variable", async (t) => {
   for (const [name, value] of [
     ["INVENTORY_PORT", "x"],
     ["INVENTORY_PORT", "65536"],

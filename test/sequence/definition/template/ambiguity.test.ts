@@ -64,7 +64,7 @@ const values: fc.Arbitrary<Values> = fc.record({
   date: fc.constantFrom("11", "10", "01"),
 });
 
-t.test("with a template that can be read back, different values never write the same number", (t) => {
+t.test("an unambiguous template never renders different values as the same number", (t) => {
   let accepted = 0;
   holds(
     t,
@@ -92,7 +92,7 @@ t.test("with a template that can be read back, different values never write the 
   t.end();
 });
 
-t.test("a template never writes the same number for two counters, whatever the counter width", (t) => {
+t.test("a template never renders two counter values as the same number, regardless of padding", (t) => {
   holds(
     t,
     fc.property(items, fc.array(values, { minLength: 100, maxLength: 100 }), (template, many) => {
@@ -127,7 +127,7 @@ function patternOf({ items: template, digits }: Writings): RegExp {
   return new RegExp(`^${parts.join("")}$`);
 }
 
-t.test("two templates that cannot coincide write no number in common", (t) => {
+t.test("two templates reported as non-overlapping never produce the same number", (t) => {
   const digits = fc.constantFrom({ least: 1, most: 4 }, { least: 2, most: 4 }, { least: 2, most: 2 });
   const writings = fc.record({ items, digits });
   let apart = 0;
@@ -156,7 +156,7 @@ t.test("two templates that cannot coincide write no number in common", (t) => {
   t.end();
 });
 
-t.test("templates are reported as overlapping if both can write the same number", (t) => {
+t.test("two templates are reported as overlapping if they can produce the same number", (t) => {
   const plain = (...parts: TemplateItem[]): Writings => ({ items: parts, digits: { least: 1, most: 16 } });
   const number: TemplateItem = { kind: "counter", width: 0 };
   const year: TemplateItem = { kind: "date", token: "YYYY" };

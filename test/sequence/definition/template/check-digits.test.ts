@@ -3,7 +3,7 @@ import t from "tap";
 import { checkDigits } from "../../../../src/sequence/definition/template/check-digits.js";
 import { holds } from "../../holds.js";
 
-t.test("check digits are those of the published examples", (t) => {
+t.test("check digits match the published examples", (t) => {
   t.equal(checkDigits("luhn", "7992739871"), "3");
   t.equal(checkDigits("luhn", "1789372997"), "4");
   t.equal(checkDigits("damm", "572"), "4");

@@ -36,7 +36,7 @@ function written(template: string, date: string, change: DefinitionChange = {}):
   return numberRenderer(defined({ template, ...change }), { year, month, day }, NOWHERE)(7);
 }
 
-t.test("a fiscal year is written by the year it ends in, the year it starts in, or both", (t) => {
+t.test("a fiscal year can be rendered as its end year, its start year, or both", (t) => {
   const all = "{FY}|{FY:YY}|{FY:START}|{FY:START:YY}|{FY:YY-YY}|{FY:YYYY/YY}|{FY:YYYY-YYYY}|{SEQ}";
   t.equal(written(all, "2026-04-05", APRIL_6), "2026|26|2025|25|25-26|2025/26|2025-2026|7");
   t.equal(written(all, "2026-04-06", APRIL_6), "2027|27|2026|26|26-27|2026/27|2026-2027|7");
@@ -48,13 +48,13 @@ t.test("a fiscal year is written by the year it ends in, the year it starts in, 
   t.end();
 });
 
-t.test("a week is written with the year that it belongs to", (t) => {
+t.test("an ISO week is rendered with its ISO week-numbering year", (t) => {
   t.equal(written("{IYYY}-W{WW}-{SEQ}", "2027-01-01"), "2026-W53-7");
   t.equal(written("{IY}{WW}-{SEQ}", "2024-12-30"), "2501-7");
   t.end();
 });
 
-t.test("Buddhist years and years of the Japanese eras", (t) => {
+t.test("date tokens render Buddhist years and Japanese era years", (t) => {
   t.equal(written("{BBBB}|{BB}|{SEQ}", "2026-12-31"), "2569|69|7");
   t.equal(written("{G}{E}-{SEQ}", "2026-12-31"), "R8-7");
   t.equal(written("{G}{EE}-{SEQ}", "2026-12-31"), "R08-7");
@@ -77,7 +77,7 @@ const start = fc.constantFrom(
 const FIRST_DAY = daysFromCivil({ year: 1972, month: 1, day: 1 });
 const LAST_DAY = daysFromCivil({ year: 2067, month: 12, day: 31 });
 
-t.test("tokens accepted for a reset rule give each of its periods a distinct text", (t) => {
+t.test("any date tokens accepted for a reset rule render each period differently", (t) => {
   let accepted = 0;
   let rejected = 0;
   holds(
@@ -132,7 +132,7 @@ const TEMPLATES: readonly DefinitionChange[] = [
   { template: "{G}{E}/{MM}/{SEQ}", resetRule: "yearly", fiscalYearStart: 4 },
 ];
 
-t.test("numbers with these tokens are read back to their series", (t) => {
+t.test("numbers that contain date tokens parse back to their period and counter", (t) => {
   holds(
     t,
     fc.property(

@@ -12,7 +12,7 @@ function slots(world: World, prefix: string, fullNumber: string) {
   return slotsOfNumber(sequence, (name, version) => tables.definitionVersion(name, version), fullNumber);
 }
 
-t.test("a full number names its series and its counter", (t) => {
+t.test("parsing a full number returns its series and counter", (t) => {
   const world = new World();
   world.configured("RE", { template: "%s-%04d-%05d", resetRule: "yearly" });
   t.same(slots(world, "RE", "RE-2026-00017"), [{ period: "2026", scopeKey: "", counter: 17 }]);
@@ -23,7 +23,7 @@ t.test("a full number names its series and its counter", (t) => {
   t.end();
 });
 
-t.test("fiscal years, sites and days are read from the number", (t) => {
+t.test("the fiscal year, site and day are parsed from a full number", (t) => {
   const world = new World();
   world.configured("F", { template: "F{FY}/{SEQ:3}", resetRule: "yearly", fiscalYearStart: 4 });
   t.same(slots(world, "F", "F2027/001"), [{ period: "2027", scopeKey: "", counter: 1 }]);
@@ -47,7 +47,7 @@ t.test("a number with a wrong check digit doesn't parse", (t) => {
   t.end();
 });
 
-t.test("numbers of earlier forms and widths are read as well", (t) => {
+t.test("numbers issued with an earlier template or padding can still be parsed", (t) => {
   const world = new World();
   const numbers = [world.number("INV")];
   world.configured("INV", { padding: 3 });
@@ -81,7 +81,7 @@ const definition = fc.record({
 });
 const texts = fc.constantFrom("1", "a", "é", "12b", "a-b", "x/y", "𝄞");
 
-t.test("every number that a sequence writes parses back to its series and counter", (t) => {
+t.test("every number that a sequence issues parses back to its series and counter", (t) => {
   let accepted = 0;
   const day = fc.constantFrom("1999-12-31", "2024-02-29", "2026-04-01", "2026-03-31", "2026-12-31");
   holds(

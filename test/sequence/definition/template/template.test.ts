@@ -28,7 +28,7 @@ function problemOf(template: string): string {
   return "problem" in read ? renderMessage(MESSAGES, read.problem) : "";
 }
 
-t.test("both notations write the same numbers", (t) => {
+t.test("printf-style and brace-style templates render the same numbers", (t) => {
   t.equal(written("%s%06d", 1), "INV000001");
   t.equal(written("{PREFIX}{SEQ:6}", 1), "INV000001");
   t.equal(written("%s%d-%04d", 1), "INV2026-0001");
@@ -57,7 +57,7 @@ t.test("the calendar year and the ISO week can be combined, even when their year
   t.end();
 });
 
-t.test("check digits are made from everything before them", (t) => {
+t.test("check digits are computed from all the preceding characters", (t) => {
   t.equal(written("{SEQ:10}-{CHECK:luhn}", 7992739871), "7992739871-3");
   t.equal(written("{SEQ}{CHECK:damm}", 572), "5724");
   t.equal(written("{SEQ}{CHECK:mod97}", 794), "79444");
@@ -65,7 +65,7 @@ t.test("check digits are made from everything before them", (t) => {
   t.end();
 });
 
-t.test("a counter grows past its width, up to the last safe integer", (t) => {
+t.test("a counter can outgrow its padding, up to the maximum safe integer", (t) => {
   t.equal(written("%s%03d", 999), "INV999");
   t.equal(written("%s%03d", 1000), "INV1000");
   t.equal(written("%s%03d", Number.MAX_SAFE_INTEGER), "INV9007199254740991");
@@ -80,7 +80,7 @@ t.test("without a template, the separator goes between the prefix and the counte
   t.end();
 });
 
-t.test("a template that cannot be used is refused with the reason", (t) => {
+t.test("an invalid template is rejected with an explanation", (t) => {
   const cases: readonly [string, RegExp][] = [
     ["INV", /no counter/],
     ["%s", /no counter/],
@@ -117,7 +117,7 @@ t.test("a template that cannot be used is refused with the reason", (t) => {
   t.end();
 });
 
-t.test("a template whose numbers cannot be read back is refused", (t) => {
+t.test("a template is rejected if its numbers can't be parsed unambiguously", (t) => {
   for (const template of ["{SITE}{SEQ:4}", "{SITE}{TYPE}-{SEQ}", "{SEQ}{SITE}", "{SITE}{YYYY}{SEQ:4}"]) {
     t.match(problemOf(template), /would be ambiguous/, template);
   }
@@ -135,7 +135,7 @@ t.test("a template whose numbers cannot be read back is refused", (t) => {
   t.end();
 });
 
-t.test("the caching renderer matches the plain one", (t) => {
+t.test("the caching renderer produces the same output as the uncached one", (t) => {
   const renderers = new NumberRenderers();
   const definitions = ["{SITE}-{SEQ}", "{YYYY}{MM}-{SEQ:3}", "%s%05d", "{SEQ}{CHECK:luhn}"].map((template) =>
     defined("P", { template }),

@@ -29,7 +29,7 @@ function change(productId: string, delta: bigint, version: bigint, idempotencyKe
   return { change: { productId, delta, version, idempotencyKey }, storeId: "s1", numberSequence: "" };
 }
 
-t.test("stock changes work over gRPC as on the stock port, and can draw a number", async (t) => {
+t.test("stock changes work the same over gRPC as over HTTP, and can draw a document number", async (t) => {
   const client = await stockClient(t);
   const wanted = { ...change("A", -2n, 1n, "k1"), numberSequence: "DN" };
   const changed = await responseOf((done) => client.changeStock(wanted, done));
@@ -52,63 +52,69 @@ t.test("stock changes work over gRPC as on the stock port, and can draw a number
   });
 });
 
-t.test("a key restricted to sequences can change stock only together with a number", async (t) => {
-  const limits = { prefixes: ["DN"], sites: [], callsPerMinute: 0 };
-  const holder = { name: "shop", role: "operator", formerNames: [], limits };
-  const find = (digest: string) => ({ id: digest.slice(0, 16), holder, key: { digest } });
-  const access = new ApiKeys(
-    { clients: [], admins: [] },
-    { roles: new Set(["operator"]), isClosed: true, find, findById: find },
-  );
-  const { address } = await startTestServer(t, { access });
-  const client = new StockServiceClient(address, credentials.createInsecure());
-  t.teardown(() => client.close());
-  const key = new Metadata();
-  key.set("x-api-key", "shop-key");
-  const one = change("A", -1n, 1n, "k1");
-  for (const refused of [
-    await errorOf((done) => client.changeStock(one, key, done)),
-    await errorOf((done) => client.changeStockBatch({ changes: [one.change], storeId: "" }, key, done)),
-    await errorOf((done) => client.deleteProducts({ productIds: ["A"] }, key, done)),
-  ]) {
-    t.match(refused, { code: status.PERMISSION_DENIED, details: /restricted to specific sequences or sites/ });
-  }
-  const numbered = { ...one, numberSequence: "DN" };
-  const judged = await errorOf((done) => client.changeStock(numbered, key, done));
-  t.match(
-    judged,
-    { details: /has expired or was revoked/ },
-    "with a number the log decides, which knows no such key here",
-  );
-});
+t.test(
+  "an API key restricted to certain sequences can change stock only if the change also draws a number",
+  async (t) => {
+    const limits = { prefixes: ["DN"], sites: [], callsPerMinute: 0 };
+    const holder = { name: "shop", role: "operator", formerNames: [], limits };
+    const find = (digest: string) => ({ id: digest.slice(0, 16), holder, key: { digest } });
+    const access = new ApiKeys(
+      { clients: [], admins: [] },
+      { roles: new Set(["operator"]), isClosed: true, find, findById: find },
+    );
+    const { address } = await startTestServer(t, { access });
+    const client = new StockServiceClient(address, credentials.createInsecure());
+    t.teardown(() => client.close());
+    const key = new Metadata();
+    key.set("x-api-key", "shop-key");
+    const one = change("A", -1n, 1n, "k1");
+    for (const refused of [
+      await errorOf((done) => client.changeStock(one, key, done)),
+      await errorOf((done) => client.changeStockBatch({ changes: [one.change], storeId: "" }, key, done)),
+      await errorOf((done) => client.deleteProducts({ productIds: ["A"] }, key, done)),
+    ]) {
+      t.match(refused, { code: status.PERMISSION_DENIED, details: /restricted to specific sequences or sites/ });
+    }
+    const numbered = { ...one, numberSequence: "DN" };
+    const judged = await errorOf((done) => client.changeStock(numbered, key, done));
+    t.match(
+      judged,
+      { details: /has expired or was revoked/ },
+      "with a number the log decides, which knows no such key here",
+    );
+  },
+);
 
-t.test("after the first key, stock changes need a key, even on a node that doesn't know of it yet", async (t) => {
-  const replica = new LoneReplica(NEWEST_LEVEL);
-  const { address } = await startTestServer(t, { plugins: [stockService(stockOf(replica))] });
-  const client = new StockServiceClient(address, credentials.createInsecure());
-  t.teardown(() => client.close());
-  await responseOf((done) =>
-    client.createProducts({ products: [{ productId: "A", name: "A", available: 5n, price: 1 }] }, ADMIN, done),
-  );
-  const one = change("A", -1n, 1n, "k1");
-  t.match(await responseOf((done) => client.changeStock(one, done)), { available: 4n });
-  replica.sequence.tables.putKeyRing(new KeyRing([], true));
-  const next = change("A", -1n, 2n, "k2");
-  const batch = { changes: [next.change], storeId: "" };
-  for (const refused of [
-    await errorOf((done) => client.changeStock(next, done)),
-    await errorOf((done) => client.changeStockBatch(batch, done)),
-  ]) {
-    t.match(refused, { code: status.UNAUTHENTICATED, details: "this request requires an API key in X-API-Key" });
-  }
-  t.match(
-    await responseOf((done) => client.changeStock(next, ADMIN, done)),
-    { available: 3n },
-    "nothing is remembered",
-  );
-});
+t.test(
+  "once the first API key is created, stock changes require a key, even on a node that hasn't seen it yet",
+  async (t) => {
+    const replica = new LoneReplica(NEWEST_LEVEL);
+    const { address } = await startTestServer(t, { plugins: [stockService(stockOf(replica))] });
+    const client = new StockServiceClient(address, credentials.createInsecure());
+    t.teardown(() => client.close());
+    await responseOf((done) =>
+      client.createProducts({ products: [{ productId: "A", name: "A", available: 5n, price: 1 }] }, ADMIN, done),
+    );
+    const one = change("A", -1n, 1n, "k1");
+    t.match(await responseOf((done) => client.changeStock(one, done)), { available: 4n });
+    replica.sequence.tables.putKeyRing(new KeyRing([], true));
+    const next = change("A", -1n, 2n, "k2");
+    const batch = { changes: [next.change], storeId: "" };
+    for (const refused of [
+      await errorOf((done) => client.changeStock(next, done)),
+      await errorOf((done) => client.changeStockBatch(batch, done)),
+    ]) {
+      t.match(refused, { code: status.UNAUTHENTICATED, details: "this request requires an API key in X-API-Key" });
+    }
+    t.match(
+      await responseOf((done) => client.changeStock(next, ADMIN, done)),
+      { available: 3n },
+      "nothing is remembered",
+    );
+  },
+);
 
-t.test("stock is set aside for stores", async (t) => {
+t.test("stock can be allocated to stores over gRPC", async (t) => {
   const client = await stockClient(t);
   const share = { storeId: "s1", productId: "A", quantity: 4n, force: false };
   const allotments = [share, { ...share, productId: "B", quantity: 6n }];
@@ -121,7 +127,7 @@ t.test("stock is set aside for stores", async (t) => {
   t.match(await errorOf((done) => client.setAllotments(nameless, ADMIN, done)), { code: status.INVALID_ARGUMENT });
 });
 
-t.test("rejections map to gRPC statuses, and invalid input names its field", async (t) => {
+t.test("rejections map to gRPC status codes, and validation errors name the invalid field", async (t) => {
   const client = await stockClient(t);
   const refused = async (wanted: ReturnType<typeof change>) => errorOf((done) => client.changeStock(wanted, done));
   t.match(await refused(change("A", -1n, 7n, "k1")), { code: status.ABORTED, details: /expected 1, got 7/ });
@@ -136,7 +142,7 @@ t.test("rejections map to gRPC statuses, and invalid input names its field", asy
   });
 });
 
-t.test("a watch delivers every change, from any offset", async (t) => {
+t.test("a watch stream delivers every stock change, starting from any offset", async (t) => {
   const client = await stockClient(t);
   const stream = client.watchStock({ offset: 1n });
   stream.on("error", () => undefined);
@@ -151,7 +157,7 @@ t.test("a watch delivers every change, from any offset", async (t) => {
   t.match(refused, { code: status.FAILED_PRECONDITION, details: /next event \(3\)/ });
 });
 
-t.test("idempotency keys and versions work over gRPC too", async (t) => {
+t.test("idempotency keys and version checks work over gRPC", async (t) => {
   const client = await stockClient(t);
   await responseOf((done) => client.changeStock(change("A", -1n, 1n, "k1"), done));
   const other = await errorOf((done) => client.changeStock(change("B", -1n, 1n, "k1"), done));

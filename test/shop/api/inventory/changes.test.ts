@@ -86,7 +86,7 @@ t.test("a long poll isn't cut off by the idle socket timeout", async (t) => {
   t.match(await answer.json(), { success: true, data: [] });
 });
 
-t.test("invalid stock changes are rejected with what was expected", async (t) => {
+t.test("an invalid stock change is rejected with a message that says what was expected", async (t) => {
   const ask = await start(t);
   await ask("POST", "products", LAMP);
   for (const [body, message] of [
@@ -110,50 +110,56 @@ t.test("invalid stock changes are rejected with what was expected", async (t) =>
   }
 });
 
-t.test("below level 5, stock counts are unavailable and products are created as before", async (t) => {
-  const ask = await start(t, 4);
-  t.match(await ask("POST", "products", LAMP), { status: 201 });
-  t.match(await ask("POST", "stock/changes", { product_id: "SKU-1", counted: 1 }), { status: 503 });
-  t.match(await ask("POST", "products", { ...LAMP, product_id: "B", supplier: "Lux" }), { status: 503 });
-});
+t.test(
+  "before feature level 5, stock counts and newer product fields are unavailable, but basic products can be created",
+  async (t) => {
+    const ask = await start(t, 4);
+    t.match(await ask("POST", "products", LAMP), { status: 201 });
+    t.match(await ask("POST", "stock/changes", { product_id: "SKU-1", counted: 1 }), { status: 503 });
+    t.match(await ask("POST", "products", { ...LAMP, product_id: "B", supplier: "Lux" }), { status: 503 });
+  },
+);
 
-t.test("products are written and read in pages, on the stock port too", async (t) => {
-  const edge = await startStockServer(t);
-  const atStock: Call = (method, path, body) =>
-    edge.call(method, `/api/v1/${path}`, body, method === "PUT" ? "admin-demo" : "demo");
-  for (const ask of [await start(t), atStock]) {
-    const products = ["a/b", "B", "ä"].map((id) => ({ ...LAMP, product_id: id, location: "shelf 3" }));
-    const put = (body: object) => ask("PUT", "products", body);
-    t.match((await put({ products })).body, {
-      data: [{ result: "created" }, { result: "created" }, { result: "created" }],
-    });
-    const changed = [{ product_id: "B", reorder_level: 3, version: 1 }, { product_id: "C" }];
-    t.match((await put({ products: changed })).body, {
-      data: [{ result: "kept" }, { result: "refused", message: /name/ }],
-    });
-    t.match((await put({ products: changed, update: true })).body, { data: [{ result: "changed" }, {}] });
-    t.match((await put({ products: changed, update: true })).body, { data: [{ result: "kept" }, {}] });
-    const outdated = [{ ...changed[0], reorder_level: 4 }];
-    t.match((await put({ products: outdated, update: true })).body, { data: [{ message: /version conflict/ }] });
-    const read: unknown[] = [];
-    for (let cursor = ""; ; ) {
-      const { data, meta } = (await ask("GET", `products?page_size=1${cursor}`)).body as {
-        readonly data: readonly object[];
-        readonly meta: { readonly next_cursor?: string };
-      };
-      read.push(...data);
-      if (meta.next_cursor === undefined) break;
-      cursor = `&cursor=${meta.next_cursor}`;
+t.test(
+  "products can be written in bulk and listed with pagination, on both the REST port and the stock port",
+  async (t) => {
+    const edge = await startStockServer(t);
+    const atStock: Call = (method, path, body) =>
+      edge.call(method, `/api/v1/${path}`, body, method === "PUT" ? "admin-demo" : "demo");
+    for (const ask of [await start(t), atStock]) {
+      const products = ["a/b", "B", "ä"].map((id) => ({ ...LAMP, product_id: id, location: "shelf 3" }));
+      const put = (body: object) => ask("PUT", "products", body);
+      t.match((await put({ products })).body, {
+        data: [{ result: "created" }, { result: "created" }, { result: "created" }],
+      });
+      const changed = [{ product_id: "B", reorder_level: 3, version: 1 }, { product_id: "C" }];
+      t.match((await put({ products: changed })).body, {
+        data: [{ result: "kept" }, { result: "refused", message: /name/ }],
+      });
+      t.match((await put({ products: changed, update: true })).body, { data: [{ result: "changed" }, {}] });
+      t.match((await put({ products: changed, update: true })).body, { data: [{ result: "kept" }, {}] });
+      const outdated = [{ ...changed[0], reorder_level: 4 }];
+      t.match((await put({ products: outdated, update: true })).body, { data: [{ message: /version conflict/ }] });
+      const read: unknown[] = [];
+      for (let cursor = ""; ; ) {
+        const { data, meta } = (await ask("GET", `products?page_size=1${cursor}`)).body as {
+          readonly data: readonly object[];
+          readonly meta: { readonly next_cursor?: string };
+        };
+        read.push(...data);
+        if (meta.next_cursor === undefined) break;
+        cursor = `&cursor=${meta.next_cursor}`;
+      }
+      t.match(read, [
+        { product_id: "B", location: "shelf 3", reorder_level: 3 },
+        { product_id: "a/b" },
+        { product_id: "ä" },
+      ]);
+      t.match(await ask("GET", "products?page=2&cursor=after-QQ"), { status: 400 });
     }
-    t.match(read, [
-      { product_id: "B", location: "shelf 3", reorder_level: 3 },
-      { product_id: "a/b" },
-      { product_id: "ä" },
-    ]);
-    t.match(await ask("GET", "products?page=2&cursor=after-QQ"), { status: 400 });
-  }
-  t.match(await edge.call("PUT", "/api/v1/products", { products: [LAMP] }, "demo"), {
-    status: 403,
-    body: { error: { code: "FORBIDDEN", message: /administrator/ } },
-  });
-});
+    t.match(await edge.call("PUT", "/api/v1/products", { products: [LAMP] }, "demo"), {
+      status: 403,
+      body: { error: { code: "FORBIDDEN", message: /administrator/ } },
+    });
+  },
+);

@@ -50,7 +50,7 @@ const UPDATES = "/v1/inventory/updates";
 const lamp = { products: [{ productId: "A", name: "Lamp", available: 5, price: 1 }] };
 const one = (version: number) => ({ productId: "A", delta: -1, version, idempotencyKey: `k${version}` });
 
-t.test("cluster tokens and keys work on the stock port, with their roles and limits", async (t) => {
+t.test("the stock port accepts the cluster's tokens and API keys, and enforces their roles and limits", async (t) => {
   const { asked, lines } = await start(t);
   const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
   const create = "/v1/admin/products/create";
@@ -95,7 +95,7 @@ t.test("cluster tokens and keys work on the stock port, with their roles and lim
   ]);
 });
 
-t.test("a change whose key is revoked in flight is logged as denied", async (t) => {
+t.test("a stock change is logged as denied if its API key is revoked while the request is in flight", async (t) => {
   const { asked, lines, replica } = await start(t);
   replica.sequence.tables.putKeyRing(new KeyRing([], true));
   const refused = await asked("POST", UPDATES, { "x-api-key": "erp" }, one(1));

@@ -28,45 +28,60 @@ t.test("a single update returns its non-empty fields as compact JSON with a trai
   });
 });
 
-t.test("errorType gives the reason for a rejected update, and the status depends on the version sent", async (t) => {
-  const edge = await startStockServer(t);
-  await create(edge, ["A", 5]);
-  const update = async (body: object) => await edge.call("POST", UPDATES, { productId: "A", version: 1, ...body });
-  const conflict = { productId: "A", newQuantity: 5, newVersion: 1, lastUpdated: TIME, errorType: "version_conflict" };
-  const stale = await update({ version: 7, delta: -1, idempotencyKey: "1" });
-  t.match(stale, { status: 409, body: { ...conflict, errorMessage: "version conflict: expected 1, got 7" } });
-  t.notOk("applied" in stale.body);
-  t.match(await update({ version: -7, idempotencyKey: "2" }), { status: 400, body: { errorType: "version_conflict" } });
-  t.match(await update({ version: null, idempotencyKey: "3" }), {
-    status: 409,
-    body: { errorType: "version_conflict" },
-  });
-  for (const [body, errorType] of [
-    [{ productId: "", idempotencyKey: "4" }, "missing_product_id"],
-    [{}, "invalid_request"],
-    [{ productId: "B", idempotencyKey: "5" }, "product_not_found"],
-    [{ delta: -6, idempotencyKey: "6" }, "insufficient_inventory"],
-  ] as const) {
-    t.match(await update(body), { status: 409, body: { errorType } });
-  }
-  t.match(await update({ delta: -1, idempotencyKey: "6" }), { status: 409 }, "a refusal is kept under its key");
-  for (const body of ["{", "[]", '{"delta":"1"}', '{"delta":1.5}', '{"productId":7}']) {
-    const bad = await edge.call("POST", UPDATES, body);
-    t.match(bad, { status: 400, body: { code: "bad_request", message: String } }, body);
-  }
-});
+t.test(
+  "a rejected update gives its reason in errorType, and its HTTP status depends on the version sent",
+  async (t) => {
+    const edge = await startStockServer(t);
+    await create(edge, ["A", 5]);
+    const update = async (body: object) => await edge.call("POST", UPDATES, { productId: "A", version: 1, ...body });
+    const conflict = {
+      productId: "A",
+      newQuantity: 5,
+      newVersion: 1,
+      lastUpdated: TIME,
+      errorType: "version_conflict",
+    };
+    const stale = await update({ version: 7, delta: -1, idempotencyKey: "1" });
+    t.match(stale, { status: 409, body: { ...conflict, errorMessage: "version conflict: expected 1, got 7" } });
+    t.notOk("applied" in stale.body);
+    t.match(await update({ version: -7, idempotencyKey: "2" }), {
+      status: 400,
+      body: { errorType: "version_conflict" },
+    });
+    t.match(await update({ version: null, idempotencyKey: "3" }), {
+      status: 409,
+      body: { errorType: "version_conflict" },
+    });
+    for (const [body, errorType] of [
+      [{ productId: "", idempotencyKey: "4" }, "missing_product_id"],
+      [{}, "invalid_request"],
+      [{ productId: "B", idempotencyKey: "5" }, "product_not_found"],
+      [{ delta: -6, idempotencyKey: "6" }, "insufficient_inventory"],
+    ] as const) {
+      t.match(await update(body), { status: 409, body: { errorType } });
+    }
+    t.match(await update({ delta: -1, idempotencyKey: "6" }), { status: 409 }, "a refusal is kept under its key");
+    for (const body of ["{", "[]", '{"delta":"1"}', '{"delta":1.5}', '{"productId":7}']) {
+      const bad = await edge.call("POST", UPDATES, body);
+      t.match(bad, { status: 400, body: { code: "bad_request", message: String } }, body);
+    }
+  },
+);
 
-t.test("of concurrent updates to one version, one is applied and the rest get the current version", async (t) => {
-  const edge = await startStockServer(t);
-  await create(edge, ["SKU-002", 5]);
-  const answers = await Promise.all(
-    Array.from({ length: 10 }, (_, place) =>
-      edge.call("POST", UPDATES, { productId: "SKU-002", delta: 1, version: 1, idempotencyKey: `k${place}` }),
-    ),
-  );
-  t.equal(answers.filter(({ status }) => status === 200).length, 1);
-  t.equal(answers.filter(({ status, body }) => status === 409 && body["newVersion"] === 2).length, 9);
-});
+t.test(
+  "when concurrent updates expect the same version, one is applied and the others get a conflict with the current version",
+  async (t) => {
+    const edge = await startStockServer(t);
+    await create(edge, ["SKU-002", 5]);
+    const answers = await Promise.all(
+      Array.from({ length: 10 }, (_, place) =>
+        edge.call("POST", UPDATES, { productId: "SKU-002", delta: 1, version: 1, idempotencyKey: `k${place}` }),
+      ),
+    );
+    t.equal(answers.filter(({ status }) => status === 200).length, 1);
+    t.equal(answers.filter(({ status, body }) => status === 409 && body["newVersion"] === 2).length, 9);
+  },
+);
 
 t.test("the legacy load script gets the results it expects", async (t) => {
   const edge = await startStockServer(t);
@@ -113,7 +128,7 @@ t.test("batch items are independent, and each result has all its fields", async 
   ]);
 });
 
-t.test("products are paged by id, and invalid query values fall back to defaults", async (t) => {
+t.test("products are paginated in id order, and invalid query parameters fall back to defaults", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ...Array.from({ length: 60 }, (_, place) => [`P${100 - place}`, place] as const));
   const first = (await edge.call("GET", "/v1/inventory?offset=-3&limit=x")).body;
@@ -212,7 +227,7 @@ t.test("administrators create, update and delete products; an invalid request ch
   });
 });
 
-t.test("stock can be set aside for stores, and repeating the request changes nothing", async (t) => {
+t.test("stock can be allocated to stores, and repeating the request changes nothing", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 10], ["B/ä", 1]);
   const set = async (...allotments: object[]) => await edge.call("PUT", "/v1/admin/allotments/set", { allotments });
@@ -240,7 +255,7 @@ t.test("stock can be set aside for stores, and repeating the request changes not
   });
 });
 
-t.test("requests are measured under the metric names that legacy dashboards use", async (t) => {
+t.test("request metrics use the names that legacy dashboards expect", async (t) => {
   const registry = new Registry();
   const edge = await startStockServer(t, { metrics: new StockMetrics(registry) });
   await create(edge, ["A", 3]);
@@ -284,7 +299,7 @@ t.test("client keys and administrator keys are not interchangeable", async (t) =
   t.throws(() => preset.administrator("demo"), { code: "FORBIDDEN" });
 });
 
-t.test("an unknown path is a plain-text 404, and a wrong method is an empty 405", async (t) => {
+t.test("an unknown path returns a plain-text 404, and an unsupported method returns an empty 405", async (t) => {
   const edge = await startStockServer(t);
   t.match(await edge.call("GET", "/v2"), { status: 404, headers: { "content-type": /text\/plain/ } });
   for (const [method, url] of [
@@ -299,7 +314,7 @@ t.test("an unknown path is a plain-text 404, and a wrong method is an empty 405"
   t.equal((await edge.call("GET", "/swagger/")).status, 200);
 });
 
-t.test("ordinary, administrator and unauthenticated calls are counted separately", async (t) => {
+t.test("client, administrator and unauthenticated requests are rate limited separately", async (t) => {
   let now = Date.UTC(2026, 10, 20);
   const limit = new CallLimit({ type: "ip", calls: 3, administratorCalls: 2, windowMinutes: 1, now: () => now });
   const edge = await startStockServer(t, { limit });
@@ -333,7 +348,7 @@ t.test("ordinary, administrator and unauthenticated calls are counted separately
   t.equal((await status()).status, 200);
 });
 
-t.test("an update that names a sequence either gets a number or isn't applied", async (t) => {
+t.test("a stock update that requests a document number either gets one or isn't applied", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
   const update = async (more: object) =>
@@ -354,7 +369,7 @@ t.test("an update that names a sequence either gets a number or isn't applied", 
   t.match(body["events"], [{ documentNumber: "DN000001" }, { documentNumber: "DN000002" }]);
 });
 
-t.test("undecided updates are reported with the legacy error types", async (t) => {
+t.test("updates that time out or can't be executed are reported with the legacy error types", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
   const update = { productId: "A", delta: -2, version: 1, idempotencyKey: "1" };
@@ -370,7 +385,7 @@ t.test("undecided updates are reported with the legacy error types", async (t) =
   });
 });
 
-t.test("an administrator call is recognized however its URL is written", async (t) => {
+t.test("admin routes require an administrator key even if the URL is percent-encoded or absolute", async (t) => {
   const limit = new CallLimit({ type: "ip", calls: 100, administratorCalls: 7, windowMinutes: 1, now: () => 0 });
   const edge = await startStockServer(t, { limit });
   const body = { products: [{ productId: "A", name: "A", available: 1, price: 1 }] };

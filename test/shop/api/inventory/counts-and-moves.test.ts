@@ -5,7 +5,7 @@ import { CART, openShop, SINGLE } from "../whole-shop.js";
 
 const refused = (status: number, message: RegExp) => ({ status, body: { error: { message } } });
 
-t.test("a count leaves out the pieces on the shelf that belong to orders", async (t) => {
+t.test("a stock count excludes units that are on the shelf but belong to orders", async (t) => {
   const { place, setStatus, change, lamps, orders } = await openShop(t);
   await place({ ...CART, hold_seconds: 60 });
   t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2, pieces: 0 } });
@@ -30,37 +30,43 @@ t.test("a stock count accounts for an order that commits just before it", async 
   t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2 } });
 });
 
-t.test("a transfer requires known stores, and force to lower a share; its history names both stores", async (t) => {
-  const { change, history, stock } = await openShop(t);
-  const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
-  await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
-  const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
-  t.match(await change(move), refused(409, /may have sold some of them offline: use force/));
-  t.match(
-    await change({ ...move, to_store: undefined }),
-    refused(409, /may have sold some of them offline: use force/),
-  );
-  t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
-  t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
-  t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));
-  t.match(await change({ ...move, force: true }), { status: 200 });
-  t.match(await history(), [
-    { moved: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" },
-    { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "berlin" },
-  ]);
-});
+t.test(
+  "a transfer requires known stores, needs force to reduce a store's allocation, and is recorded with both stores",
+  async (t) => {
+    const { change, history, stock } = await openShop(t);
+    const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
+    await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
+    const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
+    t.match(await change(move), refused(409, /may have sold some of them offline: use force/));
+    t.match(
+      await change({ ...move, to_store: undefined }),
+      refused(409, /may have sold some of them offline: use force/),
+    );
+    t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
+    t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
+    t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));
+    t.match(await change({ ...move, force: true }), { status: 200 });
+    t.match(await history(), [
+      { moved: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" },
+      { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "berlin" },
+    ]);
+  },
+);
 
-t.test("below level 6, transfers are unchecked and a count that would be wrong is rejected", async (t) => {
-  const { change, history, place } = await openShop(t, { level: 5 });
-  t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
-  t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
-  t.match(await history(), [{ kind: "transferred", moved: undefined }]);
-  await place({ ...CART, hold_seconds: 60 });
-  t.match((await change({ counted: 7 })).body, { data: { available: 7 } });
-  t.match(await change({ counted: 7, subtract_unshipped: true }), { status: 503 });
-});
+t.test(
+  "before feature level 6, transfers aren't validated, and a count that must subtract unshipped units is rejected",
+  async (t) => {
+    const { change, history, place } = await openShop(t, { level: 5 });
+    t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
+    t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
+    t.match(await history(), [{ kind: "transferred", moved: undefined }]);
+    await place({ ...CART, hold_seconds: 60 });
+    t.match((await change({ counted: 7 })).body, { data: { available: 7 } });
+    t.match(await change({ counted: 7, subtract_unshipped: true }), { status: 503 });
+  },
+);
 
-t.test("from level 6 on, orders leave no idempotency keys in stock", async (t) => {
+t.test("at feature level 6 and above, orders don't store idempotency keys in the inventory", async (t) => {
   const keysAt = async (level: number) => {
     const { place, setStatus, orders, replica } = await openShop(t, { level });
     await place();
@@ -72,26 +78,32 @@ t.test("from level 6 on, orders leave no idempotency keys in stock", async (t) =
   t.strictSame([await keysAt(5), await keysAt(6)], [3, 0]);
 });
 
-t.test("a stock count subtracts sold pieces only if the shop tracks shipping, or on request", async (t) => {
-  const { place, setStatus, change } = await openShop(t);
-  const count = async (more = {}) => Object((await change({ counted: 6, ...more })).body["data"]).available;
-  for (const order of [CART, CART, SINGLE]) await place(order);
-  for (const id of [1, 2]) await setStatus(id, "confirmed");
-  await setStatus(3, "shipped");
-  t.same([await count(), await count({ subtract_unshipped: true })], [6, 2]);
-  await setStatus(1, "shipped");
-  t.same([await count(), await count({ subtract_unshipped: false })], [4, 6]);
-  t.match(await change({ pieces: 1, subtract_unshipped: true }), refused(400, /^subtract_unshipped/));
-});
+t.test(
+  "a stock count subtracts sold but unshipped units only if the shop tracks shipping or the caller asks for it",
+  async (t) => {
+    const { place, setStatus, change } = await openShop(t);
+    const count = async (more = {}) => Object((await change({ counted: 6, ...more })).body["data"]).available;
+    for (const order of [CART, CART, SINGLE]) await place(order);
+    for (const id of [1, 2]) await setStatus(id, "confirmed");
+    await setStatus(3, "shipped");
+    t.same([await count(), await count({ subtract_unshipped: true })], [6, 2]);
+    await setStatus(1, "shipped");
+    t.same([await count(), await count({ subtract_unshipped: false })], [4, 6]);
+    t.match(await change({ pieces: 1, subtract_unshipped: true }), refused(400, /^subtract_unshipped/));
+  },
+);
 
-t.test("a late confirmation doesn't revert a shipped order, unless it sends the current version", async (t) => {
-  const { place, setStatus, orders } = await openShop(t);
-  for (const order of [CART, SINGLE]) await place(order);
-  const { headers } = await setStatus(1, "shipped");
-  for (const late of ["confirmed", "pending"])
-    t.match((await setStatus(1, late)).body, { data: { status: "shipped" } });
-  const back = await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }, { "if-match": `${headers["etag"]}` });
-  t.match(back.body, { data: { status: "confirmed" } });
-  await setStatus(2, "shipped");
-  t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed" } }, "as the older service allows");
-});
+t.test(
+  "a late confirmation doesn't revert a shipped order unless the request includes the current version",
+  async (t) => {
+    const { place, setStatus, orders } = await openShop(t);
+    for (const order of [CART, SINGLE]) await place(order);
+    const { headers } = await setStatus(1, "shipped");
+    for (const late of ["confirmed", "pending"])
+      t.match((await setStatus(1, late)).body, { data: { status: "shipped" } });
+    const back = await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }, { "if-match": `${headers["etag"]}` });
+    t.match(back.body, { data: { status: "confirmed" } });
+    await setStatus(2, "shipped");
+    t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed" } }, "as the older service allows");
+  },
+);

@@ -3,7 +3,7 @@ import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
 
-t.test("a long list returns all results in order, and other calls can overtake it", async (t) => {
+t.test("a large batch returns all results in order, and other requests can complete while it runs", async (t) => {
   const edge = await startStockServer(t);
   const product = { productId: "A", name: "A", available: 2000, price: 1 };
   await edge.call("POST", "/v1/admin/products/create", { products: [product] }, "admin-demo");
@@ -30,7 +30,7 @@ t.test("a long list returns all results in order, and other calls can overtake i
   );
 });
 
-t.test("chunks of long lists are interleaved, and don't block other changes", async (t) => {
+t.test("chunks of large batches are interleaved and don't block other changes", async (t) => {
   const node = new LoneReplica(NEWEST_LEVEL);
   const underWay: (() => void)[] = [];
   const stock = stockOf(node, {
@@ -63,7 +63,7 @@ t.test("chunks of long lists are interleaved, and don't block other changes", as
 });
 
 t.test(
-  "a long list gets a longer deadline than a single change, and each chunk gets the full single-change deadline",
+  "a large batch gets a longer overall deadline, and each chunk gets the full deadline of a single change",
   async (t) => {
     const node = new LoneReplica(NEWEST_LEVEL);
     let now = performance.now();

@@ -5,27 +5,30 @@ const UPDATES = "/v1/inventory/updates";
 const SET = "/v1/admin/products/set";
 const CREATE = "/v1/admin/products/create";
 
-t.test("a key reused for another request is rejected with advice to use a new one", async (t) => {
-  const edge = await startStockServer(t);
-  await create(edge, ["MUG", 5], ["CUP", 5]);
-  const first = { storeId: "s1", productId: "MUG", delta: -1, version: 1, idempotencyKey: "7" };
-  const applied = await edge.call("POST", UPDATES, first);
-  const other = { ...first, storeId: "s2", productId: "CUP", delta: -2 };
-  const refused = { errorType: "invalid_idempotency_key", errorMessage: /use a new key$/ };
-  t.match(await edge.call("POST", UPDATES, other), { status: 409, body: refused });
-  t.match(await edge.call("POST", UPDATES, { ...first, numberSequence: "DN" }), { status: 409, body: refused });
-  const { body } = await edge.call("POST", UPDATES, { storeId: "s1", updates: [{ ...first, delta: -2 }, first] });
-  t.match(body["results"], [
-    { applied: false, ...refused },
-    { applied: false, errorMessage: /an earlier change/ },
-  ]);
-  t.same(
-    (await edge.call("POST", UPDATES, { ...first, version: 2 })).body,
-    applied.body,
-    "another version is a repeat",
-  );
-  t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 5 });
-});
+t.test(
+  "reusing an idempotency key for a different request is rejected, and the error suggests using a new key",
+  async (t) => {
+    const edge = await startStockServer(t);
+    await create(edge, ["MUG", 5], ["CUP", 5]);
+    const first = { storeId: "s1", productId: "MUG", delta: -1, version: 1, idempotencyKey: "7" };
+    const applied = await edge.call("POST", UPDATES, first);
+    const other = { ...first, storeId: "s2", productId: "CUP", delta: -2 };
+    const refused = { errorType: "invalid_idempotency_key", errorMessage: /use a new key$/ };
+    t.match(await edge.call("POST", UPDATES, other), { status: 409, body: refused });
+    t.match(await edge.call("POST", UPDATES, { ...first, numberSequence: "DN" }), { status: 409, body: refused });
+    const { body } = await edge.call("POST", UPDATES, { storeId: "s1", updates: [{ ...first, delta: -2 }, first] });
+    t.match(body["results"], [
+      { applied: false, ...refused },
+      { applied: false, errorMessage: /an earlier change/ },
+    ]);
+    t.same(
+      (await edge.call("POST", UPDATES, { ...first, version: 2 })).body,
+      applied.body,
+      "another version is a repeat",
+    );
+    t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 5 });
+  },
+);
 
 t.test("a stock count doesn't overwrite a concurrent sale", async (t) => {
   const edge = await startStockServer(t);
@@ -69,7 +72,7 @@ t.test("a field that would be ignored is rejected with a suggestion", async (t) 
   t.equal((await edge.call("GET", "/v1/inventory/A")).status, 404);
 });
 
-t.test("a product can be sent back as it was read, with one change, to any call", async (t) => {
+t.test("a fetched product can be modified and sent back to any write endpoint", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const allotments = [{ storeId: "s1", productId: "MUG", quantity: 2 }];
@@ -84,7 +87,7 @@ t.test("a product can be sent back as it was read, with one change, to any call"
   t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 2, price: 9, version: record["version"] });
 });
 
-t.test("a batch can repeat the store id in each update, if they all match", async (t) => {
+t.test("each update in a batch can include a store id, as long as all the ids match", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const sell = (...stores: readonly (string | undefined)[]) => {
@@ -98,7 +101,7 @@ t.test("a batch can repeat the store id in each update, if they all match", asyn
   t.match((await edge.call("GET", "/api/v1/stock/changes")).body, { data: [{ store_id: "s1" }, { store_id: "s1" }] });
 });
 
-t.test("cross-site pages can't change stock", async (t) => {
+t.test("cross-origin browser requests can't change stock", async (t) => {
   const edge = await startStockServer(t, { allowedOrigins: ["https://erp.example"] });
   await create(edge, ["MUG", 5]);
   const sell = async (headers: object, idempotencyKey: string) => {

@@ -57,7 +57,7 @@ const HELD: ClusterKeys = {
 };
 
 t.test(
-  "on the node's own port, an order takes a number and stock, and cancelling it returns both with a reason",
+  "on the node's REST port, an order consumes stock and an invoice number, and cancelling it restocks and records a reason",
   async (t) => {
     const { client, administrator, replica, numbers } = await start(t);
     t.match(await administrator("POST", "products", LAMP), { status: 201, body: { data: LAMP } });
@@ -81,7 +81,7 @@ t.test(
   },
 );
 
-t.test("order calls need the node's keys, and are rejected in the order API's error format", async (t) => {
+t.test("order routes require the node's API keys, and reject requests in the order API's error format", async (t) => {
   const { nobody, client, log } = await start(t);
   const refused = { success: false, error: { code: "UNAUTHORIZED", message: String } };
   t.match(await nobody("GET", "orders"), { status: 401, body: refused });
@@ -106,7 +106,7 @@ t.test("order calls need the node's keys, and are rejected in the order API's er
   );
 });
 
-t.test("the package's client can call the order API", async (t) => {
+t.test("the FolioOrders client can call the order API", async (t) => {
   const { app } = await start(t);
   const servers = [`127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`];
   const shop = new FolioOrders({ servers, apiKey: "a" });
@@ -140,7 +140,7 @@ t.test("the package's client can call the order API", async (t) => {
   t.match(await shop.restoreUser(userId), { id: userId });
 });
 
-t.test("a key that can't draw invoice numbers can't place orders", async (t) => {
+t.test("an API key that isn't allowed to draw invoice numbers can't place orders", async (t) => {
   const { client, backend, replica } = await start(t);
   await client("POST", "users", USER);
   const order = { userId: 1, productId: "P", quantity: 1, totalPrice: 5, reference: "r" };
@@ -150,7 +150,7 @@ t.test("a key that can't draw invoice numbers can't place orders", async (t) => 
   t.equal(replica.orders.tables.orderCount, 0);
 });
 
-t.test("a key restricted to sequences can't change users, stock or existing orders", async (t) => {
+t.test("an API key restricted to certain sequences can't change users, stock or existing orders", async (t) => {
   const { held, client, replica } = await start(t);
   await client("POST", "users", USER);
   await client("POST", "orders", ORDER);
@@ -175,7 +175,7 @@ t.test("a key restricted to sequences can't change users, stock or existing orde
   t.equal(replica.orders.tables.order(1)?.status, "pending");
 });
 
-t.test("with a remote user service, the node has no local users to confuse with remote ones", async (t) => {
+t.test("when a remote user service is configured, the node doesn't serve its local user routes", async (t) => {
   const directory = {
     circuit: 0 as const,
     find: async () => ({ kind: "unreachable" }) as const,
@@ -206,7 +206,7 @@ t.test("the node's OpenAPI document includes the user and order routes", async (
 });
 
 t.test(
-  "a call that a node accepted isn't executed if keys became mandatory or its key was revoked in the meantime",
+  "an accepted request isn't executed if API keys become mandatory or its key is revoked before it is applied",
   async (t) => {
     const { backend, replica } = await startServices(t);
     const add = (name: string, author: object) =>
@@ -236,7 +236,7 @@ t.test("a request without a body may still send a JSON content type", async (t) 
   t.equal((await client("POST", "orders/1/credit-notes", undefined, json)).status, 400, "but none credits everything");
 });
 
-t.test("products, lines and orders can be sent back as they were read, with one change", async (t) => {
+t.test("fetched products, line items and orders can be modified and sent back", async (t) => {
   const { app, administrator: ask } = await start(t);
   const read = async (path: string) => Object((await ask("GET", path)).body["data"]);
   await ask("POST", "users", USER);

@@ -5,7 +5,7 @@ import { startServices, stockUp } from "./services.js";
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
 const ORDER = { user_id: 1, product_id: "P", quantity: 2, total_price: 5 };
 
-t.test("the audit log lists every journalled change to a user or an order", async (t) => {
+t.test("the audit log lists every change to a user or an order", async (t) => {
   const services = await startServices(t);
   const { users, orders, audits } = services;
   await stockUp(services, { P: 10 });
@@ -36,7 +36,7 @@ t.test("the audit log lists every journalled change to a user or an order", asyn
   t.match((await audits("GET", "/metrics")).text, /audit_log_service_requests_total\{/);
 });
 
-t.test("with tokens, audit logs name the logged-in caller", async (t) => {
+t.test("when token login is enabled, the audit log records the logged-in caller", async (t) => {
   const settings = { secret: "0123456789abcdef0123456789abcdef", issuer: "i", audience: "a", lifetimeMinutes: 5 };
   const client = { clientId: "erp", clientSecret: "s", clientRoles: ["admin"], serviceSubject: "s", serviceRoles: [] };
   const { users, audits } = await startServices(t, { tokens: new LoginTokens({ ...settings, ...client }, Date.now) });

@@ -23,7 +23,7 @@ t.test("a repeated payment webhook doesn't reopen a cancelled invoice", async (t
 });
 
 t.test(
-  "an order can be cancelled after its number was reset away, without voiding another order's number",
+  "cancelling an order after its sequence was reset or deleted succeeds, and doesn't void another order's number",
   async (t) => {
     const { place, setStatus, lamps, operate, audits, numbers } = await openShop(t);
     let id = 0;
@@ -49,7 +49,7 @@ t.test(
   },
 );
 
-t.test("the stock and order histories record why pieces were returned", async (t) => {
+t.test("the stock and order histories record why units were returned to stock", async (t) => {
   const { place, setStatus, history, audits, orders, replica, backend } = await openShop(t);
   for (const hold of [60, 60, undefined]) await place({ ...CART, hold_seconds: hold });
   const cancellation = { reason: "wrong colour", number_gone: false };
@@ -65,61 +65,70 @@ t.test("the stock and order histories record why pieces were returned", async (t
   t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed", cancellation: undefined } });
 });
 
-t.test("below level 6 a cancelled invoice can be reopened, and the order keeps no reason", async (t) => {
-  const { place, setStatus, replica, operate, lamps } = await openShop(t, { level: 5 });
-  await place();
-  await setStatus(1, "cancelled", "wrong colour");
-  t.match(replica.orders.tables.order(1), { status: "cancelled", cancellation: undefined });
-  t.match((await setStatus(1, "confirmed")).body, { data: { invoice_number: "INV000002" } });
-  operate(RESET);
-  t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
-});
+t.test(
+  "before feature level 6, a cancelled invoice can be reopened, and the cancellation reason isn't stored",
+  async (t) => {
+    const { place, setStatus, replica, operate, lamps } = await openShop(t, { level: 5 });
+    await place();
+    await setStatus(1, "cancelled", "wrong colour");
+    t.match(replica.orders.tables.order(1), { status: "cancelled", cancellation: undefined });
+    t.match((await setStatus(1, "confirmed")).body, { data: { invoice_number: "INV000002" } });
+    operate(RESET);
+    t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
+  },
+);
 
-t.test("an order of a hard-closed month is credited instead of cancelled, even without lines", async (t) => {
-  const { place, setStatus, lamps, operate, numbers, orders, replica } = await openShop(t);
-  await place({ ...SINGLE, quantity: 3, total_price: 29.97 });
-  const before = lamps();
-  const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
-  operate({
-    kind: "closePeriod",
-    period: formatCivilDate(Object(found).numbers[0].date),
-    mode: "hard",
-    reason: "audited",
-  });
-  t.match(await setStatus(1, "cancelled"), {
-    status: 409,
-    body: { error: { message: /INV000001 can't be voided.*credit note/ } },
-  });
-  t.equal(lamps(), before);
+t.test(
+  "an order in a hard-closed period can be credited but not cancelled, even if it has no line items",
+  async (t) => {
+    const { place, setStatus, lamps, operate, numbers, orders, replica } = await openShop(t);
+    await place({ ...SINGLE, quantity: 3, total_price: 29.97 });
+    const before = lamps();
+    const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
+    operate({
+      kind: "closePeriod",
+      period: formatCivilDate(Object(found).numbers[0].date),
+      mode: "hard",
+      reason: "audited",
+    });
+    t.match(await setStatus(1, "cancelled"), {
+      status: 409,
+      body: { error: { message: /INV000001 can't be voided.*credit note/ } },
+    });
+    t.equal(lamps(), before);
 
-  replica.time += 86_400_000;
-  const credit = (body: object) => orders("POST", "/api/v1/orders/1/credit-notes", body);
-  t.match(await credit({ lines: [{ line: 1, quantity: 1 }] }), {
-    status: 409,
-    body: { error: { message: /in full/ } },
-  });
-  const note = {
-    number: "INV000002",
-    invoice_number: "INV000001",
-    total_price: 29.97,
-    lines: [{ quantity: 3, amount: 29.97 }],
-  };
-  for (const attempt of ["first", "retry"]) {
-    t.match(await credit({ restock: true, idempotency_key: "k" }), { status: 201, body: { data: note } }, attempt);
-  }
-  t.match(await credit({}), { status: 409, body: { error: { message: /fully credited/ } } });
-  t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { fully_credited: true } });
-  t.equal(lamps(), 10);
-});
+    replica.time += 86_400_000;
+    const credit = (body: object) => orders("POST", "/api/v1/orders/1/credit-notes", body);
+    t.match(await credit({ lines: [{ line: 1, quantity: 1 }] }), {
+      status: 409,
+      body: { error: { message: /in full/ } },
+    });
+    const note = {
+      number: "INV000002",
+      invoice_number: "INV000001",
+      total_price: 29.97,
+      lines: [{ quantity: 3, amount: 29.97 }],
+    };
+    for (const attempt of ["first", "retry"]) {
+      t.match(await credit({ restock: true, idempotency_key: "k" }), { status: 201, body: { data: note } }, attempt);
+    }
+    t.match(await credit({}), { status: 409, body: { error: { message: /fully credited/ } } });
+    t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { fully_credited: true } });
+    t.equal(lamps(), 10);
+  },
+);
 
-t.test("a credited order without lines can't be cancelled too, which would return its pieces twice", async (t) => {
-  const { place, setStatus, lamps, orders } = await openShop(t);
-  await place(SINGLE);
-  await orders("POST", "/api/v1/orders/1/credit-notes", { restock: true });
-  t.match(await setStatus(1, "cancelled"), { status: 409, body: { error: { message: /credited in full/ } } });
-  t.equal(lamps(), 10);
+t.test(
+  "a credited order without line items can't also be cancelled, which would restock its units twice",
+  async (t) => {
+    const { place, setStatus, lamps, orders } = await openShop(t);
+    await place(SINGLE);
+    await orders("POST", "/api/v1/orders/1/credit-notes", { restock: true });
+    t.match(await setStatus(1, "cancelled"), { status: 409, body: { error: { message: /credited in full/ } } });
+    t.equal(lamps(), 10);
 
-  const older = await openShop(t, { level: 8 });
-  await older.place(SINGLE);
-  t.match(await older.orders("POST", "/api/v1/orders/1/credit-notes", {}), { status: 409 }, "below level 9");
-});
+    const older = await openShop(t, { level: 8 });
+    await older.place(SINGLE);
+    t.match(await older.orders("POST", "/api/v1/orders/1/credit-notes", {}), { status: 409 }, "below level 9");
+  },
+);

@@ -24,27 +24,30 @@ function left({ replica }: Services): readonly (number | undefined)[] {
   return ["LAMP", "TEAPOT"].map((id) => replica.inventory.tables.product(id)?.available);
 }
 
-t.test("a cart is one order with one number, and takes all of its pieces or none", async (t) => {
-  const services = await start(t);
-  const { orders } = services;
-  const placed = await orders("POST", "/api/v1/orders", { ...CART, total_price: 99.8 });
-  t.match(placed, {
-    status: 201,
-    body: {
-      data: { id: 1, invoice_number: "INV000001", total_price: 99.8, lines: [{ amount: 79.8 }, { amount: 20 }] },
-    },
-  });
-  t.strictSame(left(services), [3, 1]);
-  const tooMany = { ...CART, lines: [CART.lines[0], { product_id: "TEAPOT", quantity: 2 }] };
-  t.match(await orders("POST", "/api/v1/orders", tooMany), {
-    status: 409,
-    body: { error: { message: /^TEAPOT: insufficient inventory: 1 available/ } },
-  });
-  t.strictSame(left(services), [3, 1]);
-  t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }), { status: 200 });
-  t.strictSame(left(services), [5, 2]);
-  t.match(await orders("GET", "/api/v1/orders?product_id=TEAPOT"), { body: { meta: { total_count: 1 } } });
-});
+t.test(
+  "a cart becomes one order with one invoice number, and deducts stock for all of its line items or none",
+  async (t) => {
+    const services = await start(t);
+    const { orders } = services;
+    const placed = await orders("POST", "/api/v1/orders", { ...CART, total_price: 99.8 });
+    t.match(placed, {
+      status: 201,
+      body: {
+        data: { id: 1, invoice_number: "INV000001", total_price: 99.8, lines: [{ amount: 79.8 }, { amount: 20 }] },
+      },
+    });
+    t.strictSame(left(services), [3, 1]);
+    const tooMany = { ...CART, lines: [CART.lines[0], { product_id: "TEAPOT", quantity: 2 }] };
+    t.match(await orders("POST", "/api/v1/orders", tooMany), {
+      status: 409,
+      body: { error: { message: /^TEAPOT: insufficient inventory: 1 available/ } },
+    });
+    t.strictSame(left(services), [3, 1]);
+    t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }), { status: 200 });
+    t.strictSame(left(services), [5, 2]);
+    t.match(await orders("GET", "/api/v1/orders?product_id=TEAPOT"), { body: { meta: { total_count: 1 } } });
+  },
+);
 
 t.test("line totals are computed and checked against the caller's total", async (t) => {
   const { orders } = await start(t);
@@ -85,46 +88,49 @@ t.test("line totals are computed and checked against the caller's total", async 
   });
 });
 
-t.test("an invoice is unaffected by renamed or deleted users and by markup in their text", async (t) => {
-  const { orders, users } = await start(t);
-  await users("PUT", "/api/v1/users/1", { name: "<b>Ada</b>" });
-  await orders("POST", "/api/v1/orders", { ...CART, billing_address: "</p><script>1</script>" });
-  await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 0.01 });
-  const first = await orders("GET", "/api/v1/orders/1/invoice");
-  t.match(first.body, {
-    data: {
-      number: "INV000001",
-      order_id: 1,
-      seller: /^Lamps & More/,
-      customer: { name: "<b>Ada</b>" },
-      void: false,
-      total_price: 99.8,
-      taxes: [
-        { tax_rate: 7, net: 18.69, tax: 1.31 },
-        { tax_rate: 19, net: 67.06, tax: 12.74 },
-      ],
-    },
-  });
-  const older = await orders("GET", "/api/v1/orders/2/invoice");
-  t.match(older.body, { data: { lines: [{ product_id: "LAMP", quantity: 1, amount: 0.01 }], total_price: 0.01 } });
-  await users("PUT", "/api/v1/users/1", { name: "Eve" });
-  await users("DELETE", "/api/v1/users/1");
-  await orders("DELETE", "/api/v1/orders/1");
-  t.same((await orders("GET", "/api/v1/orders/1/invoice")).body, first.body);
-  t.same((await orders("GET", "/api/v1/orders/2/invoice")).body, older.body);
-  const page = await orders("GET", "/api/v1/orders/1/invoice", undefined, { accept: "text/html,*/*;q=0.8" });
-  t.match(page.headers, {
-    "content-type": /^text\/html/,
-    "content-security-policy": /^default-src 'none'; style-src 'sha256-/,
-  });
-  const style = createHash("sha256").update(/<style>(.*)<\/style>/s.exec(page.text)?.[1] ?? "");
-  t.match(page.headers["content-security-policy"], `style-src 'sha256-${style.digest("base64")}'`);
-  t.match(page.text, "&#60;b&#62;Ada&#60;/b&#62;");
-  t.notMatch(page.text, /<b>|<script/);
-  t.equal((await orders("GET", "/api/v1/orders/9/invoice")).status, 404);
-});
+t.test(
+  "an invoice doesn't change when its user is renamed or deleted, and HTML in user input is escaped",
+  async (t) => {
+    const { orders, users } = await start(t);
+    await users("PUT", "/api/v1/users/1", { name: "<b>Ada</b>" });
+    await orders("POST", "/api/v1/orders", { ...CART, billing_address: "</p><script>1</script>" });
+    await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 0.01 });
+    const first = await orders("GET", "/api/v1/orders/1/invoice");
+    t.match(first.body, {
+      data: {
+        number: "INV000001",
+        order_id: 1,
+        seller: /^Lamps & More/,
+        customer: { name: "<b>Ada</b>" },
+        void: false,
+        total_price: 99.8,
+        taxes: [
+          { tax_rate: 7, net: 18.69, tax: 1.31 },
+          { tax_rate: 19, net: 67.06, tax: 12.74 },
+        ],
+      },
+    });
+    const older = await orders("GET", "/api/v1/orders/2/invoice");
+    t.match(older.body, { data: { lines: [{ product_id: "LAMP", quantity: 1, amount: 0.01 }], total_price: 0.01 } });
+    await users("PUT", "/api/v1/users/1", { name: "Eve" });
+    await users("DELETE", "/api/v1/users/1");
+    await orders("DELETE", "/api/v1/orders/1");
+    t.same((await orders("GET", "/api/v1/orders/1/invoice")).body, first.body);
+    t.same((await orders("GET", "/api/v1/orders/2/invoice")).body, older.body);
+    const page = await orders("GET", "/api/v1/orders/1/invoice", undefined, { accept: "text/html,*/*;q=0.8" });
+    t.match(page.headers, {
+      "content-type": /^text\/html/,
+      "content-security-policy": /^default-src 'none'; style-src 'sha256-/,
+    });
+    const style = createHash("sha256").update(/<style>(.*)<\/style>/s.exec(page.text)?.[1] ?? "");
+    t.match(page.headers["content-security-policy"], `style-src 'sha256-${style.digest("base64")}'`);
+    t.match(page.text, "&#60;b&#62;Ada&#60;/b&#62;");
+    t.notMatch(page.text, /<b>|<script/);
+    t.equal((await orders("GET", "/api/v1/orders/9/invoice")).status, 404);
+  },
+);
 
-t.test("after delivery an order is credited, line by line and never by more than was invoiced", async (t) => {
+t.test("a delivered order can be credited per line item, but never for more than was invoiced", async (t) => {
   const services = await start(t);
   const { orders } = services;
   await orders("POST", "/api/v1/orders", CART);
@@ -167,7 +173,7 @@ t.test("after delivery an order is credited, line by line and never by more than
   });
 });
 
-t.test("a credit note rejects every field that it doesn't read, instead of crediting everything", async (t) => {
+t.test("a credit note request with an unknown field is rejected instead of crediting the whole order", async (t) => {
   const { orders } = await start(t);
   await orders("POST", "/api/v1/orders", CART);
   const line = { line: 1, quantity: 1 };
@@ -185,39 +191,45 @@ t.test("a credit note rejects every field that it doesn't read, instead of credi
   t.strictSame(Object((await orders("GET", "/api/v1/orders/1/invoice")).body.data).credit_notes, []);
 });
 
-t.test("unpaid orders hold their pieces for a while, and leave no gap", async (t) => {
-  const services = await start(t);
-  const { orders, replica, backend, numbers } = services;
-  const author = { principal: "", requestId: "r" };
-  const key = { "idempotency-key": "cart" };
-  const held = await orders("POST", "/api/v1/orders", { ...CART, hold_seconds: 900 }, key);
-  t.match(held.body, { data: { invoice_number: "", status: "pending", held_until: "2026-11-20T08:15:00.000Z" } });
-  t.same((await orders("POST", "/api/v1/orders", { ...CART, hold_seconds: 900 }, key)).body, held.body);
-  await orders("POST", "/api/v1/orders", { ...CART, lines: [CART.lines[0]], hold_seconds: 900 });
-  t.strictSame(left(services), [1, 1]);
-  t.match(await orders("GET", "/api/v1/orders/1/invoice"), { status: 404, body: { error: { message: /confirmed/ } } });
-  t.equal((await orders("DELETE", "/api/v1/orders/1")).status, 409);
-  t.match((await orders("PUT", "/api/v1/orders/2", { status: "confirmed" })).body, {
-    data: { invoice_number: "INV000001", held_until: undefined },
-  });
-  replica.time += 899_000;
-  await backend.releaseHeld(author);
-  t.strictSame(left(services), [1, 1]);
-  replica.time += 1000;
-  await Promise.all([backend.releaseHeld(author), backend.releaseHeld(author)]);
-  t.strictSame(left(services), [3, 2]);
-  t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { status: "cancelled", invoice_number: "" } });
-  t.match((await orders("PUT", "/api/v1/orders/1", { status: "confirmed" })).body, {
-    data: { invoice_number: "INV000002" },
-  });
-  const gaps = await numbers.run(
-    { kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["void", "released"] },
-    0,
-  );
-  t.match(gaps, { gaps: [] });
-});
+t.test(
+  "an unpaid order holds its stock temporarily, and leaves no gap in the invoice numbers if it expires",
+  async (t) => {
+    const services = await start(t);
+    const { orders, replica, backend, numbers } = services;
+    const author = { principal: "", requestId: "r" };
+    const key = { "idempotency-key": "cart" };
+    const held = await orders("POST", "/api/v1/orders", { ...CART, hold_seconds: 900 }, key);
+    t.match(held.body, { data: { invoice_number: "", status: "pending", held_until: "2026-11-20T08:15:00.000Z" } });
+    t.same((await orders("POST", "/api/v1/orders", { ...CART, hold_seconds: 900 }, key)).body, held.body);
+    await orders("POST", "/api/v1/orders", { ...CART, lines: [CART.lines[0]], hold_seconds: 900 });
+    t.strictSame(left(services), [1, 1]);
+    t.match(await orders("GET", "/api/v1/orders/1/invoice"), {
+      status: 404,
+      body: { error: { message: /confirmed/ } },
+    });
+    t.equal((await orders("DELETE", "/api/v1/orders/1")).status, 409);
+    t.match((await orders("PUT", "/api/v1/orders/2", { status: "confirmed" })).body, {
+      data: { invoice_number: "INV000001", held_until: undefined },
+    });
+    replica.time += 899_000;
+    await backend.releaseHeld(author);
+    t.strictSame(left(services), [1, 1]);
+    replica.time += 1000;
+    await Promise.all([backend.releaseHeld(author), backend.releaseHeld(author)]);
+    t.strictSame(left(services), [3, 2]);
+    t.match((await orders("GET", "/api/v1/orders/1")).body, { data: { status: "cancelled", invoice_number: "" } });
+    t.match((await orders("PUT", "/api/v1/orders/1", { status: "confirmed" })).body, {
+      data: { invoice_number: "INV000002" },
+    });
+    const gaps = await numbers.run(
+      { kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["void", "released"] },
+      0,
+    );
+    t.match(gaps, { gaps: [] });
+  },
+);
 
-t.test("orders are found by invoice, time and total, and deleted customers can be restored", async (t) => {
+t.test("orders can be filtered by invoice number, time and total, and deleted customers can be restored", async (t) => {
   const { orders, users, replica } = await start(t, { LAMP: 50 });
   for (const total of [5, 10, 20]) {
     replica.time += 60_000;
@@ -241,14 +253,17 @@ t.test("orders are found by invoice, time and total, and deleted customers can b
   t.equal((await users("POST", "/api/v1/users/9/restore")).status, 404);
 });
 
-t.test("carts are rejected until all members support them, and orders work as before", async (t) => {
-  const { orders, users, replica } = await startServices(t, { level: 4 });
-  await users("POST", "/api/v1/users", USER);
-  t.equal((await orders("POST", "/api/v1/orders", CART)).status, 503);
-  t.equal((await orders("POST", "/api/v1/orders/1/credit-notes", {})).status, 404);
-  await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 1 });
-  t.equal((await users("POST", "/api/v1/users/1/restore")).status, 503);
-  const { customer, seller, invoicedAt, invoiceNumber } = replica.orders.tables.order(1) ?? {};
-  t.strictSame([customer, seller, invoicedAt, invoiceNumber], [undefined, undefined, undefined, "INV000001"]);
-  t.match((await orders("GET", "/api/v1/orders/1/invoice")).body, { data: { customer: { name: USER.name } } });
-});
+t.test(
+  "carts are rejected until all cluster members support them, while single-product orders keep working",
+  async (t) => {
+    const { orders, users, replica } = await startServices(t, { level: 4 });
+    await users("POST", "/api/v1/users", USER);
+    t.equal((await orders("POST", "/api/v1/orders", CART)).status, 503);
+    t.equal((await orders("POST", "/api/v1/orders/1/credit-notes", {})).status, 404);
+    await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 1 });
+    t.equal((await users("POST", "/api/v1/users/1/restore")).status, 503);
+    const { customer, seller, invoicedAt, invoiceNumber } = replica.orders.tables.order(1) ?? {};
+    t.strictSame([customer, seller, invoicedAt, invoiceNumber], [undefined, undefined, undefined, "INV000001"]);
+    t.match((await orders("GET", "/api/v1/orders/1/invoice")).body, { data: { customer: { name: USER.name } } });
+  },
+);

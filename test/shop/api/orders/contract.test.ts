@@ -39,30 +39,36 @@ t.test("a user can be created, read, updated and deleted", async (t) => {
   t.equal((await users("POST", "/api/v1/users", USER)).status, 409, "the address stays taken");
 });
 
-t.test("a full flow works with the returned ids, and excess calls are rate limited", async (t) => {
-  const limit = serviceLimiter(100, () => 0);
-  const { users, orders } = await startServices(t, { limit });
-  const idIn = ({ body }: { readonly body: { readonly data?: unknown } }) => (body.data as { readonly id: number }).id;
-  const user = idIn(await users("POST", "/api/v1/users", USER));
-  t.match(await users("GET", "/api/v1/users?page=1&page_size=10&search=ada&active=true"), {
-    body: { data: [{ id: user }], meta: { total_count: 1 } },
-  });
-  const order = idIn(await orders("POST", "/api/v1/orders", { ...ORDER, user_id: user }));
-  t.match(await orders("GET", `/api/v1/orders/${order}`), {
-    body: { data: { status: "pending", user: { id: user } } },
-  });
-  for (const status of ["confirmed", "shipped", "delivered"]) {
-    t.match(await orders("PUT", `/api/v1/orders/${order}`, { status }), { body: { data: { status } } });
-  }
-  t.match(await orders("GET", `/api/v1/orders?user_id=${user}&status=delivered`), { body: { data: [{ id: order }] } });
-  t.match(await orders("DELETE", `/api/v1/orders/${order}`), { status: 200 });
-  t.match(await users("DELETE", `/api/v1/users/${user}`), { status: 200 });
-  const loop = await Promise.all(Array.from({ length: 250 }, () => users("GET", "/api/v1/users")));
-  const statuses = new Set(loop.map(({ status }) => status));
-  t.same([...statuses].sort(), [200, 429]);
-});
+t.test(
+  "an end-to-end user and order flow works with the returned ids, and excess requests are rate limited",
+  async (t) => {
+    const limit = serviceLimiter(100, () => 0);
+    const { users, orders } = await startServices(t, { limit });
+    const idIn = ({ body }: { readonly body: { readonly data?: unknown } }) =>
+      (body.data as { readonly id: number }).id;
+    const user = idIn(await users("POST", "/api/v1/users", USER));
+    t.match(await users("GET", "/api/v1/users?page=1&page_size=10&search=ada&active=true"), {
+      body: { data: [{ id: user }], meta: { total_count: 1 } },
+    });
+    const order = idIn(await orders("POST", "/api/v1/orders", { ...ORDER, user_id: user }));
+    t.match(await orders("GET", `/api/v1/orders/${order}`), {
+      body: { data: { status: "pending", user: { id: user } } },
+    });
+    for (const status of ["confirmed", "shipped", "delivered"]) {
+      t.match(await orders("PUT", `/api/v1/orders/${order}`, { status }), { body: { data: { status } } });
+    }
+    t.match(await orders("GET", `/api/v1/orders?user_id=${user}&status=delivered`), {
+      body: { data: [{ id: order }] },
+    });
+    t.match(await orders("DELETE", `/api/v1/orders/${order}`), { status: 200 });
+    t.match(await users("DELETE", `/api/v1/users/${user}`), { status: 200 });
+    const loop = await Promise.all(Array.from({ length: 250 }, () => users("GET", "/api/v1/users")));
+    const statuses = new Set(loop.map(({ status }) => status));
+    t.same([...statuses].sort(), [200, 429]);
+  },
+);
 
-t.test("invalid input is a 400 that names the field and what was expected", async (t) => {
+t.test("invalid input returns a 400 that names the field and the expected value", async (t) => {
   const { users, orders } = await startServices(t);
   for (const [call, method, url, body, message] of [
     [users, "POST", "/api/v1/users", { ...USER, email: "ada" }, "email: expected an email address"],
@@ -93,7 +99,7 @@ t.test("a cross-site POST that needs no preflight can't place an order", async (
   }
 });
 
-t.test("null means absent for optional fields", async (t) => {
+t.test("null in an optional field is treated as if the field were omitted", async (t) => {
   const { users, orders } = await startServices(t);
   t.match(await users("POST", "/api/v1/users", { ...USER, active: null }), { status: 201 });
   const changed = await users("PUT", "/api/v1/users/1", { name: null, age: 37, active: null });
@@ -106,7 +112,7 @@ t.test("null means absent for optional fields", async (t) => {
   t.match(await orders("PUT", "/api/v1/orders/1", { status: "shipped", reason: null }), { status: 200 });
 });
 
-t.test("lists are newest first, paged and filtered", async (t) => {
+t.test("lists are sorted newest first, and support pagination and filters", async (t) => {
   const { users, orders } = await startServices(t);
   t.strictSame((await users("GET", "/api/v1/users")).body, {
     success: true,
@@ -205,31 +211,37 @@ t.test("an order with an idempotency key is placed exactly once", async (t) => {
   t.equal(await available(services, "PROD-001"), 5);
 });
 
-t.test("a number that a forced reset gave to another order stays with that order", async (t) => {
-  const { users, orders, numbers, replica } = await startServices(t);
-  await users("POST", "/api/v1/users", USER);
-  await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "cart" });
-  const payload = encodeCommand(reset("INV", 0, { force: true }));
-  await new Promise<void>((settle, fail) => {
-    const waiter = { settle: () => settle(), fail: () => fail(new Error("no reset")) };
-    replica.propose({ machine: SEQUENCE_MACHINE_ID, payload }, 1000, waiter);
-  });
-  const second = await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "cart 2" });
-  t.match(second.body, { data: { id: 2, invoice_number: "INV000001" } });
-  t.equal((await orders("PUT", "/api/v1/orders/1", { status: "cancelled" })).status, 200);
-  const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, Date.now());
-  t.match(found, { numbers: [{}, { state: "issued", changes: [] }] });
-});
+t.test(
+  "if a forced reset reissues an invoice number, cancelling the original order doesn't void it for the new order",
+  async (t) => {
+    const { users, orders, numbers, replica } = await startServices(t);
+    await users("POST", "/api/v1/users", USER);
+    await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "cart" });
+    const payload = encodeCommand(reset("INV", 0, { force: true }));
+    await new Promise<void>((settle, fail) => {
+      const waiter = { settle: () => settle(), fail: () => fail(new Error("no reset")) };
+      replica.propose({ machine: SEQUENCE_MACHINE_ID, payload }, 1000, waiter);
+    });
+    const second = await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "cart 2" });
+    t.match(second.body, { data: { id: 2, invoice_number: "INV000001" } });
+    t.equal((await orders("PUT", "/api/v1/orders/1", { status: "cancelled" })).status, 200);
+    const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, Date.now());
+    t.match(found, { numbers: [{}, { state: "issued", changes: [] }] });
+  },
+);
 
-t.test("an order for an unknown user is a 404, but an unstocked product can be ordered", async (t) => {
-  const { users, orders } = await startServices(t);
-  t.match(await orders("POST", "/api/v1/orders", ORDER), { status: 404, body: { error: { code: "NOT_FOUND" } } });
-  await users("POST", "/api/v1/users", USER);
-  t.match(await orders("POST", "/api/v1/orders", ORDER), {
-    status: 201,
-    body: { data: { invoice_number: "INV000001" } },
-  });
-});
+t.test(
+  "an order for an unknown user returns 404, but a product that isn't in the inventory can be ordered",
+  async (t) => {
+    const { users, orders } = await startServices(t);
+    t.match(await orders("POST", "/api/v1/orders", ORDER), { status: 404, body: { error: { code: "NOT_FOUND" } } });
+    await users("POST", "/api/v1/users", USER);
+    t.match(await orders("POST", "/api/v1/orders", ORDER), {
+      status: 201,
+      body: { data: { invoice_number: "INV000001" } },
+    });
+  },
+);
 
 t.test("two orders with the same request id are separate orders", async (t) => {
   const services = await startServices(t);
@@ -242,7 +254,7 @@ t.test("two orders with the same request id are separate orders", async (t) => {
   t.equal(await available(services, "PROD-001"), 5);
 });
 
-t.test("concurrent orders for the last pieces never oversell", async (t) => {
+t.test("concurrent orders for the last units in stock never oversell", async (t) => {
   const services = await startServices(t);
   await services.users("POST", "/api/v1/users", USER);
   await stockUp(services, { "PROD-001": 7 });
@@ -267,14 +279,14 @@ t.test("headers, health, metrics and unknown paths match the legacy services", a
   t.match(text, 'order_service_errors_total{type="client_error"} 2');
 });
 
-t.test("metrics need a monitoring key if any are configured", async (t) => {
+t.test("the metrics endpoint requires a monitoring key if any are configured", async (t) => {
   const { orders } = await startServices(t, { monitors: new ApiKeys({ clients: ["watch"], admins: [] }) });
   t.equal((await orders("GET", "/metrics")).status, 401);
   t.equal((await orders("GET", "/metrics", undefined, { authorization: "Bearer watch" })).status, 200);
   t.equal((await orders("GET", "/health")).status, 200);
 });
 
-t.test("each address has a per-second rate limit, with a burst of twice that", async (t) => {
+t.test("each client IP address has a per-second rate limit, with bursts of up to twice the limit", async (t) => {
   let now = 0;
   const { users } = await startServices(t, { limit: serviceLimiter(5, () => now) });
   const statuses = async (calls: number) => {

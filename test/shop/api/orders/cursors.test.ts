@@ -9,7 +9,7 @@ interface Listed {
 }
 type Cursor = "next_cursor" | "previous_cursor";
 
-t.test("cursor paging returns every order once, even while new orders arrive", async (t) => {
+t.test("cursor pagination returns every order exactly once, even while new orders arrive", async (t) => {
   const { users, orders } = await startServices(t);
   await users("POST", "/api/v1/users", { email: "ada@example.com", name: "Ada", age: 36 });
   const place = async (count: number) => {
@@ -42,7 +42,7 @@ t.test("cursor paging returns every order once, even while new orders arrive", a
   t.match(await list("page_size=5&cursor=before-6"), { data: [{ id: 5 }], meta: { next_cursor: undefined } });
 });
 
-t.test("a cursor that is invalid or combined with a page is rejected", async (t) => {
+t.test("a cursor is rejected if it is invalid or combined with the page parameter", async (t) => {
   const { users, orders, audits } = await startServices(t);
   for (const call of [
     orders("GET", "/api/v1/orders?cursor=7"),

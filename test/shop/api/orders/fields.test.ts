@@ -17,7 +17,7 @@ const refused = (message: RegExp) => ({
   body: { success: false, error: { code: "VALIDATION_ERROR", message } },
 });
 
-t.test("a field that a call would ignore is rejected with a suggestion", async (t) => {
+t.test("a request field that would be ignored is rejected with a suggestion", async (t) => {
   const { users, orders } = await start(t);
   for (const [call, method, url, body, message] of [
     [orders, "PUT", "/api/v1/orders/1", { quantity: 1 }, /quantity is read-only/],
@@ -52,24 +52,21 @@ t.test("a field that a call would ignore is rejected with a suggestion", async (
   t.match((await users("GET", "/api/v1/users")).body, { data: [USER], meta: { total_count: 1 } });
 });
 
-t.test(
-  "a record that is sent back as it was read, with one change, is updated even if the copy is now stale",
-  async (t) => {
-    const { users, orders } = await start(t);
-    const { data: order } = (await orders("GET", "/api/v1/orders/1")).body;
-    for (const status of ["confirmed", "shipped"]) {
-      const sent = { ...Object(order), status, created_at: "2026-11-20T08:00:00+00:00", note: "by truck" };
-      t.match(await orders("PUT", "/api/v1/orders/1", sent), { status: 200, body: { data: { status } } });
-    }
-    const { data: user } = (await users("GET", "/api/v1/users/1")).body;
-    t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), age: 37 }), { status: 200 });
-    t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), active: false }), { status: 200 });
-    const moved = { ...Object(order), user_id: 2, created_at: "2025-01-01T00:00:00Z" };
-    t.match(await orders("PUT", "/api/v1/orders/1", moved), refused(/user_id is read-only .*created_at is read-only/));
-  },
-);
+t.test("a fetched record can be modified and sent back, even if the fetched copy is now stale", async (t) => {
+  const { users, orders } = await start(t);
+  const { data: order } = (await orders("GET", "/api/v1/orders/1")).body;
+  for (const status of ["confirmed", "shipped"]) {
+    const sent = { ...Object(order), status, created_at: "2026-11-20T08:00:00+00:00", note: "by truck" };
+    t.match(await orders("PUT", "/api/v1/orders/1", sent), { status: 200, body: { data: { status } } });
+  }
+  const { data: user } = (await users("GET", "/api/v1/users/1")).body;
+  t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), age: 37 }), { status: 200 });
+  t.match(await users("PUT", "/api/v1/users/1", { ...Object(user), active: false }), { status: 200 });
+  const moved = { ...Object(order), user_id: 2, created_at: "2025-01-01T00:00:00Z" };
+  t.match(await orders("PUT", "/api/v1/orders/1", moved), refused(/user_id is read-only .*created_at is read-only/));
+});
 
-t.test("unknown fields are accepted, as are the empty fields of a new record", async (t) => {
+t.test("create requests accept unknown fields and zero values in server-assigned fields", async (t) => {
   const { users, orders } = await start(t);
   const empty = { id: 0, status: "", invoice_number: "", created_at: "0001-01-01T00:00:00Z", colour: "red" };
   t.match(await orders("POST", "/api/v1/orders", { ...ORDER, ...empty }), { status: 201 });
@@ -82,31 +79,34 @@ t.test("unknown fields are accepted, as are the empty fields of a new record", a
   t.match(await users("PUT", "/api/v1/users/1", { active: false, reason: "moved", state: "CA" }), { status: 200 });
 });
 
-t.test("with login enabled, status is the record's status and order_status is the order's state", async (t) => {
-  const tokens = new LoginTokens(
-    {
-      secret: "0123456789abcdef0123456789abcdef",
-      issuer: "folio",
-      audience: "folio",
-      lifetimeMinutes: 60,
-      clientId: "admin",
-      clientSecret: "s3cret",
-      clientRoles: ["admin"],
-      serviceSubject: "order-service",
-      serviceRoles: ["service"],
-    },
-    () => Date.UTC(2026, 10, 20, 8),
-  );
-  const { users, orders } = await startServices(t, { tokens });
-  const login = await users("POST", "/api/v1/auth/token", {
-    client_id: "admin",
-    client_secret: "s3cret",
-    grant_type: "client_credentials",
-  });
-  const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
-  await users("POST", "/api/v1/users", USER, headers);
-  const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;
-  t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/use order_status/));
-  const sent = { ...Object(data), order_status: "shipped" };
-  t.match(await orders("PUT", "/api/v1/orders/1", sent, headers), { body: { data: { order_status: "shipped" } } });
-});
+t.test(
+  "with login enabled, `status` refers to the record's active state and `order_status` to the order's progress",
+  async (t) => {
+    const tokens = new LoginTokens(
+      {
+        secret: "0123456789abcdef0123456789abcdef",
+        issuer: "folio",
+        audience: "folio",
+        lifetimeMinutes: 60,
+        clientId: "admin",
+        clientSecret: "s3cret",
+        clientRoles: ["admin"],
+        serviceSubject: "order-service",
+        serviceRoles: ["service"],
+      },
+      () => Date.UTC(2026, 10, 20, 8),
+    );
+    const { users, orders } = await startServices(t, { tokens });
+    const login = await users("POST", "/api/v1/auth/token", {
+      client_id: "admin",
+      client_secret: "s3cret",
+      grant_type: "client_credentials",
+    });
+    const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
+    await users("POST", "/api/v1/users", USER, headers);
+    const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;
+    t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/use order_status/));
+    const sent = { ...Object(data), order_status: "shipped" };
+    t.match(await orders("PUT", "/api/v1/orders/1", sent, headers), { body: { data: { order_status: "shipped" } } });
+  },
+);

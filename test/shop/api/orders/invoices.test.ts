@@ -5,7 +5,7 @@ const HTML = { accept: "text/html" };
 const INVOICE = "/api/v1/orders/1/invoice";
 const NOTES = "/api/v1/orders/1/credit-notes";
 
-t.test("prices from stock only apply in the shop's currency", async (t) => {
+t.test("inventory prices are used only for orders in the shop's currency", async (t) => {
   const { orders, place } = await openShop(t, { currency: "EUR" });
   t.match(await orders("POST", "/api/v1/orders", { ...CART, currency: "JPY" }), {
     status: 400,
@@ -16,17 +16,20 @@ t.test("prices from stock only apply in the shop's currency", async (t) => {
   await (await openShop(t)).place({ ...CART, currency: "JPY" });
 });
 
-t.test("invoices and credit notes are dated in their sequence's time zone, even after it is deleted", async (t) => {
-  const { orders, place, operate, replica } = await openShop(t);
-  const zone = { timeZone: "Pacific/Honolulu", zoneTransitions: [{ from: 0, offsetSeconds: -36_000 }] };
-  operate({ kind: "configure", ifAbsent: false, change: { template: "{PREFIX}-{YYYY}{MM}{DD}-{SEQ}", ...zone } });
-  await place();
-  replica.time += 2 * 86_400_000;
-  t.match((await orders("POST", NOTES, {})).body.data, { number: /20261121/, date: "2026-11-21" });
-  operate({ kind: "delete", reason: "test", force: true });
-  t.match((await orders("GET", INVOICE)).body.data, { number: /20261119/, date: "2026-11-19", issued_at: /-20T08/ });
-  t.match((await orders("GET", INVOICE, undefined, HTML)).text, "<p>2026-11-19 · ");
-});
+t.test(
+  "invoices and credit notes are dated in their sequence's time zone, even after the sequence is deleted",
+  async (t) => {
+    const { orders, place, operate, replica } = await openShop(t);
+    const zone = { timeZone: "Pacific/Honolulu", zoneTransitions: [{ from: 0, offsetSeconds: -36_000 }] };
+    operate({ kind: "configure", ifAbsent: false, change: { template: "{PREFIX}-{YYYY}{MM}{DD}-{SEQ}", ...zone } });
+    await place();
+    replica.time += 2 * 86_400_000;
+    t.match((await orders("POST", NOTES, {})).body.data, { number: /20261121/, date: "2026-11-21" });
+    operate({ kind: "delete", reason: "test", force: true });
+    t.match((await orders("GET", INVOICE)).body.data, { number: /20261119/, date: "2026-11-19", issued_at: /-20T08/ });
+    t.match((await orders("GET", INVOICE, undefined, HTML)).text, "<p>2026-11-19 · ");
+  },
+);
 
 t.test("a credit note and its invoice link to each other", async (t) => {
   const { orders, place, numbers } = await openShop(t);
@@ -46,7 +49,7 @@ t.test("a credit note and its invoice link to each other", async (t) => {
   t.match((await orders("GET", `${NOTES}/2`, undefined, HTML)).text, `<a href="${INVOICE}">INV000001</a>`);
 });
 
-t.test("the header that repeats on each printed page names the invoice and has no total", async (t) => {
+t.test("the header repeated on each printed page shows the invoice number but not the total", async (t) => {
   const { orders, place } = await openShop(t);
   await place();
   const { text } = await orders("GET", INVOICE, undefined, HTML);

@@ -18,7 +18,7 @@ async function remove({ replica }: Services, ...productIds: string[]): Promise<v
   await stockOf(replica).change({ author: undefined, body: { $case: "delete", value: { productIds } } });
 }
 
-t.test("an order matches products regardless of case, spaces and hyphens", async (t) => {
+t.test("an order matches product ids regardless of letter case, spaces and hyphens", async (t) => {
   const { order, orders, left } = await startShop(t);
   for (const written of ["mug-1", "MUG-1 ", "MUG\u20111", "Mug\u00a01", "mug1"]) {
     t.match(await order(written, 50), { status: 409, body: { error: { message: /insufficient/ } } }, written);
@@ -29,7 +29,7 @@ t.test("an order matches products regardless of case, spaces and hyphens", async
   t.match(await order("SAUCER", 50), { status: 201 }, "what stock does not know is sold without");
 });
 
-t.test("an exact product id wins, and an ambiguous match is never guessed", async (t) => {
+t.test("an exact product id match takes precedence, and an ambiguous match is rejected", async (t) => {
   const shop = await startShop(t);
   await stockUp(shop, { cup: 5 });
   t.match(await shop.order("cup"), { status: 201, body: { data: { product_id: "cup" } } });
@@ -53,34 +53,40 @@ t.test("a deleted product isn't sold unless it is re-created", async (t) => {
   t.equal(shop.left("PLATE"), 1);
 });
 
-t.test("a retry is matched by what the caller sent, whatever happened to the product", async (t) => {
-  const shop = await startShop(t);
-  const key = { "idempotency-key": "cart" };
-  const first = await shop.order("plate", 2, key);
-  await remove(shop, "PLATE");
-  t.same((await shop.order("plate", 2, key)).body, first.body);
-  t.equal((await shop.order("cup", 2, key)).status, 409);
-  t.equal(shop.left("CUP"), 5);
-});
+t.test(
+  "a retried order is matched against the original request, even if the product has since been deleted",
+  async (t) => {
+    const shop = await startShop(t);
+    const key = { "idempotency-key": "cart" };
+    const first = await shop.order("plate", 2, key);
+    await remove(shop, "PLATE");
+    t.same((await shop.order("plate", 2, key)).body, first.body);
+    t.equal((await shop.order("cup", 2, key)).status, 409);
+    t.equal(shop.left("CUP"), 5);
+  },
+);
 
-t.test("an order sold without stock takes its pieces when it is reopened", async (t) => {
-  const shop = await startShop(t);
-  await shop.order("saucer");
-  await shop.orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
-  await stockUp(shop, { SAUCER: 5 });
-  await shop.orders("PUT", "/api/v1/orders/1", { status: "pending" });
-  t.equal(shop.left("SAUCER"), 3);
-  t.match(await shop.orders("PUT", "/api/v1/orders/1", { status: "cancelled" }), { status: 200 });
-  t.equal(shop.left("SAUCER"), 5);
-});
+t.test(
+  "an order for a product that wasn't in the inventory deducts stock if it is reopened after the product is added",
+  async (t) => {
+    const shop = await startShop(t);
+    await shop.order("saucer");
+    await shop.orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
+    await stockUp(shop, { SAUCER: 5 });
+    await shop.orders("PUT", "/api/v1/orders/1", { status: "pending" });
+    t.equal(shop.left("SAUCER"), 3);
+    t.match(await shop.orders("PUT", "/api/v1/orders/1", { status: "cancelled" }), { status: 200 });
+    t.equal(shop.left("SAUCER"), 5);
+  },
+);
 
-t.test("a shop can be limited to products that exist in stock", async (t) => {
+t.test("a shop can be configured to sell only products that are in the inventory", async (t) => {
   const { order } = await startShop(t, { sellsStockOnly: true });
   t.match(await order("SAUCER"), { status: 409, body: { error: { message: "stock has no product SAUCER" } } });
   t.match(await order("cup"), { status: 201 });
 });
 
-t.test("below level 4, products are matched by exact id only, as on older nodes", async (t) => {
+t.test("before feature level 4, products are matched by exact id only, as on older nodes", async (t) => {
   const shop = await startShop(t, { level: 3 });
   t.match(await shop.order("cup"), { status: 201, body: { data: { product_id: "cup" } } });
   t.equal(shop.left("CUP"), 5);

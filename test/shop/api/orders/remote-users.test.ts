@@ -36,7 +36,7 @@ async function untilCircuit(users: RemoteUsers, state: number): Promise<void> {
 
 for (const level of [4, 5]) {
   t.test(
-    `level ${level}: orders are accepted while the user service is down, and their users are checked later`,
+    `at feature level ${level}, orders are accepted while the user service is down, and their users are verified later`,
     async (t) => {
       const { service, url } = await userService(t);
       const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
@@ -84,7 +84,7 @@ t.test("a shipped order is kept even if its user turns out to be invalid", async
   t.equal(replica.inventory.tables.product("P")?.available, 8);
 });
 
-t.test("the circuit opens when half of three calls failed, and closes when a call succeeds again", async (t) => {
+t.test("the circuit breaker opens when two of four calls fail, and closes after a successful call", async (t) => {
   const { service, url } = await userService(t);
   const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
   t.teardown(() => users.close());
@@ -105,31 +105,34 @@ t.test("the circuit opens when half of three calls failed, and closes when a cal
   t.equal(users.circuit, 0);
 });
 
-t.test("each outage is noticed after three calls, however long the last one was", async (t) => {
-  const { service, url } = await userService(t);
-  const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
-  t.teardown(() => users.close());
-  for (const outage of [1, 2, 3]) {
-    service.isDown = true;
-    service.calls = 0;
-    // While it is open, hundreds of orders go on without their users.
-    for (let count = 0; count < 300; count++) await users.find(7);
-    t.ok(service.calls >= 3, `outage ${outage}`);
-    await untilCircuit(users, 1);
-    service.isDown = false;
-    t.equal((await users.find(7)).kind, "known");
-    t.equal(users.circuit, 0);
-    service.isDown = true;
-    service.calls = 0;
-    for (let count = 0; count < 3; count++) await users.find(7);
-    t.same([service.calls, users.circuit], [3, 2], "not one more");
-    await untilCircuit(users, 1);
-    service.isDown = false;
-    await users.find(7);
-  }
-});
+t.test(
+  "the circuit breaker detects each outage after three calls, no matter how long the previous outage lasted",
+  async (t) => {
+    const { service, url } = await userService(t);
+    const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
+    t.teardown(() => users.close());
+    for (const outage of [1, 2, 3]) {
+      service.isDown = true;
+      service.calls = 0;
+      // While it is open, hundreds of orders go on without their users.
+      for (let count = 0; count < 300; count++) await users.find(7);
+      t.ok(service.calls >= 3, `outage ${outage}`);
+      await untilCircuit(users, 1);
+      service.isDown = false;
+      t.equal((await users.find(7)).kind, "known");
+      t.equal(users.circuit, 0);
+      service.isDown = true;
+      service.calls = 0;
+      for (let count = 0; count < 3; count++) await users.find(7);
+      t.same([service.calls, users.circuit], [3, 2], "not one more");
+      await untilCircuit(users, 1);
+      service.isDown = false;
+      await users.find(7);
+    }
+  },
+);
 
-t.test("the circuit closes after the required number of successful calls", async (t) => {
+t.test("the circuit breaker closes after the required number of successful trial calls", async (t) => {
   const { service, url } = await userService(t);
   const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50, trials: 3 });
   t.teardown(() => users.close());
@@ -145,7 +148,7 @@ t.test("the circuit closes after the required number of successful calls", async
   t.equal(service.calls, calls + 4);
 });
 
-t.test("a slow user service delays only the first orders", async (t) => {
+t.test("a slow user service delays only the first few orders", async (t) => {
   const { service, url } = await userService(t);
   service.isSilent = true;
   // Counted at the caller: on a busy machine, a request can time out before the service has seen it.
@@ -161,7 +164,7 @@ t.test("a slow user service delays only the first orders", async (t) => {
 });
 
 t.test(
-  "a flapping service opens the circuit once half of the calls have failed, and again after each failed trial",
+  "with a flapping user service, the circuit breaker opens once half of the calls fail, and reopens after a failed trial",
   async (t) => {
     const { service, url } = await userService(t);
     const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });

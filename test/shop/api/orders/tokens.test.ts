@@ -43,7 +43,7 @@ function withToken({ users, orders }: { readonly users: Call; readonly orders: C
   return { users: over(users), orders: over(orders) };
 }
 
-t.test("callers log in with a name and a secret, for a subset of the valid roles", async (t) => {
+t.test("callers log in with a client id and secret, and can request a subset of their roles", async (t) => {
   const { users, clock, as } = await start(t);
   const login = (body: object) => users("POST", "/api/v1/auth/token", body);
   t.match(await login(CREDENTIALS), {
@@ -62,7 +62,7 @@ t.test("callers log in with a name and a secret, for a subset of the valid roles
   t.match(await admin.users("GET", "/api/v1/users"), wrong, "an hour later it counts no more");
 });
 
-t.test("tokens from the node's other ports are accepted alongside login tokens", async (t) => {
+t.test("bearer tokens that are valid on the node's other ports are accepted alongside login tokens", async (t) => {
   const theirs = {
     areNeeded: true,
     bearer: async (token: string) =>
@@ -90,7 +90,7 @@ t.test("tokens from the node's other ports are accepted alongside login tokens",
   t.match(await nobody.users("GET", "/api/v1/users"), { status: 401, body: { error: { message: /none of theirs/ } } });
 });
 
-t.test("each call needs a token with a role that may make it", async (t) => {
+t.test("each endpoint requires a token with an authorized role", async (t) => {
   const { users, tokens, as, ...services } = await start(t);
   const [admin, user] = [await as("admin"), await as("user")];
   const service = withToken({ users, ...services }, await tokens.ofService());
@@ -119,7 +119,7 @@ t.test("each call needs a token with a role that may make it", async (t) => {
   }
 });
 
-t.test("records have the newer fields, and show who created them", async (t) => {
+t.test("with login enabled, records include the status fields and show who created and updated them", async (t) => {
   const { as } = await start(t);
   const { users, orders } = await as();
   const told = { created_by: "admin", updated_by: "admin", created_at: TIME, updated_at: TIME };

@@ -17,7 +17,7 @@ async function start(t: Test, options: Parameters<typeof startServices>[1] = {})
 
 const only = (etag: unknown) => ({ "if-match": String(etag) });
 
-t.test("a conditional order update applies only to the version the caller saw", async (t) => {
+t.test("a conditional order update succeeds only if If-Match matches the current version", async (t) => {
   const { orders } = await start(t);
   const { headers } = await orders("POST", "/api/v1/orders", ORDER);
   t.equal(headers["etag"], '"1"');
@@ -37,7 +37,7 @@ t.test("a conditional order update applies only to the version the caller saw", 
   t.match(await orders("DELETE", "/api/v1/orders/1", undefined, only('"4"')), { status: 404 });
 });
 
-t.test("a conditional user update applies only to the version the caller saw", async (t) => {
+t.test("a conditional user update succeeds only if If-Match matches the current version", async (t) => {
   const { users } = await start(t);
   const { headers } = await users("GET", "/api/v1/users/1");
   const first = headers["etag"];
@@ -52,18 +52,15 @@ t.test("a conditional user update applies only to the version the caller saw", a
   t.match(await users("DELETE", "/api/v1/users/1", undefined, only(now["etag"])), { status: 200 });
 });
 
-t.test(
-  "users stored at an earlier level have versions too, and conditional updates are rejected below level 4",
-  async (t) => {
-    const { users } = await start(t, { level: 3 });
-    const { headers } = await users("GET", "/api/v1/users/1");
-    t.match(headers["etag"], /^"[1-9][0-9]+"$/);
-    t.match(await users("PUT", "/api/v1/users/1", { age: 37 }, only(headers["etag"])), { status: 503 });
-    t.match(await users("PUT", "/api/v1/users/1", { age: 37 }), { status: 200 });
-  },
-);
+t.test("before feature level 4, users have an ETag but conditional updates are rejected", async (t) => {
+  const { users } = await start(t, { level: 3 });
+  const { headers } = await users("GET", "/api/v1/users/1");
+  t.match(headers["etag"], /^"[1-9][0-9]+"$/);
+  t.match(await users("PUT", "/api/v1/users/1", { age: 37 }, only(headers["etag"])), { status: 503 });
+  t.match(await users("PUT", "/api/v1/users/1", { age: 37 }), { status: 200 });
+});
 
-t.test("calls reject preconditions that they don't support instead of ignoring them", async (t) => {
+t.test("unsupported precondition and idempotency headers are rejected instead of ignored", async (t) => {
   const { users, orders } = await start(t);
   const key = { "idempotency-key": "k" };
   for (const answer of [
@@ -89,7 +86,7 @@ t.test("an order's idempotency key can be sent in the request body", async (t) =
   t.match(await orders("POST", "/api/v1/orders", { ...written, idempotency_key: "" }), { status: 400 });
 });
 
-t.test("a second order with the same idempotency key is either a replay or rejected", async (t) => {
+t.test("a second order with the same idempotency key is either replayed or rejected", async (t) => {
   const services = await start(t);
   await services.users("POST", "/api/v1/users", { ...USER, email: "b@example.com" });
   const { app } = await startTestServer(t, {

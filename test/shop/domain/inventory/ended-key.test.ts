@@ -9,17 +9,25 @@ function saleBy(principal: string): StockCommand {
   return { author, body: { $case: "update", value: { changes: [change], keyRetentionMs: 1000 } } };
 }
 
-t.test("a rejection caused by a revoked API key isn't stored for a change that draws a number", async (t) => {
-  const world = new World(new MemoryDisk(), ({ principal }) => (principal === "old" ? "the key has ended" : undefined));
-  world.create("A", 5);
-  // The number's part is refused for the same reason, and before this one.
-  t.match(world.abort(saleBy("old"), "the key has ended"), [{ refusal: "unauthenticated" }]);
-  t.match(world.run(saleBy("new")), [{ refusal: "", quantity: 4 }], "the same sale under the new key");
-});
+t.test(
+  "a numbered stock change that was rejected for a revoked API key can be retried with a new API key",
+  async (t) => {
+    const world = new World(new MemoryDisk(), ({ principal }) =>
+      principal === "old" ? "the key has ended" : undefined,
+    );
+    world.create("A", 5);
+    // The number's part is refused for the same reason, and before this one.
+    t.match(world.abort(saleBy("old"), "the key has ended"), [{ refusal: "unauthenticated" }]);
+    t.match(world.run(saleBy("new")), [{ refusal: "", quantity: 4 }], "the same sale under the new key");
+  },
+);
 
-t.test("if the draw is rejected, a retry of the stock change with the same key is rejected too", async (t) => {
-  const world = new World();
-  world.create("A", 5);
-  world.abort(saleBy("new"), "no number is left");
-  t.match(world.run(saleBy("new")), [{ refusal: "document_refused", detail: "no number is left" }]);
-});
+t.test(
+  "if a stock change's number draw is rejected, a retry with the same idempotency key is also rejected",
+  async (t) => {
+    const world = new World();
+    world.create("A", 5);
+    world.abort(saleBy("new"), "no number is left");
+    t.match(world.run(saleBy("new")), [{ refusal: "document_refused", detail: "no number is left" }]);
+  },
+);

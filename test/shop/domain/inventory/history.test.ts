@@ -137,35 +137,41 @@ t.test("stock equals deliveries plus returns minus sales, adjusted by counts", a
   t.pass("in 150 histories");
 });
 
-t.test("the history shows who, what and why, newest first, paged and filtered by product and time", async (t) => {
-  const world = new World();
-  world.create("A", 5);
-  world.create("B", 5);
-  const begin = world.time;
-  for (let number = 1; number <= 5; number++) {
-    world.time += 1000;
-    const author = { principal: "till", storeId: "s1", requestId: "" };
-    const told = { author, reference: `order ${number}`, reason: "sold", generatedBy: "Ada" };
-    world.run({ ...told, body: change(`k${number}`, number === 3 ? "B" : "A", { delta: -1 }) });
-  }
-  const pageOf = async (filter: object) => {
-    const { changes, next } = await world.queries.history({ ...EVERYTHING, limit: 2, ...filter });
-    return { orders: changes.map(({ movement }) => movement?.reference), next, changes };
-  };
-  const first = await pageOf({ productId: "A" });
-  t.strictSame([first.orders, first.next], [["order 5", "order 4"], 5]);
-  t.match(first.changes[0]?.movement, {
-    kind: "changed",
-    available: -1,
-    principal: "till",
-    storeId: "s1",
-    reason: "sold",
-    generatedBy: "Ada",
-  });
-  t.strictSame((await pageOf({ productId: "A", before: first.next })).orders, ["order 2", "order 1"]);
-  t.match(await pageOf({ before: 1 }), { orders: [""], next: undefined });
-  t.match(await pageOf({ from: begin + 2000, to: begin + 4000 }), { orders: ["order 3", "order 2"], next: undefined });
-});
+t.test(
+  "the stock history shows who changed what and why, newest first, with pagination and product and time filters",
+  async (t) => {
+    const world = new World();
+    world.create("A", 5);
+    world.create("B", 5);
+    const begin = world.time;
+    for (let number = 1; number <= 5; number++) {
+      world.time += 1000;
+      const author = { principal: "till", storeId: "s1", requestId: "" };
+      const told = { author, reference: `order ${number}`, reason: "sold", generatedBy: "Ada" };
+      world.run({ ...told, body: change(`k${number}`, number === 3 ? "B" : "A", { delta: -1 }) });
+    }
+    const pageOf = async (filter: object) => {
+      const { changes, next } = await world.queries.history({ ...EVERYTHING, limit: 2, ...filter });
+      return { orders: changes.map(({ movement }) => movement?.reference), next, changes };
+    };
+    const first = await pageOf({ productId: "A" });
+    t.strictSame([first.orders, first.next], [["order 5", "order 4"], 5]);
+    t.match(first.changes[0]?.movement, {
+      kind: "changed",
+      available: -1,
+      principal: "till",
+      storeId: "s1",
+      reason: "sold",
+      generatedBy: "Ada",
+    });
+    t.strictSame((await pageOf({ productId: "A", before: first.next })).orders, ["order 2", "order 1"]);
+    t.match(await pageOf({ before: 1 }), { orders: [""], next: undefined });
+    t.match(await pageOf({ from: begin + 2000, to: begin + 4000 }), {
+      orders: ["order 3", "order 2"],
+      next: undefined,
+    });
+  },
+);
 
 t.test("one event is emitted when a product drops to its reorder level", async (t) => {
   const world = new World();
@@ -180,7 +186,7 @@ t.test("one event is emitted when a product drops to its reorder level", async (
   t.match(world.restarted().machine.tables.product("A"), { details: { reorderLevel: 3, supplier: "" } });
 });
 
-t.test("quantities moved to stores stay within the range that can be read back", async (t) => {
+t.test("a transfer is rejected if the total allocated to stores would exceed the maximum safe integer", async (t) => {
   const world = new World();
   const most = Number.MAX_SAFE_INTEGER;
   world.create("A", most);
@@ -193,7 +199,7 @@ t.test("quantities moved to stores stay within the range that can be read back",
   t.match(world.restarted().machine.tables.product("A"), { available: 1, setAside: most });
 });
 
-t.test("below level 5, no extra details of a change are stored", async (t) => {
+t.test("before feature level 5, a stock change's author and reference aren't stored", async (t) => {
   const world = new World(undefined, undefined, 4);
   const told = { author: { principal: "till", storeId: "", requestId: "" }, reference: "order 1" };
   world.run({ ...told, body: { $case: "create", value: { products: [LAMP] } } });

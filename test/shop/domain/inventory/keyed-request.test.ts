@@ -22,7 +22,7 @@ function world(level?: number): World {
   return made;
 }
 
-t.test("a key identifies one request; any other request with it is rejected and changes nothing", async (t) => {
+t.test("reusing an idempotency key for a different request is rejected and changes nothing", async (t) => {
   const stock = world();
   t.match(stock.update(taking({}), { storeId: "s1" }), { refusal: "", quantity: 4 });
   for (const [change, storeId, differs] of [
@@ -39,20 +39,23 @@ t.test("a key identifies one request; any other request with it is rejected and 
   t.match(stock.machine.tables.product("CUP"), { available: 5 });
 });
 
-t.test("a request differing only in version replays for two minutes, an identical one for a day", async (t) => {
-  const stock = world();
-  stock.update(taking({}));
-  stock.time += 2 * MINUTE_MS - 1;
-  t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 4 });
-  stock.time += 1;
-  t.match(stock.update(taking({ version: 2 })), { refusal: TAKEN, detail: /a different version/ });
-  stock.time += 24 * 60 * MINUTE_MS - 2 * MINUTE_MS - 1;
-  t.match(stock.update(taking({})), { refusal: "", quantity: 4 });
-  stock.time += 1;
-  t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 3 }, "after a day it is new");
-});
+t.test(
+  "a retry that differs only in version is replayed for two minutes, and an identical retry for a day",
+  async (t) => {
+    const stock = world();
+    stock.update(taking({}));
+    stock.time += 2 * MINUTE_MS - 1;
+    t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 4 });
+    stock.time += 1;
+    t.match(stock.update(taking({ version: 2 })), { refusal: TAKEN, detail: /a different version/ });
+    stock.time += 24 * 60 * MINUTE_MS - 2 * MINUTE_MS - 1;
+    t.match(stock.update(taking({})), { refusal: "", quantity: 4 });
+    stock.time += 1;
+    t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 3 }, "after a day it is new");
+  },
+);
 
-t.test("each change of a list has its own key", async (t) => {
+t.test("each change in a batch needs its own idempotency key", async (t) => {
   const stock = world();
   const changes = [taking({}), taking({ version: 2 }), taking({ productId: "CUP", idempotencyKey: "8" })];
   const command = { author: undefined, body: { $case: "update" as const, value: { changes, keyRetentionMs: 1000 } } };
@@ -73,18 +76,25 @@ t.test("a rejected draw doesn't overwrite the stored result of an existing idemp
   t.match(stock.run(command(taking({}))), [{ refusal: "", quantity: 4 }]);
 });
 
-t.test("below level 4, any request with a known key is a replay, as it is for keys stored then", async (t) => {
-  const stock = world(3);
-  stock.update(taking({}));
-  t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
-  stock.level = 4;
-  t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
-  stock.time += 1000;
-  t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4, version: 2 }, "it was kept a second");
-  t.match(stock.machine.tables.product("CUP"), { available: 4 });
-});
+t.test(
+  "idempotency keys stored before feature level 4 replay their result for any request, even after the upgrade",
+  async (t) => {
+    const stock = world(3);
+    stock.update(taking({}));
+    t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
+    stock.level = 4;
+    t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
+    stock.time += 1000;
+    t.match(
+      stock.update(taking({ productId: "CUP" })),
+      { refusal: "", quantity: 4, version: 2 },
+      "it was kept a second",
+    );
+    t.match(stock.machine.tables.product("CUP"), { available: 4 });
+  },
+);
 
-t.test("a second change with the same idempotency key is either a replay or rejected", async (t) => {
+t.test("a second change with the same idempotency key is either replayed or rejected", async (t) => {
   const asked = fc.record({
     change: fc.record({
       productId: fc.constantFrom("MUG", "CUP"),

@@ -6,7 +6,7 @@ import { World } from "./world.js";
 const ITEMS = 50;
 
 t.test(
-  "a list that an earlier version wrote as a single command is applied item by item, with the same result",
+  "a large batch that an older release logged as one command can be applied incrementally with the same result",
   async (t) => {
     const changes = Array.from({ length: ITEMS }, (_, place) => {
       // The last one has the key of the first.

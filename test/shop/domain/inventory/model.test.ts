@@ -235,7 +235,7 @@ const body: fc.Arbitrary<StockCommand["body"]> = fc.oneof(
   { weight: 1, arbitrary: some(productId).map((productIds) => ({ $case: "delete" as const, value: { productIds } })) },
 );
 
-t.test("stock, versions, keys and events match a naive model for any requests", async (t) => {
+t.test("stock, versions, idempotency keys and events match a naive model for any sequence of requests", async (t) => {
   const waitMs = fc.constantFrom(0, 0, 10, 400, 1100, TWO_MINUTES_MS, DAY_MS);
   const step = fc.record({ storeId, body, waitMs, restarts: fc.boolean() });
   await fc.assert(
@@ -274,21 +274,18 @@ t.test("stock, versions, keys and events match a naive model for any requests", 
   t.pass("in 200 histories");
 });
 
-t.test(
-  "idempotency keys are deleted once they have expired, which leaves exactly one row for each live key",
-  async (t) => {
-    const world = new World();
-    world.create("A", 1000);
-    for (let version = 1; version <= 60; version++) {
-      world.update({ productId: "A", delta: -1, version, idempotencyKey: `key ${version}` });
-      world.time += DAY_MS / 10;
-    }
-    const rows = world.rows().filter((key) => key.startsWith("m2/k/") || key.startsWith("m2/o/"));
-    t.ok(rows.length <= 2 * 12, `${rows.length} rows`);
-  },
-);
+t.test("expired idempotency keys are deleted, so their rows don't accumulate", async (t) => {
+  const world = new World();
+  world.create("A", 1000);
+  for (let version = 1; version <= 60; version++) {
+    world.update({ productId: "A", delta: -1, version, idempotencyKey: `key ${version}` });
+    world.time += DAY_MS / 10;
+  }
+  const rows = world.rows().filter((key) => key.startsWith("m2/k/") || key.startsWith("m2/o/"));
+  t.ok(rows.length <= 2 * 12, `${rows.length} rows`);
+});
 
-t.test("a sale with insufficient stock takes what is left and reports the shortfall", async (t) => {
+t.test("syncing an offline sale that exceeds the stock deducts what is left and reports the shortfall", async (t) => {
   const world = new World();
   world.create("A", 6);
   const allot = (quantity: number) => {
@@ -308,7 +305,7 @@ t.test("a sale with insufficient stock takes what is left and reports the shortf
   t.match(again, { refusal: "", version: 5 }, "its customer has it: it is not sold again");
 });
 
-t.test("allotments and versions stay within the range that can be read back", async (t) => {
+t.test("stock allocations and versions never exceed the maximum safe integer", async (t) => {
   const most = Number.MAX_SAFE_INTEGER;
   let world = new World();
   world.create("A", most);

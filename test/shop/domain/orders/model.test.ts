@@ -152,7 +152,7 @@ const body: fc.Arbitrary<OrdersCommand["body"]> = fc.oneof(
   id.map((own) => ({ $case: "deleteOrder" as const, value: { id: own } })),
 );
 
-t.test("users, orders and their lists match a naive model for any requests", async (t) => {
+t.test("users, orders and their lists match a naive model for any sequence of requests", async (t) => {
   const step = fc.record({ body, looks: fc.boolean(), restarts: fc.boolean() });
   const filter = fc.record({ userId: maybe(id), productId: maybe(productId), status: maybe(status) });
   await fc.assert(

@@ -35,7 +35,7 @@ const cart: fc.Arbitrary<Cart> = fc.record({
 });
 const RUNS = { seed: 33, numRuns: 1000 };
 
-t.test("invoice totals are exact in the smallest currency unit, and each tax is within half a unit", (t) => {
+t.test("invoice totals are exact in minor currency units, and each tax amount is off by at most half a unit", (t) => {
   const run = (ordered: Cart) => {
     const { net, tax, total, taxes } = totalsOf(ordered);
     const sum = ordered.lines.reduce((all, one) => all + lineAmount(one), 0);
@@ -52,7 +52,7 @@ t.test("invoice totals are exact in the smallest currency unit, and each tax is 
   t.end();
 });
 
-t.test("credit notes for any pieces, in any order, add up to the invoice and never exceed it", (t) => {
+t.test("partial credit notes, issued in any order, add up to the invoice total and never exceed it", (t) => {
   const credits = fc.array(fc.record({ line: fc.nat(7), quantity: fc.integer({ min: 1, max: 700 }) }), {
     maxLength: 12,
   });
@@ -79,13 +79,18 @@ t.test("credit notes for any pieces, in any order, add up to the invoice and nev
   t.end();
 });
 
-t.test("an amount of up to 15 digits round-trips through JSON, and finer amounts are rejected", (t) => {
-  const run = (amount: number, of: string) => {
-    const sent = JSON.stringify(decimalOf(amount, of));
-    deepEqual(amountOf(JSON.parse(sent), of), amount);
-  };
-  holds(t, fc.property(fc.integer({ min: 0, max: AMOUNT_MAX }), currency, run), RUNS);
-  ok([0.005, 1e-7, 1e16].every((value) => amountOf(value, "EUR") === undefined) && amountOf(0.5, "JPY") === undefined);
-  deepEqual([amountOf(0.005, "KWD"), amountOf(79.8, "EUR"), amountOf(1.1, "CLF")], [5, 7980, 11_000]);
-  t.end();
-});
+t.test(
+  "an amount of up to 15 digits round-trips through JSON, and amounts with too many decimal places are rejected",
+  (t) => {
+    const run = (amount: number, of: string) => {
+      const sent = JSON.stringify(decimalOf(amount, of));
+      deepEqual(amountOf(JSON.parse(sent), of), amount);
+    };
+    holds(t, fc.property(fc.integer({ min: 0, max: AMOUNT_MAX }), currency, run), RUNS);
+    ok(
+      [0.005, 1e-7, 1e16].every((value) => amountOf(value, "EUR") === undefined) && amountOf(0.5, "JPY") === undefined,
+    );
+    deepEqual([amountOf(0.005, "KWD"), amountOf(79.8, "EUR"), amountOf(1.1, "CLF")], [5, 7980, 11_000]);
+    t.end();
+  },
+);
