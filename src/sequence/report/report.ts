@@ -125,12 +125,11 @@ export class ReportWriter {
   async #listBetween(series: SeriesName, runs: readonly Run[], bounds: { first: number; last: number }) {
     const own = this.#series.get(seriesId(series))?.ranges ?? [];
     const start = indexFrom(runs, bounds.first);
-    const fills = leadingFills(runs);
-    const fillStep = fills.reduce((largest, { step }) => Math.max(largest, step), 1);
+    const steps = largestSteps(runs);
     for (const [place, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
       const before = place === 0 ? undefined : runs[start + place - 1];
       const hole = before && within({ ...run, first: before.last + run.step }, { first: 0, last: run.first - 1 });
-      const shortestJump = start + place <= fills.length ? fillStep : 1;
+      const shortestJump = steps[start + place] ?? 1;
       for (const range of without(hole, own)) await this.#listUndrawn(series, range, run, shortestJump);
       for (const range of without(within(run, { first: bounds.first + 1, last: bounds.last }), own)) {
         if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range));
@@ -205,10 +204,20 @@ async function mapInTurn<Item, Mapped>(items: readonly Item[], map: (item: Item,
   return mapped;
 }
 
-/** The imports below the counter's first run. They record the hole after them in their own step, which may be larger. */
-function leadingFills(runs: readonly Run[]): readonly Run[] {
-  const end = runs.findIndex(({ isFill }) => isFill !== true);
-  return end < 0 ? runs : runs.slice(0, end);
+/**
+ * For each run, the largest step among the fills of its hole and the run that ends the hole. Any of them may have recorded
+ * the hole in its own step.
+ */
+function largestSteps(runs: readonly Run[]): readonly number[] {
+  const steps: number[] = [];
+  let largest = 1;
+  for (const [index, { step, isFill }] of runs.entries()) {
+    largest = Math.max(largest, step);
+    if (isFill === true && index < runs.length - 1) continue;
+    while (steps.length <= index) steps.push(largest);
+    largest = 1;
+  }
+  return steps;
 }
 
 export function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {

@@ -392,6 +392,17 @@ t.test("lowering the `start` setting creates no gaps below the current counter",
   t.match((await get("/periods/INV/report?period=2026-11")).body, { skipped: 10 });
 });
 
+t.test("a report finds no jump before an import with a small step into a gap with a large one", async (t) => {
+  const { get, define, importing } = await start(t);
+  const add = (full_number: string) => importing([{ full_number, document_date: "2026-11-05" }]);
+  await define("N{SEQ}", { start: 50, step: 10 });
+  for (const text of ["N50", "N75"]) await add(text);
+  await define("N{SEQ}", { step: 2 });
+  await add("N73");
+  const { body } = await get("/periods/INV/report?period=2026-11");
+  t.same([body["total"], body["skipped"], body["jumps"]], [3, 2, []]);
+});
+
 /** A number resets the counter to that value, a text such as "N9 x2" is imported, and an object changes the settings. */
 type Step = "draw" | number | `N${string}` | { readonly start?: number; readonly step?: number };
 
