@@ -145,7 +145,8 @@ function rangeTable(heading: string, columns: Row, rows: readonly RangeRow[]): R
 function numbersSection(report: PeriodReport): ReportSection {
   const { series, omitted } = report;
   const heading = "Numbers";
-  const notes = omitted === 0 ? [] : [`${omitted} entries don't fit in this report. Use a shorter period to see all.`];
+  const notes =
+    omitted === 0 ? [] : [`${omitted} entries don't fit in this report. Use a shorter period to see them all.`];
   if (report.unconfirmed)
     notes.push(`Drawn but never confirmed: ${report.unconfirmed}. Check that their documents exist.`);
   const [only] = series;
@@ -214,6 +215,6 @@ function loginNotes({ gaps, open, changes, closed, after_close: later }: PeriodR
   const authors = [...gaps, ...open, ...changes, ...later, ...(closed === null ? [] : [closed])];
   if (!authors.some(({ principal }) => principal.startsWith(UNNAMED))) return [];
   return [
-    "An unnamed login doesn't identify its user. Your administrator can look up its owner and name it for future entries.",
+    "An unnamed login doesn't identify its user. Your administrator can look up who owns it and give it a name for future entries.",
   ];
 }

@@ -45,12 +45,12 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "reconcile",
-    description: "compare a list, for example from your ERP, with the issued numbers",
+    description: "compare a list of document numbers, such as an ERP export, with the numbers that Folio issued",
     load: async () => (await import("./import/reconcile.js")).reconcileCommand(),
   },
   {
     name: "backup",
-    description: "back up the cluster to a file while it runs",
+    description: "back up a running cluster to a file",
     load: async () => (await import("./backup/backup.js")).backupCommand(),
   },
   {

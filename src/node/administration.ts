@@ -117,11 +117,11 @@ export class NodeAdministration implements Administration {
       return { detail: `node ${id} at ${address} belongs to another cluster, ${found.clusterId}` };
     }
     if (found.clusterId === "" && !found.empty) {
-      return { detail: `node ${id} at ${address} is not empty: its store may belong to another cluster` };
+      return { detail: `node ${id} at ${address} is not empty: its data may belong to another cluster` };
     }
     // A displaced store can't return: its replacement may have acted under the same id.
     if (found.configuration !== undefined && isDisplaced(found.configuration, found)) {
-      const known = `node ${id} at ${address} holds store ${found.storeId}, and knows that its id was given to another store`;
+      const known = `node ${id} at ${address} has storage id ${found.storeId}, and reports that its node id now belongs to another data directory`;
       return { detail: `${known}: replace its data with \`folio repair --rejoin\`` };
     }
     return found;

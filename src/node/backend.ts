@@ -154,7 +154,7 @@ export class NodeBackend implements Backend {
     const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && !isOneSequence(query.prefix));
     if (!isLong) return this.#read(query, consistency, options);
     if (this.#longReads >= LONG_READS_MAX) {
-      throw new OperatingFailure("NOT_EXECUTED", "Too many long reads are waiting at this node.", 1000);
+      throw new OperatingFailure("NOT_EXECUTED", "Too many long reads are queued on this node.", 1000);
     }
     this.#longReads++;
     try {

@@ -98,7 +98,7 @@ t.test(
       [nobody, /cannot be reached; a node started with JOIN joins/],
       [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 is node 5, not node 4/],
       [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
-      [{ ...newcomer, empty: false }, /is not empty: its store may belong to another cluster/],
+      [{ ...newcomer, empty: false }, /is not empty: its data may belong to another cluster/],
       // Found by the simulator (seed 7001135).
       [
         {
@@ -110,7 +110,7 @@ t.test(
             members: [{ id: 4, kind: "voter", storeId: "s9", address: "10.0.0.4:7070" }],
           },
         },
-        /node 4 at 10\.0\.0\.4:7070 holds store s4, and knows that its id was given to another store: .*folio repair --rejoin/,
+        /node 4 at 10\.0\.0\.4:7070 has storage id s4, and reports that its node id now belongs to another data directory: .*folio repair --rejoin/,
       ],
     ];
     for (const [found, sentence] of cases) {

@@ -129,7 +129,7 @@ export async function bundles(t: Test, own: OwnProject, modules: string): Promis
     const found: Record<string, string> = {};
     for (const name of names) {
       const output = await own.output(`node out/${name}.${extension} 127.0.0.1:${grpc} 127.0.0.1:${rest} || true`);
-      const isAdvice = /^\w*Error: .*keep folio-numbers external/m.test(output);
+      const isAdvice = /^\w*Error: .*mark folio-numbers as external/m.test(output);
       found[name] = isAdvice ? "advice" : output.replace(/^INV\d{6}\n$/, "draws");
     }
     return found;

@@ -198,7 +198,7 @@ function checkDocumentIds({ metrics }: NodeReport): readonly Finding[] {
     about: `sequence ${labels["prefix"]}`,
     problem: 'a document_ref ends in "undefined", "null" or "None", so several documents may share its number',
     remedy:
-      "find the id in the node's log, and make the caller save each row before it draws; restarting the node clears this",
+      "find the id in the node's log, and make the caller save each row before it draws a number; restarting the node clears this warning",
   }));
 }
 
@@ -214,7 +214,7 @@ function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
         {
           about,
           problem: "has no BACKUP_TO, so nothing is archived while it is the leader",
-          remedy: "set it on every node",
+          remedy: "set BACKUP_TO on every node",
         },
       ];
     }
@@ -233,7 +233,8 @@ function checkSkipping({ skipping }: Cluster): readonly Finding[] {
   if (skipping === undefined) return [];
   const count = skipping.distance > 0 ? skipping.distance : "the lost";
   const problem = `since the restore on ${skipping.restored_at.slice(0, 10)}, new sequences, sites and periods skip ${count} numbers, so next year would start with a gap`;
-  const remedy = "once every existing sequence and site has drawn a number again, run folio end-skipping --reason TEXT";
+  const remedy =
+    "once every existing sequence and site has drawn a number since the restore, run folio end-skipping --reason TEXT";
   return [{ about: CLUSTER, problem, remedy }];
 }
 

@@ -35,7 +35,7 @@ export function formatSecurityReport(lines: readonly SecurityWarning[]): string 
   const verdict = isExposed
     ? "No:"
     : lines.length === 0
-      ? "Yes: every request needs an API key that you created."
+      ? "Yes: every request requires an API key that you created."
       : "It is only reachable from this machine. Before you expose it:";
   const bullets = lines.map(({ nodes, problem, remedy }) => {
     const where = nodes === "" ? "" : `node ${nodes}: `;

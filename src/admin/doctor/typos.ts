@@ -21,7 +21,7 @@ export async function readOverlaps(reader: Reader): Promise<readonly Finding[]> 
   const findings = overlaps.map(({ prefixes: [first, second], full_number: fullNumber }) => ({
     about: `sequences ${first} and ${second}`,
     problem: `both could issue numbers such as ${fullNumber}`,
-    remedy: `change the format of one, or accept it with folio config set ${second} --allow-overlap`,
+    remedy: `change the format of one sequence, or allow the overlap with folio config set ${second} --allow-overlap`,
   }));
   if (complete) return findings;
   const problem = "too many sequences have similar prefixes to list every overlap";

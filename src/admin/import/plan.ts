@@ -149,7 +149,7 @@ export function findProblem({ series, scattered }: ImportPlan): string | undefin
   }
   const [conflict] = series.flatMap((group) => group.dateConflicts);
   if (conflict !== undefined) {
-    return `${conflict.fullNumber} has several dates, in lines ${abridge(conflict.lines)}: exclude rows such as payments with --skip COLUMN=VALUE, or pass --no-dates`;
+    return `${conflict.fullNumber} has several dates, on lines ${abridge(conflict.lines)}: exclude rows such as payments with --skip COLUMN=VALUE, or pass --no-dates`;
   }
   const [split] = scattered;
   if (split === undefined) return undefined;

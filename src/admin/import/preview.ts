@@ -32,7 +32,9 @@ export function previewLines(plan: ImportPlan, list: JoinedList, today: string):
       lines.push(`  missing: ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);
   }
   for (const scopes of similarScopes)
-    lines.push(`${scopes.join(" and ")} will be numbered separately: check whether they are the same name`);
+    lines.push(
+      `${scopes.join(" and ")} will be numbered separately: check whether they are different spellings of the same name`,
+    );
   if (emptyLines.length > 0) lines.push(`without a number: lines ${abridge(emptyLines)}`);
   lines.push(...firstFew(misfits, ({ line, text, reason }) => `line ${line}: ${text}: ${reason}`));
   return lines;
@@ -66,7 +68,7 @@ export function undatedLines({ series }: ImportPlan, today: string): readonly st
   const names = abridge([...months].sort().map((month) => format.format(new Date(month))));
   if (undated.length === numbers.length) return [`no dates: all numbers are assigned to ${names}`];
   const lines = abridge([...new Set(undated.map(({ line }) => line))]);
-  return [`no date, or one outside the number's period: lines ${lines} are assigned to ${names}`];
+  return [`the date is missing or outside the number's period: lines ${lines} are assigned to ${names}`];
 }
 
 /** Says what importing the documents means, or why they are left out. */
@@ -166,7 +168,7 @@ function fileLines(list: NumberList): readonly string[] {
     roleLine(list, "date", "dates"),
     dateFault !== undefined && `dates are ignored: ${dateFault}`,
     roleLine(list, "document", "documents"),
-    list.needsSeries ? roleLine(list, "series", "series") : "series: part of each number",
+    list.needsSeries ? roleLine(list, "series", "series") : "series: included in each full number",
     ...scopes.map((role) => `${role}s: column ${columns[role]}`),
     read.length > 0 && `sheets: ${read.join(", ")}`,
     unread.length > 0 && `ignored sheets: ${unread.join(", ")}; select sheets with --sheet`,

@@ -86,7 +86,7 @@ function joinFiles(files: JoinedList["files"]): JoinedList {
   const other = files.find(({ hasCounters }) => hasCounters !== first.hasCounters);
   if (other !== undefined) {
     throw new ListError(
-      `${first.name} and ${other.name}: one file has bare counters and the other has full numbers, so process them separately`,
+      `${first.name} and ${other.name}: one file contains only counter values and the other contains full document numbers, so process them separately`,
     );
   }
   return {

@@ -398,7 +398,7 @@ export class Reconciliation {
       if (found === undefined || found.counter !== first || read(lastFullNumber) === undefined) continue;
       return rendererAt(format, found.place);
     }
-    throw new Error(`no definition writes both ${firstFullNumber} and ${lastFullNumber}`);
+    throw new Error(`no version of the sequence's format produces both ${firstFullNumber} and ${lastFullNumber}`);
   }
 
   #addAbsent(issue: Issue, counter: number, fullNumber: string): void {

@@ -87,7 +87,7 @@ export class DateColumn {
         answer: { dateOrder },
       }));
       throw new ListQuestion(
-        `${quoted(text)} is an ambiguous date, and no other date in the list shows the order: pass ${flags.join(" or ")}`,
+        `${quoted(text)} is an ambiguous date, and no other date in the list shows whether the day or the month comes first: pass ${flags.join(" or ")}`,
         { text: `Which date is ${quoted(text)}?`, choices },
         line,
       );

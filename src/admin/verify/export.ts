@@ -177,7 +177,7 @@ export class ExportCheck {
     else if (isInOrder && this.#link !== undefined && previous !== this.#link) {
       this.#fault("altered", begin.line, `${records} does not follow the previous record: one of them was rewritten`);
     } else if (isInOrder && previous === "" && begin.record !== 1) {
-      this.#fault("altered", begin.line, `${records} wrongly claims to start the chain`);
+      this.#fault("altered", begin.line, `${records} is wrongly marked as the start of the hash chain`);
     }
     this.#link = link;
     this.#compare(end, link);
@@ -200,7 +200,7 @@ export class ExportCheck {
     }
     const missed = this.#missing.find(({ first, last }) => first <= record && record <= last);
     if (missed === undefined) {
-      this.#fault("inserted", line, `record ${record} is out of place after record ${next - 1}`);
+      this.#fault("inserted", line, `record ${record} is out of order after record ${next - 1}`);
       return "behind";
     }
     // The record was moved, so it no longer counts as missing.

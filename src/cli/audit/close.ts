@@ -80,7 +80,8 @@ async function close(prefix: string, period: string, options: CloseOptions): Pro
     process.stderr.write(`${periodName(period)} of ${prefix} is closed.\n`);
   });
   const hasChanged = !options.yes && serializeFigures(reviewed) !== serializeFigures(report);
-  if (hasChanged) process.stderr.write("The numbers changed while you were reading. This is the final report:\n");
+  if (hasChanged)
+    process.stderr.write("The numbers changed while you were reviewing the report. This is the final report:\n");
   if (options.yes || hasChanged || options.output !== "table") writeReport(report, options, basename(path));
   process.stderr.write(`Saved the report as ${path}.txt, and the auditor's file as ${path}.json.\n`);
 }

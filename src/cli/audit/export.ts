@@ -171,7 +171,7 @@ interface CheckpointsOptions extends ConnectionOptions {
 
 export function checkpointsCommand(): Command {
   const command = new Command("checkpoints")
-    .description("print signed checkpoints to keep outside the cluster for `folio verify`")
+    .description("print signed checkpoints; store them outside the cluster for later use with `folio verify`")
     .argument("[prefix]", "the sequence; default: all")
     .option("--limit <count>", "sequences per page, 1 to 1000; default: 100, or all for csv", pageLimit)
     .option("--after <prefix>", "start after this sequence (`next` from the previous page)");

@@ -116,7 +116,7 @@ export function validateCommand(): Command {
   const command = addPageOptions(new Command("validate"), "series")
     .description("check that every number is accounted for and none was issued twice")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
-    .option("--issued-twice", "only series that issued a number twice without a release in between");
+    .option("--issued-twice", "only report series that issued a number twice without releasing it in between");
   return addServerOptions(command, ["folio validate INV", "folio validate --issued-twice"]).action(
     async (prefix: string | undefined, options: PageOptions) => {
       const client = connect(options);

@@ -25,7 +25,7 @@ interface VerifyOptions {
 
 export function verifyCommand(): Command {
   const command = new Command("verify")
-    .description("check that a closed period's file or an export is unchanged and complete; needs no running node")
+    .description("check that an export or a closed period's audit file is unchanged and complete; works offline")
     .argument(
       "<file>",
       "a file from `folio close`, an NDJSON export or a backup; - reads an export from standard input",
@@ -194,10 +194,12 @@ function writeVerdict(found: {
   readonly last: number;
 }): void {
   const { what, unit, provenTo, last } = found;
-  writeLine(`${what}, complete up to ${unit} ${last}; only a newer checkpoint can show whether more followed.`);
+  writeLine(
+    `${what}, complete up to ${unit} ${last}; only a newer checkpoint can show whether more were written later.`,
+  );
   if (provenTo === undefined) writeLine("No checkpoint was given, so a rewrite of all records can't be detected.");
   else if (provenTo === last) writeLine("The checkpoint covers all of them.");
-  else writeLine(`The checkpoint covers those up to ${provenTo}. A rewrite of later ones can't be detected.`);
+  else writeLine(`The checkpoint covers everything up to ${provenTo}. A rewrite of anything later can't be detected.`);
 }
 
 /** The first bytes of a file, which show its kind. */

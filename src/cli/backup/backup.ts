@@ -27,7 +27,7 @@ interface BackupOptions extends ConnectionOptions {
 
 export function backupCommand(): Command {
   const command = new Command("backup")
-    .description("back up the cluster to a file while it runs (administrators)")
+    .description("back up a running cluster to a file (administrators)")
     .argument(
       "<file>",
       "the file to create; it only appears once the backup is complete and verified. " +
@@ -145,7 +145,7 @@ async function receive(chunks: AsyncIterable<Uint8Array>, file: FileHandle, titl
     }
   }
   progress.done({ isResult: true });
-  invariant(header !== undefined, "a snapshot begins with its header");
+  invariant(header !== undefined, "a snapshot must begin with its header");
   return { header, ...size };
 }
 

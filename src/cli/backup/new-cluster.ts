@@ -43,7 +43,7 @@ export function clusterReport({
 function skippingReminder(distance: number): string {
   return (
     `New sequences, sites and periods skip ${distance > 0 ? distance : "the lost"} numbers at their first draw, because the lost data may have used them. ` +
-    "Once every existing sequence and site has drawn a number again, run `folio end-skipping --reason TEXT`. Otherwise next year starts with a gap."
+    "Once every existing sequence and site has drawn a new number, run `folio end-skipping --reason TEXT`. Otherwise next year starts with a gap."
   );
 }
 

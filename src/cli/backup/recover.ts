@@ -37,9 +37,12 @@ export function recoverCommand(): Command {
     .requiredOption("--new-cluster", "required: confirms that data held only by the lost nodes is discarded")
     .requiredOption("--data-dir <folder>", "the surviving node's folder; the node must be stopped")
     .requiredOption("--node-id <id>", "the surviving node's id", nodeId)
-    .option("--address <host:port>", "its peer address, if it has changed", peerAddress)
+    .option("--address <host:port>", "the node's peer address, if it has changed", peerAddress)
     .addOption(
-      new Option("--safety-distance <count>", "how many numbers each counter skips, so that lost ones aren't repeated")
+      new Option(
+        "--safety-distance <count>",
+        "how many numbers each counter skips, so that numbers in the lost data aren't issued again",
+      )
         .argParser(safetyDistance)
         .default(0),
     )
@@ -106,7 +109,7 @@ function writeInterrupted(interrupted: RecoveryPlan, safetyDistance: number): vo
   const { knownUntil } = interrupted;
   const slots = Math.max(safetyDistance, interrupted.safetyDistance);
   notice(
-    `resuming an interrupted run: numbers drawn since ${new Date(knownUntil).toISOString()} may be unknown here, and every series ` +
+    `resuming an interrupted run: numbers drawn since ${new Date(knownUntil).toISOString()} may be missing from this node's data, and every series ` +
       `skips ${slots} numbers, the larger of that run's safety distance (${interrupted.safetyDistance}) and this run's (${safetyDistance})`,
   );
 }

@@ -29,7 +29,10 @@ const DEADLINE_MS = 15_000;
 export function repairCommand(): Command {
   const command = new Command("repair")
     .description("replace a node's damaged or lost data")
-    .requiredOption("--rejoin", "required: removes the node, sets its data aside and lets it rejoin")
+    .requiredOption(
+      "--rejoin",
+      "required: removes the node from the cluster and moves its data aside so that it can rejoin",
+    )
     .requiredOption("--data-dir <folder>", "the node's folder; the node must be stopped")
     .requiredOption("--node-id <id>", "the node's id", nodeId)
     .requiredOption("--join <addresses>", "peer addresses of other members, host:port, comma-separated", addresses)

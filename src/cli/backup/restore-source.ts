@@ -152,7 +152,7 @@ async function verifyFile(file: string): Promise<SnapshotHeader> {
   } catch (error) {
     throw explainFileError(file, error);
   }
-  invariant(header !== undefined, "a snapshot begins with its header");
+  invariant(header !== undefined, "a snapshot must begin with its header");
   return header;
 }
 

@@ -59,23 +59,26 @@ export function restoreCommand(): Command {
     )
     .option(NODE_FLAGS.dataDir, "the new node's folder; it must be empty or not exist, unless you add --replace")
     .option(NODE_FLAGS.nodeId, "the new node's id", nodeId)
-    .option(NODE_FLAGS.address, "the address of its peer port, as other nodes reach it", peerAddress)
+    .option(NODE_FLAGS.address, "the address that other nodes use to reach the new node's peer port", peerAddress)
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips; choose more than were drawn since the backup, or auto for the suggested value; " +
-          "required for an archive; default for a file: 0",
+        "how many numbers each counter skips: more than were drawn since the backup, or auto for the suggested value " +
+          "(required for an archive; defaults to 0 for a file)",
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
     .option("--until <time>", "restore the archive up to this time; numbers issued later are skipped", untilTime)
     .option("--cluster <id>", "the cluster to restore, if the archive has several")
-    .option("--replace [folders...]", "move aside the existing data in --data-dir and in these other nodes' folders")
+    .option(
+      "--replace [folders...]",
+      "move existing data aside, both in --data-dir and in any other node folders listed here",
+    )
     .option(
       "--compare-with <folders...>",
-      "fail if these stopped nodes hold numbers that the restore would issue again",
+      "data folders of stopped nodes to check; fails if they contain numbers that would be issued again",
     )
     .option("--keep-keys", "keep the backup's API keys; by default they are revoked")
-    .option("--no-next-steps", "don't explain how to start the node")
+    .option("--no-next-steps", "don't print instructions for starting the node")
     .option("--dry-run", "only verify the source and describe it");
   return addOutputOption(command)
     .addHelpText("after", HELP)

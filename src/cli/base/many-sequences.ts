@@ -44,7 +44,8 @@ const PROGRESS_MS = 2000;
 /** Every other sequence would fail in the same way, each after its own timeout. */
 const FATAL: readonly ExitCode[] = [exitCode.notExecuted, exitCode.outcomeUnknown];
 
-export const PATTERN_HELP = "the sequence, or a pattern: 'acme:*', '*:INV', or '*' for all without a tenant";
+export const PATTERN_HELP =
+  "the sequence, or a pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant";
 
 export function addDryRun(command: Command): Command {
   return command.option("--dry-run", "with a pattern: only show what would happen");

@@ -24,7 +24,7 @@ export function certsCommand(): Command {
     .description("create or renew the certificates of a cluster's nodes")
     .argument("<folder>", "where to write ca.crt, ca.key and a folder for each node")
     .option("--peers <list>", "the nodes, as in PEERS: id=host:port, comma-separated", LOCAL)
-    .option("--hosts <list>", "other names and addresses that clients use, comma-separated", "")
+    .option("--hosts <list>", "additional host names and addresses that clients connect to, comma-separated", "")
     .option("--joiners", "also create a shared certificate for nodes with NODE_ID=auto")
     .option("--days <count>", "how long the nodes' certificates are valid", days, 365)
     .addHelpText("after", HELP)

@@ -71,7 +71,7 @@ function addPermissionOptions(command: Command): Command {
       "--prefixes <list>",
       "the sequences that the client can access, comma-separated, such as INV or 'acme:*'; empty for all",
     )
-    .option("--sites <list>", "the sites that the client can change numbers for, comma-separated; empty for all")
+    .option("--sites <list>", "the sites whose numbers the client can draw or change, comma-separated; empty for all")
     .option(
       "--calls-per-minute <count>",
       "the client's rate limit on each node; 0 for no client-specific limit",

@@ -52,7 +52,7 @@ export function membersCommand(): Command {
 function listCommand(): Command {
   const command = new Command("list")
     .description(
-      "list the nodes with their role, term, log indexes, replication lag, version and newest supported level",
+      "list the nodes with their role, term, log indexes, replication lag, version and newest supported feature level",
     )
     .option(
       "--wait",
@@ -90,8 +90,8 @@ function addCommand(): Command {
         "Waits up to a minute, or --deadline, for a node that is still starting",
     )
     .argument("<id>", "the node's NODE_ID", nodeId)
-    .argument("<address>", "host:port of its peer port")
-    .option("--voter", "make it a voter once it has caught up");
+    .argument("<address>", "the node's peer address, as host:port")
+    .option("--voter", "promote the node to voter once it has caught up");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
     async (id: number, address: string, options: ConnectionOptions & { readonly voter?: true }) => {
       const body = { id, address, voter: options.voter === true };
@@ -113,7 +113,7 @@ function promoteCommand(): Command {
 
 function removeCommand(): Command {
   const command = new Command("remove")
-    .description("remove a node, running or not")
+    .description("remove a node, whether or not it is running")
     .argument("<id>", "the node", nodeId)
     .option(
       "--final",
@@ -130,10 +130,10 @@ function removeCommand(): Command {
 function dismissCommand(): Command {
   const command = new Command("dismiss")
     .description(
-      "resume issuing numbers after a node from an older cluster at the same addresses made contact. " +
+      "resume issuing numbers after this cluster stopped because it detected an older cluster at the same addresses. " +
         "Use this only if the older cluster's numbers don't matter, because they may be issued again",
     )
-    .argument("<cluster-id>", "the older cluster, as shown by `folio doctor`");
+    .argument("<cluster-id>", "the id of the cluster to dismiss, as shown by `folio doctor`");
   const example = "FOLIO_API_KEY=admin-demo folio members dismiss 5f0c2a9e41d7483b9a6e0d1c7b38f254";
   return addServerOptions(command, [example]).action(async (clusterId: string, options: ConnectionOptions) => {
     await change(options, { method: "POST", path: "/cluster/dismiss", body: { cluster_id: clusterId } });
@@ -144,7 +144,7 @@ function resizeCommand(): Command {
   const command = new Command("resize")
     .description(
       "keep the voters with the lowest ids and remove the others, or wait for more to join. " +
-        `Returns once exactly this many are ready, within ${WAIT_MS / 1000} s or --deadline`,
+        `Returns once exactly this many voters are ready, within ${WAIT_MS / 1000} s or --deadline`,
     )
     .argument("<voters>", "the number of voters", voterCount);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(
@@ -162,7 +162,7 @@ function voterCount(text: string): number {
 
 function transferCommand(): Command {
   const command = new Command("transfer")
-    .description("make another node the leader; clients see no error")
+    .description("transfer leadership to another node without failing client requests")
     .argument("[id]", "the new leader; default: the voter with the most complete log", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
     async (id: number | undefined, options: ConnectionOptions) => {

@@ -37,8 +37,8 @@ function bundleCommand(version: string): Command {
         "It excludes keys and user names, but includes sequence, site and host names",
     )
     .argument("[file]", "default: folio-debug-TIME.zip")
-    .option("--data-dir <folder>", "include its file names and sizes, and the last 2 MiB of each log")
-    .option("--env <file>", "the node's settings, as `folio node --env` reads them; default: the environment");
+    .option("--data-dir <folder>", "include the data folder's file names and sizes, and the last 2 MiB of each log")
+    .option("--env <file>", "the node's settings file, as passed to `folio node --env`; default: the environment");
   return addServerOptions(addMonitoringKeyOption(command), [
     "folio debug bundle",
     "FOLIO_API_KEY=KEY folio debug bundle fault.zip --data-dir ./data/cluster",

@@ -13,7 +13,8 @@ export interface ProbeOptions extends ConnectionOptions {
 
 /** Adds --monitoring-key, for commands that probe nodes. */
 export function addMonitoringKeyOption(command: Command): Command {
-  const about = "one of the nodes' MONITORING_KEYS, for their metrics and health; default: the value of --api-key";
+  const about =
+    "one of the nodes' MONITORING_KEYS, used to read their metrics and health; default: the value of --api-key";
   return command.addOption(
     new Option("--monitoring-key <key>", about).env("FOLIO_MONITORING_KEY").argParser(plainText),
   );

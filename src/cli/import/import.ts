@@ -38,14 +38,14 @@ interface ImportOptions extends ConnectionOptions, ReadOptions {
 export function importCommand(): Command {
   const command = new Command("import")
     .description("import numbers from a previous system (operators); without --write, only preview the import")
-    .argument("<prefix>", "the sequence, with the format of the old numbers")
+    .argument("<prefix>", "the sequence to import into; its format must match the old numbers")
     .option("--write", "import the numbers, and correct the dates of existing ones; requires --reason")
     .option("--reason <text>", "the reason to record in the audit trail")
     .option("--client-id <text>", "the client id to record in the audit trail")
     .addOption(new Option("--close <mode>", "also close past periods").choices(CLOSING_MODES))
     .option("--no-documents", "ignore the list's document references")
     .option("--no-dates", "ignore the list's dates")
-    .option("--skip-others", "ignore numbers that don't fit the sequence's format");
+    .option("--skip-others", "ignore numbers that don't match the sequence's format");
   return addServerOptions(addListOptions(command), [
     "folio import INV invoices-2025.csv",
     "FOLIO_API_KEY=admin-demo folio import INV invoices-2025.csv --write --reason 'from the old system'",

@@ -23,14 +23,14 @@ import { ask, isInteractive } from "../base/prompt.js";
 import { formatCell } from "../output/tables.js";
 
 const MEANINGS = {
-  number: "the full numbers; repeat it if a number spans two columns",
-  last: "the last number of each row's range",
-  counter: "the counters, if there are no full numbers",
-  date: "the documents' dates",
-  document: "the document references",
-  site: "the site of each counter",
-  partition: "the partition of each counter",
-  type: "the document type of each counter",
+  number: "the column with the full numbers (repeatable if a number spans two columns)",
+  last: "the column with the last number of each row's range",
+  counter: "the column with the counter values, if there are no full numbers",
+  date: "the column with the document dates",
+  document: "the column with the document references",
+  site: "the column with each counter's site",
+  partition: "the column with each counter's partition",
+  type: "the column with each counter's document type",
 } as const;
 
 function collect(value: string, before: readonly string[] = []): readonly string[] {
@@ -40,15 +40,12 @@ function collect(value: string, before: readonly string[] = []): readonly string
 /** Adds the files of a list, and the options that say how to read them. */
 export function addListOptions(command: Command): Command {
   for (const role of COLUMN_ROLES) {
-    const option = new Option(
-      `--${role}-column <column>`,
-      `${MEANINGS[role]}: the column's name, or its position (3, or C)`,
-    );
+    const option = new Option(`--${role}-column <column>`, `${MEANINGS[role]}, by name or position (such as 3 or C)`);
     command.addOption(role === "number" ? option.argParser(collect) : option);
   }
   return command
     .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
-    .argument("[files...]", "more files, read as one list")
+    .argument("[files...]", "additional files, combined into one list")
     .option("--only <column=value>", "only read these rows, such as Serie=A; repeatable", collect)
     .option("--skip <column=value>", "skip these rows, such as Type=quote; repeatable", collect)
     .option("--void <column=value>", "void the numbers in these rows, such as Status=cancelled; repeatable", collect)

@@ -24,9 +24,12 @@ interface ReconcileOptions extends ConnectionOptions, ReadOptions {
 
 export function reconcileCommand(): Command {
   const command = new Command("reconcile")
-    .description("compare a list, for example from your ERP, with the issued numbers")
+    .description("compare a list of document numbers, such as an ERP export, with the numbers that Folio issued")
     .argument("<prefix>", "the sequence")
-    .option("--as-of <time>", "when the list was exported (RFC 3339); later numbers aren't expected in it")
+    .option(
+      "--as-of <time>",
+      "when the list was exported (RFC 3339); numbers issued after that aren't reported as missing",
+    )
     .option(
       "--period <period>",
       "the year, quarter, month, week or day that the list covers, such as 2026-02, by document date",
@@ -34,7 +37,7 @@ export function reconcileCommand(): Command {
     )
     .option("--no-documents", "don't compare documents")
     .option("--no-dates", "don't compare dates")
-    .option("--skip-others", "ignore numbers that don't fit the sequence's format, such as those of credit notes");
+    .option("--skip-others", "ignore numbers that don't match the sequence's format, such as credit note numbers");
   return addServerOptions(addListOptions(command), [
     "folio reconcile INV invoices-2026.csv",
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",

@@ -155,7 +155,7 @@ export function clusterCommand(): Command {
 /** `folio cluster add`: sends a request to the `folio cluster` that runs on the same data folder. */
 function addCommand(): Command {
   return new Command("add")
-    .description("add a node to the local cluster that runs in --data-dir")
+    .description("add a node to the local cluster running in --data-dir")
     .configureHelp(SHOWS_DATA_DIR)
     .addHelpText("after", CLUSTER_EXIT_CODES)
     .action(async (_options: object, command: Command) => {
@@ -166,7 +166,7 @@ function addCommand(): Command {
 
 function removeCommand(): Command {
   return new Command("remove")
-    .description("stop a node of the local cluster in --data-dir and remove it")
+    .description("stop a node and remove it from the local cluster running in --data-dir")
     .argument("<id>", "the node", nodeId)
     .configureHelp(SHOWS_DATA_DIR)
     .addHelpText(

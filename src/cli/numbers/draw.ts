@@ -84,7 +84,7 @@ export function batchCommand(): Command {
   const command = new Command("batch")
     .description("draw many numbers at once")
     .argument("<prefix>", "the sequence")
-    .argument("<count>", "1 to 1000000; above 10000, only ranges are returned", count)
+    .argument("<count>", "how many numbers to draw, 1 to 1000000; above 10000, only ranges are returned", count)
     .option("--contiguous", "draw one continuous range");
   return addServerOptions(addDrawOptions(command), [
     "folio batch SG 100",
@@ -146,10 +146,10 @@ export function statusCommand(): Command {
     .description("show a sequence's next number and status")
     .argument("<prefix>", "the sequence");
   addScopeOptions(command).addOption(
-    new Option("--consistency <kind>", "linearizable, or local for this node's possibly stale view").choices([
-      "linearizable",
-      "local",
-    ]),
+    new Option(
+      "--consistency <kind>",
+      "linearizable, or local to read this node's own state, which may be stale",
+    ).choices(["linearizable", "local"]),
   );
   return addServerOptions(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
     async (prefix: string, options: DrawOptions & { readonly consistency?: string }) => {

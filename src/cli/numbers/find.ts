@@ -32,7 +32,7 @@ export function previewCommand(): Command {
 /** `folio find NUMBER`, `folio find PREFIX --document-ref REF` */
 export function findCommand(): Command {
   const command = new Command("find")
-    .description("show everything about a number, or a document's numbers")
+    .description("look up a number's details, or the numbers issued for a document")
     .argument("<number-or-prefix>", "the full number, or the sequence if --document-ref is given")
     .option("--document-ref <text>", "look up the numbers of this document")
     .option("--in <prefix>", "only search this sequence, or a pattern such as 'acme:*'");

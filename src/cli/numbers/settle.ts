@@ -80,7 +80,7 @@ export function reserveCommand(): Command {
 /** `folio confirm RESERVATION`, `folio confirm PREFIX NUMBER` */
 export function confirmCommand(): Command {
   const command = settleCommand("confirm", "mark reserved or drawn numbers as used", true);
-  return command.option("--document-ref <text>", "the document that gets the reserved numbers");
+  return command.option("--document-ref <text>", "the document to assign the reserved numbers to");
 }
 
 /** `folio release RESERVATION`, `folio release PREFIX NUMBER --reason …` */
@@ -106,7 +106,7 @@ function settleCommand(
     .argument("[number]", "the full number, or use --counter")
     .option("--counter <counter>", "the number's counter", counter)
     .option("--period <period>", "the counter's period, such as 2026 or 2026-11; default: the current one", period)
-    .option("--message-id <id>", "only if the number still belongs to this draw");
+    .option("--message-id <id>", "fail unless the number still belongs to this draw");
   const reason = verb === "confirm" ? "" : " --reason 'the order was cancelled'";
   const examples = [`folio ${verb} INV INV2026-0003${reason}`, `folio ${verb} INV --counter 3${reason}`];
   return addServerOptions(

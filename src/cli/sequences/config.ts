@@ -80,7 +80,7 @@ function setCommand(): Command {
   for (const option of Object.values(settingOptions).flat()) command.addOption(option);
   addDryRun(command)
     .option("-y, --yes", "with a pattern: skip the confirmation prompt")
-    .option("--allow-overlap", "allow numbers that another sequence could produce too")
+    .option("--allow-overlap", "allow a format whose numbers could collide with another sequence's")
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
@@ -149,8 +149,8 @@ function givenSettings(options: object): Record<string, unknown> {
 
 function listCommand(): Command {
   const command = new Command("list")
-    .description("show all sequences, a page at a time")
-    .argument("[pattern]", "filter by pattern: 'acme:*', '*:INV', or '*' for all without a tenant")
+    .description("list all sequences (paginated)")
+    .argument("[pattern]", "filter by pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant")
     .option("--after <prefix>", "continue after this sequence")
     .option("--limit <count>", "sequences per page, up to 1000", counter);
   return addServerOptions(command, ["folio config list"]).action(
@@ -193,7 +193,10 @@ function deleteCommand(): Command {
     .description("delete a sequence created by mistake (administrators); its history stays readable")
     .argument("<prefix>", "the sequence")
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
-    .option("--force", "delete it even if it has issued numbers; a new sequence with that name could repeat them")
+    .option(
+      "--force",
+      "delete the sequence even if it has issued numbers; a new sequence with the same prefix could issue them again",
+    )
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(

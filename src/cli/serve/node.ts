@@ -214,7 +214,7 @@ function warnAboutSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logge
 
 function otherSpelling({ dataDir }: Config, meant: string): string {
   return (
-    `this node's data is in ${quoted(dataDir)}, an earlier spelling of DATA_DIR, and is still used from there: ` +
+    `this node's data is in ${quoted(dataDir)}, which is how an earlier version interpreted DATA_DIR, and that folder is still in use: ` +
     `stop the node and rename the folder to ${quoted(meant)}`
   );
 }

@@ -10,7 +10,7 @@ const DEMOS = [
   {
     path: "basic",
     title: "Six documents",
-    about: "Two sites draw from one sequence: each number follows the one before.",
+    about: "Two sites draw from one sequence: the numbers stay consecutive.",
   },
   {
     path: "concurrent",

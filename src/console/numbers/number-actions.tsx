@@ -8,7 +8,7 @@ const ACTIONS = {
   release: {
     action: "Release",
     about:
-      "Use this if no document carries the number. The next draw gets it if the sequence reuses released numbers. Otherwise it stays a gap with your reason.",
+      "Use this if the number isn't on any document. If the sequence reuses released numbers, the next draw gets it. Otherwise it remains a gap, recorded with your reason.",
     done: "was released",
   },
   void: {

@@ -53,8 +53,8 @@ const SCOPES: readonly (readonly [string, string])[] = [
   ["document_type", "a counter for each document type"],
 ];
 const GAP_POLICIES: readonly (readonly [string, string])[] = [
-  ["keep", "stays a gap, with its reason"],
-  ["reuse", "goes to the next document"],
+  ["keep", "remains a gap, with the reason recorded"],
+  ["reuse", "is reused for the next document"],
 ];
 
 const CHOICES = [
@@ -204,7 +204,7 @@ const MONTHS = Array.from({ length: 12 }, (_, index) => {
 
 const FLAGS = [
   ["chronological", "Documents must be numbered in date order"],
-  ["document_required", "Every draw must name its document"],
+  ["document_required", "Every draw must include a document reference"],
   ["is_active", "Numbers can be drawn"],
 ] as const;
 

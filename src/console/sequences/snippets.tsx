@@ -15,7 +15,7 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
       showToast("Copied");
     } catch {
       // Browsers only allow this over HTTPS or on localhost.
-      showToast("Your browser doesn't let this page copy. Select the text instead.", "bad");
+      showToast("Your browser blocked access to the clipboard. Select and copy the text instead.", "bad");
     }
   };
   return (

@@ -30,7 +30,7 @@ export function belongsToNode(certificate: Names, id: number | "auto"): boolean 
 
 /** Describes a certificate's owner for an error message; undefined if it isn't a node. */
 export function holderOf(certificate: Names): string | undefined {
-  if (isJoiners(certificate)) return "that of nodes with NODE_ID=auto";
+  if (isJoiners(certificate)) return "the one for nodes with NODE_ID=auto";
   const ids = namesOf(certificate).flatMap((name) => NODE.exec(name)?.groups?.["id"] ?? []);
   return ids.length === 0 ? undefined : `that of node ${ids.join(", ")}`;
 }

@@ -54,12 +54,12 @@ export function judge(history: History, catalog: Catalog, archive: string): Verd
   if (successor !== undefined) {
     const reason =
       `This node's cluster was replaced: the archive ${archive} continues with ${describe(successor)}. ` +
-      `Start the node with an empty folder and let it join that cluster. If that one was only a trial, stop it and run ${keep}.`;
+      `Start the node with an empty folder and let it join that cluster. If that cluster was only a test, stop it and run ${keep}.`;
     return { kind: "foreign", reason };
   }
   if (own !== undefined && own.end.index > appliedIndex) {
     const reason =
-      `The archive ${archive} reaches entry ${own.end.index} (${new Date(own.end.time).toISOString()}), ` +
+      `The archive ${archive} extends to entry ${own.end.index} (${new Date(own.end.time).toISOString()}), ` +
       `but this node has only applied entry ${appliedIndex}, so it issues no numbers until it has caught ` +
       `up. If every node reports this, their disks were rolled back: ${restore}.`;
     return { kind: "behind", end: own.end, reason };
@@ -79,12 +79,12 @@ export function judge(history: History, catalog: Catalog, archive: string): Verd
   if (predecessors.includes(other.id)) {
     const reason =
       `The archive ${archive} holds the numbers of ${describe(other)}, which kept running after this node's data was restored. ` +
-      `To continue them, ${restore}. If the safety distance covers them, or a clock was wrong, run ${keep}.`;
+      `To continue from those numbers, ${restore}. If the safety distance already covers them, or a clock was wrong, run ${keep}.`;
     return { kind: "foreign", reason };
   }
   const reason =
-    `The archive ${archive} holds the numbers of ${describe(other)}, which this node's cluster doesn't continue. ` +
-    `To continue them, ${restore}. If that cluster is unrelated, give each its own BACKUP_TO. To abandon it, run ${keep}.`;
+    `The archive ${archive} holds the numbers of ${describe(other)}, and this node's cluster doesn't continue that history. ` +
+    `To continue from those numbers, ${restore}. If that cluster is unrelated, give each its own BACKUP_TO. To abandon it, run ${keep}.`;
   return { kind: "foreign", reason };
 }
 

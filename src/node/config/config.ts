@@ -68,7 +68,7 @@ const tokenVariables = {
   JWT_AUDIENCE: text("the tokens' `aud` claim"),
   JWT_KEYS_URL: described(
     Type.String({ default: "", pattern: "^(https?://[\\x21-\\x7e]+)?$" }),
-    "a URL of a JSON Web Key Set",
+    "the URL of a JSON Web Key Set",
   ),
   JWT_ROLES_CLAIM: described(
     Type.String({ default: "roles", pattern: "^[\\x21-\\x7e]{1,100}$" }),
@@ -261,7 +261,7 @@ const environmentSchema = Type.Object({
   PEER_TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
   TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
   TLS_OPTIONAL: flag(false),
-  SEQUENCES_FILE: described(Type.String({ default: "" }), "a file of sequences, YAML or JSON"),
+  SEQUENCES_FILE: described(Type.String({ default: "" }), "a YAML or JSON file of sequence definitions"),
   LOG_LEVEL: described(Type.Enum(logLevels, { default: "info" }), `one of ${logLevels.join(", ")}`),
   LOG_REQUESTS: flag(false),
   OTEL_EXPORTER_OTLP_ENDPOINT: described(

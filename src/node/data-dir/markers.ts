@@ -44,7 +44,7 @@ export async function rejectIfMarked(dataDir: string): Promise<void> {
   throw new StorageFailure(
     "DAMAGED",
     `${join(dataDir, RECOVERING)} exists: \`folio recover --new-cluster\` on ${dataDir} was interrupted or is ` +
-      "still running. The safety distance may not have been skipped yet, so numbers could be issued twice. Run the " +
+      "still running. The safety distance may not have been applied yet, so numbers could be issued twice. Run the " +
       `command again with --safety-distance ${safetyDistance} or more; it resumes the interrupted run.`,
   );
 }

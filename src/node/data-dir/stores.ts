@@ -97,7 +97,7 @@ async function openLog(
   try {
     await check(dataDir);
     if (store !== undefined && log.storeId !== store.id) {
-      const found = `${directory} holds store ${log.storeId}, but the node's identity file names store ${store.id}`;
+      const found = `${directory} has storage id ${log.storeId}, but the node's identity file has storage id ${store.id}`;
       throw new StorageFailure(
         "FOREIGN",
         `${found}. A data directory must never be shared, copied or reused by another node.`,
@@ -112,13 +112,13 @@ async function openLog(
 
 /** Evidence that the directory once had a log; undefined if there is none, as before the first start. */
 async function evidenceOfLog(dataDir: string, store: ClaimedStore | undefined): Promise<string | undefined> {
-  if (store?.exists === true) return `The log of store ${store.id} existed before, but is now missing`;
+  if (store?.exists === true) return `The log with storage id ${store.id} existed before, but is now missing`;
   // The log is created before the state. A new log must never find and delete an earlier log's state.
   const state = join(dataDir, STATE);
   for (const generation of await generationsAt(state)) {
     const directory = stateDirectory(state, generation);
     if (!(await wasOpened(directory))) continue;
-    return `The log is missing, but the state in ${basename(directory)} exists: put the log back if it was moved`;
+    return `The log is missing, but the state in ${basename(directory)} exists: if the log was moved, move it back`;
   }
   return undefined;
 }

@@ -192,7 +192,7 @@ function threadFile(): string {
   try {
     return createRequire(import.meta.url).resolve("#node-thread");
   } catch (cause) {
-    const message = "the node's own files were not found: if you use a bundler, keep folio-numbers external";
+    const message = "the node's runtime files were not found: if you use a bundler, mark folio-numbers as external";
     throw new FolioError("NOT_EXECUTED", message, { cause });
   }
 }

@@ -85,7 +85,7 @@ export async function isIdentityKnown(dataDir: string, wanted: number | "auto"):
 
 /** An older leader ignores the lower limit for ids, and may assign one that the certificate doesn't cover. */
 async function releaseId(joining: Joining, store: OwnStore): Promise<never> {
-  await askUntilDone(joining, removeRequest(store), "Still releasing the assigned id");
+  await askUntilDone(joining, removeRequest(store), "Still waiting for the cluster to release the assigned node id");
   throw new Error(
     `the cluster has assigned the id ${store.nodeId}, which this node's certificate does not cover: upgrade the other nodes first`,
   );

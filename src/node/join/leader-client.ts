@@ -75,7 +75,7 @@ class AddressCursor {
 
   constructor(addresses: readonly string[]) {
     const [first] = addresses;
-    if (first === undefined) throw new TypeError("at least one address is needed");
+    if (first === undefined) throw new TypeError("at least one address is required");
     this.#addresses = addresses;
     this.next = first;
   }

@@ -61,7 +61,7 @@ export function requireMember({ nodeId, storeId, configuration }: Survey): Membe
     const ids = configuration.members.map(({ id }) => id).join(", ");
     throw new RecoveryRefused(
       `Node ${nodeId} with this directory is not a member of the cluster: it was removed, or ` +
-        `another store took its id. Recover a member (${ids}), or restore a backup.`,
+        `its id now belongs to another data directory. Recover a member (${ids}), or restore a backup.`,
     );
   }
   if (configuration.clusterId === "") {

@@ -98,12 +98,12 @@ export function possibleLoss(known: Survey, suspicion?: "out" | "doubt"): readon
     const [what, then] =
       suspicion === "out"
         ? [
-            "A majority contradicted this node's state",
+            "This node's state differs from the majority's",
             `rejects requests until you run \`folio members trust ${known.nodeId}\``,
           ]
         : ["This node's state is in doubt", "serves from that state"];
     losses.push(
-      `${what}, so it may issue numbers again. Prefer another survivor or a backup, even if its log is shorter. ` +
+      `${what}, so it may issue duplicate numbers. Prefer another survivor or a backup, even if its log is shorter. ` +
         `If you continue, use a safety distance. The node then ${then}.`,
     );
   }

@@ -184,7 +184,7 @@ async function replay(state: StateStore, replicated: ReplicatedState, log: Async
       if (state.overlayBytes >= CHECKPOINT_BYTES) await save();
     }
     if (expected === undefined || journalLink(state, expected.index)?.startsWith(expected.journalHash)) continue;
-    const message = `the digest at entry ${expected.index} differs from the one that ${expected.place} records`;
+    const message = `the digest at entry ${expected.index} differs from the one recorded in ${expected.place}`;
     throw new DigestMismatch(message, intactUntil);
   }
   await save();
@@ -215,7 +215,7 @@ async function build(
       header = part.header;
       if (header.level > NEWEST_LEVEL) {
         throw new RecoveryRefused(
-          `The backup needs level ${header.level}, but this version of Folio supports levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
+          `The backup needs feature level ${header.level}, but this version of Folio only supports levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
         );
       }
       if (header.configuration.clusterId === "") {
@@ -244,7 +244,7 @@ function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
 function requireAt(applied: Position, { position }: SnapshotHeader): void {
   if (applied.index === position.index && applied.term === position.term) return;
   throw new RecoveryRefused(
-    `The backup's header names entry ${position.index} of term ${position.term}, but ` +
+    `The backup's header refers to entry ${position.index} of term ${position.term}, but ` +
       `its rows are at entry ${applied.index} of term ${applied.term}.`,
   );
 }

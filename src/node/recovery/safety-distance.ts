@@ -135,7 +135,10 @@ function planReset(
   const date =
     period === "" ? localDate(options.window.to, definition.zoneTransitions) : dayOfPeriod(period, definition);
   const scope = scopeValuesOf(definition.scope, scopeKey);
-  invariant(date !== undefined && scope !== undefined, "a reachable series must have a date and a scope");
+  invariant(
+    date !== undefined && scope !== undefined,
+    "a series that can still be drawn from must have a date and a scope",
+  );
   const series = tables.series(prefix, period, scopeKey);
   const floor = floorFor(ledger, series, periodStartDays(date, definition));
   const first = nextCounter(definition, series?.current, floor);

@@ -79,7 +79,7 @@ function checkBasic(state: CoreState): void {
   if (role.name === "leader") {
     invariant(
       (role.changeIndex === undefined) === log.configurationIndex <= commitIndex,
-      "changeIndex must be set exactly while the configuration is uncommitted",
+      "changeIndex must be set if and only if the configuration is uncommitted",
     );
   }
 }

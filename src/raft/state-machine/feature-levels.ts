@@ -30,7 +30,7 @@ export function logSupports(level: number, feature: keyof typeof LOG_LEVELS): bo
 /** Explains that a node's version is too old. Callers add the full stop. */
 export function levelTooOldMessage(who: string, known: number, level: number): string {
   return (
-    `${who} runs a version of Folio that supports levels up to ${known}, but the cluster is ` +
+    `${who} runs a version of Folio that supports feature levels up to ${known}, but the cluster is ` +
     `at level ${level}: upgrade it to the version that the other nodes run`
   );
 }

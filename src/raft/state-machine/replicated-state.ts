@@ -359,7 +359,7 @@ export class ReplicatedState {
     invariant(
       level <= this.#newestLevel,
       () =>
-        `the cluster is at level ${level}, but this version of Folio supports levels up to ` +
+        `the cluster is at feature level ${level}, but this version of Folio supports levels up to ` +
         `${this.#newestLevel}: upgrade to the version that the other nodes run`,
     );
   }

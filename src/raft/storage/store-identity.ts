@@ -27,7 +27,7 @@ const IDENTITY_TEXT = /^folio (log|state) format=(\d+) node=(\d+) store=([0-9a-f
 export type ExpectedIdentity = Omit<StoreIdentity, "storeId"> & { readonly storeId: string | undefined };
 
 export function newIdentityRow(identity: StoreIdentity): DiskOperation {
-  invariant(/^[0-9a-f]{32}$/.test(identity.storeId), "a store id must be 32 hexadecimal digits");
+  invariant(/^[0-9a-f]{32}$/.test(identity.storeId), "a storage id must be 32 hexadecimal digits");
   return identityRow(identity, FIRST_FORMAT);
 }
 

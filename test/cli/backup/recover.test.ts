@@ -124,7 +124,10 @@ t.test("recover rejects a removed node before prompting, and names the nodes tha
   for (const more of [[], ["--address", "127.0.0.1:7070"]]) {
     const { code, stderr } = await folio(["recover", "--new-cluster", ...place, ...more]);
     t.equal(code, 4);
-    t.match(stderr, /it was removed, or another store took its id\. Recover a member \(2, 3\), or restore a backup/);
+    t.match(
+      stderr,
+      /it was removed, or its id now belongs to another data directory\. Recover a member \(2, 3\), or restore a backup/,
+    );
     t.notMatch(stderr, "--yes");
     t.notMatch(stderr, "--address");
   }

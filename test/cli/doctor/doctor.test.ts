@@ -131,7 +131,7 @@ t.test("doctor prints one line for each open security issue", (t) => {
     formatSecurityReport(
       securityReport(notes.map((safety, place) => look({ ...well, node_id: place + 1, safety }))) ?? [],
     );
-  t.equal(text([], []), "Is this cluster safe? Yes: every request needs an API key that you created.");
+  t.equal(text([], []), "Is this cluster safe? Yes: every request requires an API key that you created.");
   t.match(
     text([open], [open]),
     /It is only reachable from this machine\. Before you expose it:\n {2}- anyone can draw\. .*set API_KEYS\.$/,

@@ -46,14 +46,14 @@ t.test("import asks the user about ambiguous columns", async (t) => {
       "numbers: column Invoice # (P-1)",
       "dates: column Date Issued (2026-03-02); use --date-column to select Date Paid",
       "documents: no column; use --document-column to select ID",
-      "series: part of each number",
+      "series: included in each full number",
     ]);
     t.match(
       (await run("import", "P", file("Invoice\nP-1"))).stdout,
       /^no dates: all numbers are assigned to \w+ 20\d\d$/m,
     );
     const partly = await run("import", "P", file("Invoice,Date\nP-1,2026-03-02\nP-2,soon"));
-    t.match(partly.stdout, /^no date, or one outside the number's period: lines 3 are assigned to/m);
+    t.match(partly.stdout, /^the date is missing or outside the number's period: lines 3 are assigned to/m);
   });
 
   await t.test("ambiguous dates trigger a prompt", async (t) => {
@@ -75,7 +75,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
     const list = file("Type,Invoice,Date\nPayment,C-1,2026-04-01\nInvoice,C-1,2026-03-02\nInvoice,C-1,");
     t.match(await run("import", "C", list, ...WRITE), {
       code: 2,
-      stderr: /C-1 has several dates, in lines 2, 3, 4.*--skip/,
+      stderr: /C-1 has several dates, on lines 2, 3, 4.*--skip/,
     });
     await run("import", "C", list, "--skip", "Type=Payment", ...WRITE);
     t.same(await imported("C"), ["C-1 2026-03-02"]);

@@ -36,7 +36,7 @@ t.test(
     const nodes = await deployment(t, [1, 2, 3]);
     await nodes.up(1, 2, 3, 4);
     await nodes.start(6, { NODE_ID: "3" });
-    await nodes.logged(6, /the other one is the member/);
+    await nodes.logged(6, /the other one is the registered member/);
     await nodes.logged(6, /give this node its own NODE_ID/);
     await nodes.stop(2);
     t.equal(await nodes.draw(3), 1, "the majority needs the real node 3");

@@ -359,7 +359,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("combobox", { name: "The fiscal year starts in" }).selectOption("April");
     await page.getByRole("combobox", { name: "On day" }).selectOption("6");
     await page.getByLabel("Documents must be numbered in date order").check();
-    await page.getByLabel("Every draw must name its document").check();
+    await page.getByLabel("Every draw must include a document reference").check();
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await signIn(page);
     await page.getByText("LONG was changed").waitFor();

@@ -61,7 +61,7 @@ t.test("a node whose disk is behind the archive reports it, and archiving resume
   await cp(world.path("node"), world.path("snapshot"), { recursive: true });
   for (let restarts = 0; restarts < 2; restarts++) await drawAndStop(world, "node", 5);
   const behind = await world.start("snapshot");
-  await t.rejects(behind.draw("INV"), { code: "NOT_EXECUTED", message: /reaches entry \d+ .* rolled back/ });
+  await t.rejects(behind.draw("INV"), { code: "NOT_EXECUTED", message: /extends to entry \d+ .* rolled back/ });
   await behind.stop();
 
   const options = ["--data-dir", world.path("snapshot"), "--node-id", "1", "--safety-distance", "100", "--yes"];

@@ -28,7 +28,7 @@ t.test("a node doesn't start if the TLS folder has no certificate for it", async
   const { folder: joiners } = await watched(t, "auto", await certify(authority, JOINER_NAME), cert);
   for (const id of ["auto", "10000"]) (await started({ ...joining, NODE_ID: id, PEER_TLS_DIR: joiners })).close();
   await t.rejects(started({ ...joining, NODE_ID: "4", PEER_TLS_DIR: joiners }), {
-    message: /that of nodes with NODE_ID=auto; expected node 4's/,
+    message: /the one for nodes with NODE_ID=auto; expected node 4's/,
   });
 });
 

@@ -302,7 +302,7 @@ t.test("`members trust` is rejected on a node that can't reach a majority", asyn
   setApart(cluster, wrong, true);
   cluster.filter = (_from, _to, messages) => messages;
   cluster.time.advance(5000);
-  t.match(trust(cluster, wrong), { outcome: "refused", reason: /reaches 1 of 3 voters/ });
+  t.match(trust(cluster, wrong), { outcome: "refused", reason: /can only reach 1 of 3 voters/ });
   setApart(cluster, wrong, false);
   cluster.time.advance(5000);
   t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
@@ -341,8 +341,8 @@ t.test("`folio recover` warns if the surviving node's state has diverged or is u
   const { cluster, leader, wrong } = await tie();
   trust(cluster, leader);
   cluster.time.advance(2000);
-  t.match(await lossOf(wrong), /A majority contradicted/);
-  t.notMatch(await lossOf(leader), /in doubt|contradicted/);
+  t.match(await lossOf(wrong), /This node's state differs from the majority's, so/);
+  t.notMatch(await lossOf(leader), /in doubt|differs from the majority/);
 });
 
 t.test("three different states result in a tie, and no node is marked as diverged", async (t) => {

@@ -33,7 +33,7 @@ t.test("a node is stopped when the leader finds its log shorter than what it ack
   cluster.time.until(() => node.failure !== undefined, 2000);
   t.match(node.failure, {
     code: "DAMAGED",
-    message: /node \d knows that this node acknowledged entry \d+, but its log ends at entry \d+/,
+    message: /node \d reports that this node acknowledged entry \d+, but its log ends at entry \d+/,
   });
   t.match(node.failure?.message, /folio repair --rejoin/);
   t.equal(node.isReady, false);

@@ -119,7 +119,7 @@ t.test("a wiped voter doesn't vote, because its storage id has changed", async (
   await second?.crash();
   cluster.time.advance(5000);
   t.equal(first?.isReady, false);
-  t.match(first?.notices.join("\n"), /cannot join the cluster: the cluster knows node \d by store/);
+  t.match(first?.notices.join("\n"), /cannot join the cluster: node \d is registered with storage id/);
   t.equal(leader.replica?.view().healthy, false, "the wiped node does not count");
   const answer = leader.propose("nobody hears it", 1000);
   cluster.time.until(() => answer.failure !== undefined);
@@ -143,7 +143,7 @@ t.test("a wiped node rejects draws and reads immediately, with a definite outcom
   wiped.replica?.read(10_000, { ready: () => t.fail("it knows nothing"), fail: (message) => (refusal = message) });
   cluster.time.until(() => late.failure !== undefined && refusal !== "", 100);
   t.same([early.failure, late.failure], ["NOT_EXECUTED", "NOT_EXECUTED"]);
-  t.match([early.reason, late.reason, refusal], Array(3).fill(/the cluster knows node \d by store/));
+  t.match([early.reason, late.reason, refusal], Array(3).fill(/node \d is registered with storage id/));
 });
 
 t.test("reads wait for everything that was committed before them", async (t) => {

@@ -67,14 +67,14 @@ t.test("a node that doesn't support the cluster's feature level stops, and repor
   const old = new World({ newestLevel: 1 });
   t.throws(
     () => old.apply(entry(1, 100, levelRaise(2))),
-    /is at level 2.*supports levels up to 1: upgrade to the version/,
+    /is at feature level 2.*supports levels up to 1: upgrade to the version/,
   );
   const world = new World();
   world.apply(entry(1, 100, levelRaise(NEWEST_LEVEL)));
   world.checkpoint();
   const { disk } = world;
   disk.crash("lost");
-  const refusal = new RegExp(`is at level ${NEWEST_LEVEL}.*supports levels up to 1: upgrade to the version`);
+  const refusal = new RegExp(`is at feature level ${NEWEST_LEVEL}.*supports levels up to 1: upgrade to the version`);
   t.throws(() => new World({ disk, newestLevel: 1 }), refusal);
 });
 

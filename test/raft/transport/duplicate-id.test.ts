@@ -40,7 +40,7 @@ t.test(
     const twin = await world.start(2, new Witness(), { port: 0, storeId: "twin" });
     twin.transport.setPeers([{ id: 1, address: one.address }]);
     while (twin.notices.length === 0) await pause(10);
-    t.match(twin.notices[0], /the other one is the member: stop this one/);
+    t.match(twin.notices[0], /the other one is the registered member: stop this one/);
     t.equal(one.transport.stats.streamsOpened, 1);
   },
 );

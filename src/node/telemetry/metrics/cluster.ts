@@ -10,7 +10,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const perMember = (name: string, help: string) => new Gauge({ name, help, labelNames: ["member"], registers });
   const role = new Gauge({
     name: "raft_role",
-    help: "1 for the role that this node has, 0 for the others.",
+    help: "1 for this node's current Raft role, 0 for the other roles.",
     labelNames: ["role"],
     registers,
     // This gauge is collected first, and sets all others from the same view.
@@ -34,7 +34,10 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     "backup_timestamp_seconds",
     "Time of the last verified backup, in seconds since the epoch; 0 if none was reported.",
   );
-  const archiveLag = gauge("archive_lag_seconds", "Age of the oldest entry that isn't archived; 0 without BACKUP_TO.");
+  const archiveLag = gauge(
+    "archive_lag_seconds",
+    "Age of the oldest log entry that has not been archived yet; 0 if BACKUP_TO is not set.",
+  );
   const archiving = gauge("archive_enabled", "1 if BACKUP_TO is set on this node.");
   const match = perMember("raft_member_match_index", "Highest log index known to be replicated to the member.");
   const lag = perMember("raft_member_lag_entries", "Number of entries by which the member lags behind the leader.");

@@ -12,8 +12,8 @@ export class RangeMetrics {
     this.#used = new Gauge({
       name: "sequence_range_used_ratio",
       help:
-        "Fraction of a sequence's range that is used, as of this node's " +
-        "start or last draw. Only for sequences with a maximum.",
+        "Fraction of a sequence's range that has been used, updated at node startup " +
+        "and on each draw. Only reported for sequences with a maximum.",
       labelNames: ["prefix"],
       registers: [registry],
     });

@@ -41,7 +41,7 @@ export class ReplicaMetrics {
       new Histogram({ name, help, buckets, registers });
     this.#commandsPerEntry = histogram(
       "raft_commands_per_entry",
-      "Commands per log entry that this node appended as leader.",
+      "Number of commands in each log entry that this node appended as leader.",
       COUNT_BUCKETS,
     );
     this.#entryDuration = histogram(
@@ -67,7 +67,7 @@ export class ReplicaMetrics {
     this.#checkpointBytes = counter("storage_checkpoint_bytes_total", "Bytes written by checkpoints.");
     this.#transitions = new Counter({
       name: "raft_transitions_total",
-      help: "Changes of role, leader, term, configuration and log, by kind.",
+      help: "Raft state transitions (role, leader, term, configuration and log changes), by kind.",
       labelNames: ["kind"],
       registers,
     });
@@ -86,7 +86,7 @@ export class ReplicaMetrics {
     });
     this.#divergences = new Counter({
       name: "raft_state_divergence_total",
-      help: "Times that this node's state was found to differ from a peer's at the same log index.",
+      help: "Number of times this node's state was found to differ from a peer's at the same log index.",
       labelNames: ["what"],
       registers,
     });

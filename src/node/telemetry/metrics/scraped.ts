@@ -41,9 +41,9 @@ export function registerKeyGauges(
   registry: Registry,
   usage: () => { readonly count: number; readonly max: number },
 ): void {
-  const countHelp = "Idempotency keys stored in the cluster. A client's lane counts as one key.";
+  const countHelp = "Idempotency keys stored in the cluster. A client's idempotency lane counts as one key.";
   registerGauge(registry, "idempotency_keys", countHelp, () => usage().count);
-  const maxHelp = "The limit of stored idempotency keys. At the limit, requests with a new key are rejected.";
+  const maxHelp = "Maximum number of stored idempotency keys. At the limit, requests with a new key are rejected.";
   registerGauge(registry, "idempotency_keys_max", maxHelp, () => usage().max);
 }
 

@@ -225,7 +225,7 @@ function lostEntries(from: NodeId, status: PeerStatus, core: RaftCore): StorageF
   if (matchIndex <= core.durableIndex) return undefined;
   return new StorageFailure(
     "DAMAGED",
-    `node ${from} knows that this node acknowledged entry ${matchIndex}, but its log ends at entry ` +
+    `node ${from} reports that this node acknowledged entry ${matchIndex}, but its log ends at entry ` +
       `${core.durableIndex}: the end of the log was lost, so this node must not participate in the cluster. To ` +
       "recover, run `folio repair --rejoin`, which moves the data directory aside and rejoins as a new member",
   );

@@ -103,7 +103,7 @@ export class ClusterLevel {
     const { current } = this;
     if (current === this.#announced) return;
     this.#announced = current;
-    this.#options.observer.notice("info", `The cluster is now at level ${current}: all members support it.`, {
+    this.#options.observer.notice("info", `The cluster is now at feature level ${current}: all members support it.`, {
       level: current,
     });
   }

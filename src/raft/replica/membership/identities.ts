@@ -254,7 +254,7 @@ export class Identities {
       return `node ${nodeId} is not a member of the cluster. Add it (${this.#addCommand}), or start it with JOIN instead of PEERS`;
     }
     return (
-      `the cluster knows node ${nodeId} by store ${member.storeId}, but this data directory holds store ` +
+      `node ${nodeId} is registered with storage id ${member.storeId}, but this data directory has storage id ` +
       `${storeId}. It was wiped or replaced, so it has lost its earlier votes. Restore the original ` +
       "directory, or stop the node and run `folio repair --rejoin`. If the original is in use elsewhere, two " +
       `processes are running as node ${nodeId}: stop this one, or give it its own NODE_ID`
@@ -362,7 +362,7 @@ export class Identities {
     const level = this.#options.levelInForce();
     if (hello.level < level) return levelTooOldMessage(`node ${peer}`, hello.level, level);
     if (!isDisplaced(this.#configuration, hello)) return undefined;
-    return `node ${peer} holds store ${hello.storeId}, which is not a member of this cluster`;
+    return `node ${peer} has storage id ${hello.storeId}, which is not a member of this cluster`;
   }
 
   /**
@@ -430,7 +430,7 @@ export class Identities {
     if (unknown.length > 0) return `node ${founder} has not connected to node ${idsOf(unknown)} yet`;
     return JSON.stringify(hello.seen) === JSON.stringify(own)
       ? undefined
-      : `node ${founder} and this node disagree about the initial members' store ids`;
+      : `node ${founder} and this node disagree about the initial members' storage ids`;
   }
 
   #foundingConfiguration(): Configuration {

@@ -170,7 +170,7 @@ export class MemberChanges {
     const reached = voters.filter((id) => id === nodeId || this.#options.peers.isReachable(id)).length;
     if (reached < majority(voters.length)) {
       const reason =
-        `Node ${nodeId} reaches ${reached} of ${voters.length} voters, and the others may be serving with other data. ` +
+        `Node ${nodeId} can only reach ${reached} of ${voters.length} voters, and the others may be serving different data. ` +
         "Start or reconnect them. If they are permanently lost, run `folio recover --new-cluster`.";
       return { outcome: "refused", reason };
     }
@@ -223,7 +223,7 @@ export class MemberChanges {
     const known = this.#historyAfterRemoval(core);
     if (known === undefined) {
       const reason =
-        "Permanent removal needs a newer cluster level. Upgrade all members first, or use a normal removal.";
+        "Permanent removal requires a higher feature level. Upgrade all members first, or use a normal removal.";
       return { outcome: "refused", reason };
     }
     if (known.retiredIds.includes(id)) return this.#doneOnceCommitted(core, pending);
@@ -540,7 +540,10 @@ function rejectionReason(
   change: MemberChange,
   reason: Exclude<MemberChangeRejection, "notLeader" | "transferring" | "termNotOpen" | "changeUnderway">,
 ): string {
-  invariant(change.kind !== "record", "a history-only change can be postponed but never rejected");
+  invariant(
+    change.kind !== "record",
+    "a change that only records membership history may be postponed but must not be rejected",
+  );
   const id = change.kind === "addLearner" ? change.member.id : change.id;
   switch (reason) {
     case "notCaughtUp": {

@@ -88,7 +88,7 @@ export class Dispatcher {
         this.#options.proposals.failRejected(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
         return;
       case "overloaded":
-        this.#options.proposals.failRejected(forwardId, "Too many requests are waiting at the leader.", RETRY_AFTER_MS);
+        this.#options.proposals.failRejected(forwardId, "Too many requests are queued on the leader.", RETRY_AFTER_MS);
     }
   }
 

@@ -108,7 +108,7 @@ export class Proposals {
     if (this.#nextRequest - this.#lowWater >= LIMITS.requestSpanMax) this.#advanceLowWater();
     const span = this.#nextRequest - this.#lowWater;
     if (this.#waiting.size >= LIMITS.waitersMax || span >= LIMITS.requestSpanMax) {
-      waiter.fail("NOT_EXECUTED", "Too many requests are waiting at this node.", 1000);
+      waiter.fail("NOT_EXECUTED", "Too many requests are queued on this node.", 1000);
       return;
     }
     const request = this.#nextRequest++;

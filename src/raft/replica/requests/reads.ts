@@ -48,7 +48,7 @@ export class Reads {
   #admits(waiter: ReadWaiter): boolean {
     const hasRoom = this.#count < LIMITS.readsMax;
     if (hasRoom) this.#count++;
-    else waiter.fail("Too many reads are waiting at this node.");
+    else waiter.fail("Too many reads are queued on this node.");
     return hasRoom;
   }
 

@@ -85,7 +85,7 @@ async function repairStaleRows(
       const batch = repair.add(rows);
       if (batch === undefined) continue;
       if (!isReported)
-        notice(`${disk.location} is of an earlier version: part of it is written again before the start`);
+        notice(`${disk.location} was written by an earlier version: migrating part of it before startup`);
       isReported = true;
       await writeWhileOpening(disk, batch);
     }

@@ -84,7 +84,7 @@ function checked(bytes: Uint8Array, nesting: Nesting): Uint8Array {
 function readTagOrLength(reader: BinaryReader): number {
   const start = reader.pos;
   const value = reader.uint32();
-  if (reader.pos - start > 4) throw new MalformedFrame("a tag or a length is too large");
+  if (reader.pos - start > 4) throw new MalformedFrame("a protobuf tag or length is too large");
   return value;
 }
 

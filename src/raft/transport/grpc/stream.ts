@@ -53,7 +53,7 @@ export class PeerStream {
     call.on("error", (error: Error) => this.#end(error.message));
     call.on("end", () => this.#end("the peer ended the stream"));
     call.on("close", () => this.#end("the stream was closed"));
-    call.on("cancelled", () => this.#end("the peer or its connection is gone"));
+    call.on("cancelled", () => this.#end("the peer stopped or the connection was lost"));
   }
 
   /** Begins to read; nothing is received before. */

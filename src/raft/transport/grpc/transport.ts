@@ -210,7 +210,7 @@ export class GrpcTransport implements Transport {
     if (storeId !== undefined && link?.isHealthy === true && this.#events?.isDuplicate?.(from, storeId) === true) {
       const details =
         `two processes are running as node ${from}, and the other one is the ` +
-        "member: stop this one, or give it its own NODE_ID";
+        "registered member: stop this one, or give it its own NODE_ID";
       return { code: status.FAILED_PRECONDITION, details };
     }
     // Both sides dialled at once, and this node's stream wins.

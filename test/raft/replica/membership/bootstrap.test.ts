@@ -227,7 +227,7 @@ t.test(
     await wiped.start();
     cluster.time.until(() => slow.isReady && other.isReady);
     cluster.time.advance(1000);
-    t.match(wiped.replica?.view().reason, /the cluster knows node 3 by store/);
+    t.match(wiped.replica?.view().reason, /node 3 is registered with storage id/);
   },
 );
 
@@ -309,7 +309,7 @@ t.test(
     cluster.time.until(() => others.every(({ isReady }) => isReady));
     cluster.time.advance(10_000);
     t.equal(founder.replica?.core, undefined);
-    t.match(founder.replica?.view().reason, /the cluster knows node 1 by store .*It was wiped or replaced/);
+    t.match(founder.replica?.view().reason, /node 1 is registered with storage id .*It was wiped or replaced/);
   },
 );
 

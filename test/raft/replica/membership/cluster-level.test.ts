@@ -28,7 +28,7 @@ t.test("a new cluster runs at the newest feature level starting with its first c
   const cluster = await mixedCluster(3, 0);
   t.equal(cluster.leader.replica?.level, NEWEST_LEVEL);
   cluster.time.until(() => levels(cluster).every((level) => level === NEWEST_LEVEL));
-  t.ok(cluster.leader.notices.some((notice) => notice.includes(`is now at level ${NEWEST_LEVEL}`)));
+  t.ok(cluster.leader.notices.some((notice) => notice.includes(`is now at feature level ${NEWEST_LEVEL}`)));
 });
 
 t.test("during a rolling upgrade under load, the feature level rises once the last node is upgraded", async (t) => {
@@ -162,7 +162,7 @@ t.test(
     t.match(asked.reply, {
       outcome: "refused",
       reason: new RegExp(
-        `The joining node runs a version of Folio that supports levels up to 1, but the cluster is at level ${NEWEST_LEVEL}: upgrade it`,
+        `The joining node runs a version of Folio that supports feature levels up to 1, but the cluster is at level ${NEWEST_LEVEL}: upgrade it`,
       ),
     });
     await upgrade(old);
@@ -199,6 +199,6 @@ t.test("a member that restarts on an old version fails to start, with instructio
   await stopped;
   await node.crash();
   node.newestLevel = 1;
-  const refusal = `is at level ${NEWEST_LEVEL}, but this version of Folio supports levels up to 1: upgrade to the version`;
+  const refusal = `is at feature level ${NEWEST_LEVEL}, but this version of Folio supports levels up to 1: upgrade to the version`;
   await t.rejects(node.start(), new RegExp(refusal));
 });

@@ -81,7 +81,7 @@ t.test("a wiped voter never counts towards a quorum, and is ignored until it has
   t.match(identitiesOf(THREE).rejection(2), undefined);
   const identities = identitiesOf(THREE);
   identities.received(wiped);
-  t.match(identities.rejection(2), /holds store empty, which is not a member/);
+  t.match(identities.rejection(2), /has storage id empty, which is not a member/);
 });
 
 t.test("a node that uses a member's id with a different storage id never counts towards a quorum", async (t) => {
@@ -182,7 +182,7 @@ t.test("a node that was removed is distinguished from a node whose id was reassi
   t.equal(identitiesOf(without).isMember, false);
   t.match(identitiesOf(configuration([member(1, "new"), member(2)])).membershipState(), {
     kind: "foreign",
-    why: /knows node 1 by store new/,
+    why: /node 1 is registered with storage id new/,
   });
   t.equal(identitiesOf(THREE).isMember, true);
 });

@@ -258,7 +258,7 @@ t.test("a wiped voter can't rejoin by itself, but can be replaced under the same
   wiped.wipe();
   await wiped.start();
   load.run(others, 50);
-  t.match(wiped.replica?.view().reason, /cannot join the cluster: the cluster knows node \d by store/);
+  t.match(wiped.replica?.view().reason, /cannot join the cluster: node \d is registered with storage id/);
   t.match(wiped.replica?.view().reason, "folio repair --rejoin", "it names the way out");
   const refused = cluster.leader.change(add(wiped));
   cluster.time.until(() => refused.reply !== undefined);

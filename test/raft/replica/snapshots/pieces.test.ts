@@ -85,6 +85,6 @@ t.test("a re-added node discards a snapshot that lists its node id with a differ
   cluster.changed(add);
 
   cluster.time.until(() => node.isReady, 30_000);
-  t.match(node.snapshots[0]?.failure, /belongs to another store/);
+  t.match(node.snapshots[0]?.failure, /belongs to another data directory/);
   t.equal(cluster.settledLines().length, 4);
 });

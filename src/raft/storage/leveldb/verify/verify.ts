@@ -61,7 +61,7 @@ async function loadManifest(directory: string): Promise<FoundManifest> {
   if (!/^MANIFEST-\d+\n$/.test(current)) throw damaged(directory, "LevelDB's file CURRENT is damaged");
   const name = current.trimEnd();
   const file = await readIfExists(join(directory, name));
-  if (file === undefined) throw damaged(directory, `LevelDB's file ${name}, which CURRENT names, is missing`);
+  if (file === undefined) throw damaged(directory, `LevelDB's file ${name}, which CURRENT refers to, is missing`);
   return { ...checked(directory, name, () => readManifest(file)), text: `${name} of ${file.length} bytes` };
 }
 
