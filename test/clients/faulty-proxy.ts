@@ -199,7 +199,8 @@ function cutShort(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream
 
 function passBack(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream, lose: boolean): void {
   call.on("error", () => stream.close(http2.constants.NGHTTP2_INTERNAL_ERROR));
-  stream.on("close", () => call.close());
+  // Closing at once makes Node.js 20's http2 spin forever if the node has ended a stream that the client still writes to.
+  stream.on("close", () => setImmediate(() => call.close()));
   if (lose) {
     // An error has no data.
     for (const answered of ["data", "end"]) call.on(answered, () => stream.session?.destroy());
