@@ -81,7 +81,7 @@ function fieldsOf(kind: AuditKind): readonly HashedField[] {
     keyPrefix: keyPrefixOf(name),
     write: WRITERS[type] as HashedField["write"],
   }));
-  return fields.sort((one, other) => (one.keyPrefix < other.keyPrefix ? -1 : 1));
+  return fields.sort((a, b) => (a.keyPrefix < b.keyPrefix ? -1 : 1));
 }
 
 function keyPrefixOf(name: string): string {

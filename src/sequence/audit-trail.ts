@@ -45,7 +45,7 @@ export const CLUSTER_KINDS = [
 ] as const satisfies readonly AuditKind[];
 
 export function isOfCluster(kind: AuditKind): boolean {
-  return CLUSTER_KINDS.some((one) => one === kind);
+  return CLUSTER_KINDS.some((candidate) => candidate === kind);
 }
 
 /** A filter for records: one kind, or all kinds that concern the cluster. */

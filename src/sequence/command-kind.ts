@@ -69,7 +69,7 @@ export interface CommandKind<
   toMessage(command: Command): Named<CommandMessage, Command["kind"]>["value"];
   fromMessage(message: Named<CommandMessage, Command["kind"]>["value"], provenance: Provenance): Whole<Command>;
 
-  /** Deterministic: its inputs are the state, the command and its position in the log. A refusal changes nothing. */
+  /** Deterministic: its inputs are the state, the command and its position in the log. A rejection changes nothing. */
   apply(state: SequenceState, command: Command, context: CommandContext): Result | Refused;
 
   /**

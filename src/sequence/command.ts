@@ -1,7 +1,7 @@
 import { invariant } from "../lib/assert.js";
 import type { CommandContext } from "./apply-context.js";
 import type { AuditFields, CommandKind, CommandMessage } from "./command-kind.js";
-import { EXPLAIN } from "./commands/annotate.js";
+import { ANNOTATE } from "./commands/annotate.js";
 import { CHANGE_KEY } from "./commands/change-key.js";
 import { CLOSE_PERIOD } from "./commands/close-period.js";
 import { CONFIGURE } from "./commands/configure.js";
@@ -9,7 +9,7 @@ import { CONFIRM } from "./commands/confirm.js";
 import { CORRECT_DATE } from "./commands/correct-date.js";
 import { DELETE } from "./commands/delete.js";
 import { DRAW } from "./commands/draw.js";
-import { TAKE_OVER } from "./commands/import.js";
+import { IMPORT } from "./commands/import.js";
 import { RECORD_BACKUP } from "./commands/record-backup.js";
 import { NOTE_MEMBER } from "./commands/record-member-change.js";
 import { RELEASE } from "./commands/release.js";
@@ -54,13 +54,13 @@ export const COMMANDS = {
   release: RELEASE,
   void: VOID,
   closePeriod: CLOSE_PERIOD,
-  takeOver: TAKE_OVER,
+  takeOver: IMPORT,
   changeKey: CHANGE_KEY,
   noteMember: NOTE_MEMBER,
   noteBackup: RECORD_BACKUP,
   noteRestore: NOTE_RESTORE,
   endSkipping: END_SKIPPING,
-  explain: EXPLAIN,
+  explain: ANNOTATE,
   correctDate: CORRECT_DATE,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
 
@@ -97,7 +97,7 @@ export function levelOf(command: Command): number {
 
 /**
  * The only way to change the domain's state: a pure function of the state, the command and its position in the log. A
- * refused command changes nothing.
+ * rejected command changes nothing.
  */
 export function applyCommand(state: SequenceState, command: Command, context: CommandContext): CommandResult {
   const kind = kindNamed(command.kind);

@@ -1,7 +1,7 @@
 import { defineLevels } from "../lib/levels.js";
 
 /**
- * What came with which level (src/raft/state-machine/feature-levels.ts). No other file of this machine knows a level:
+ * The level that introduced each rule (src/raft/state-machine/feature-levels.ts). No other file of this machine knows a level:
  * they ask `context.rules`. Every rule is on in a current cluster, so read each flag as `true`. A flag is only off while
  * older members are left, or an old log is replayed.
  */
@@ -40,7 +40,7 @@ const SINCE = {
 
   /** An idempotency key stands for one call to one sequence, whatever the operation. */
   keyPerCall: 4,
-  /** Limits of an API key must fit its role, and a restricted key changes nothing of the cluster. */
+  /** Limits of an API key must fit its role, and a restricted key can't change the cluster. */
   strictKeyLimits: 4,
   /** A fiscal year and a calendar year of one name have separate counters. */
   datedYears: 4,
@@ -54,7 +54,7 @@ const SINCE = {
 
   /** Numbered keys share a row (retries/lanes.ts). */
   lanes: 6,
-  /** A reservation's key follows each of its numbers, and the time limit is no part of the request. */
+  /** A reservation's key follows each of its numbers, and the time limit is not part of the request. */
   heldKeys: 6,
   /** An import may fill skipped slots. */
   fills: 6,
@@ -84,7 +84,7 @@ const SINCE = {
   /** A run only vouches for the listed numbers that lie on its own steps. */
   runsKeepSteps: 8,
 
-  /** A refusal is stored as a message id and values, so its wording can change (messages.ts). */
+  /** A rejection is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
   /** A restore only lets an import list the numbers drawn before it without their documents. */
   restoreCoversOlderNumbers: 9,
@@ -94,13 +94,13 @@ const SINCE = {
   newSeries: 9,
   /** A sequence records that an overlap was allowed, and definitions that race are compared with each other. */
   overlapRecords: 9,
-  /** A corrected date can't be centuries back or leave its own fiscal year, and a mistyped one no longer holds a chronological series up. */
+  /** A corrected date can't be centuries back or leave its own fiscal year, and a mistyped one no longer blocks a chronological series. */
   correctionChecks: 9,
   /** A restore records its predecessors, and series that it didn't know skip its distance at their first draw. */
   skipsAfterRestore: 9,
   /** Every reset has its own row, and no run continues across its gap, so `gaps` can replay resets as a report does. */
   indexesEveryReset: 9,
-  /** A list may repeat an imported number that was released, even if it goes on with drawn numbers. */
+  /** A list may repeat an imported number that was released, even if it continues with drawn numbers. */
   reimportsReleased: 9,
   /** A document's batch only vouches for a list with the same step. */
   importsCompareSteps: 9,

@@ -253,7 +253,7 @@ export interface DocumentAnswer {
   readonly drawn: Drawn | undefined;
 }
 
-/** One life of a number: from a draw until it is drawn again, if ever. */
+/** One use of a number: from a draw until it is drawn again, if ever. */
 export interface FoundNumber extends NumberSlot {
   readonly fullNumber: string;
   /** Its state now, or just before it was drawn again. */
@@ -335,7 +335,7 @@ export interface EventsAnswer {
   readonly next: string;
   /** More entries are already waiting to be scanned. */
   readonly isMore: boolean;
-  /** The newest entry that the answer reflects. */
+  /** The newest entry that the response reflects. */
   readonly appliedIndex: number;
 }
 
@@ -344,7 +344,7 @@ export interface ConfigureDryRun {
   /** undefined if the sequence doesn't exist yet. */
   readonly before: Definition | undefined;
   readonly result: Configured | Refused;
-  /** The first numbers that would be drawn afterwards; empty after a refusal. */
+  /** The first numbers that would be drawn afterwards; empty after a rejection. */
   readonly nextNumbers: readonly string[];
 }
 
@@ -452,7 +452,7 @@ export interface PeriodQuery {
 export interface PeriodAnswer {
   readonly kind: "period";
   readonly definition: Definition;
-  /** undefined: the name is no period. */
+  /** undefined: the name isn't a period. */
   readonly days: Days | undefined;
   /** Oldest first. */
   readonly calendars: readonly Calendar[];

@@ -7,7 +7,7 @@ export interface GapsQuery {
   readonly kind: "gaps";
   readonly prefix: string;
   /** The previous page's `next`. */
-  readonly after: GapPlace | undefined;
+  readonly after: GapPosition | undefined;
   readonly limit: number;
   readonly states: readonly SlotState[];
   /**
@@ -17,7 +17,7 @@ export interface GapsQuery {
   readonly unconfirmed?: { readonly since: number; readonly before: number };
 }
 
-export interface GapPlace {
+export interface GapPosition {
   readonly period: string;
   readonly scopeKey: string;
   readonly epoch: number;
@@ -29,14 +29,14 @@ export interface ValidationQuery {
   readonly kind: "validation";
   /** undefined: all sequences. */
   readonly prefix: string | undefined;
-  readonly after: SeriesPlace | undefined;
+  readonly after: SeriesRef | undefined;
   /** The number of series per page. */
   readonly limit: number;
   /** Only series that issued a number twice. */
   readonly onlyRepeated?: boolean;
 }
 
-export interface SeriesPlace {
+export interface SeriesRef {
   readonly prefix: string;
   readonly period: string;
   readonly scopeKey: string;
@@ -64,10 +64,10 @@ export interface Gap {
 export interface GapsAnswer {
   readonly kind: "gaps";
   readonly gaps: readonly Gap[];
-  readonly next: GapPlace | undefined;
+  readonly next: GapPosition | undefined;
 }
 
-export interface SeriesCount extends SeriesPlace {
+export interface SeriesCount extends SeriesRef {
   readonly epoch: number;
   /** The lowest and highest slot so far; undefined if there are none. */
   readonly first: number | undefined;

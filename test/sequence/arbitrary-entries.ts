@@ -109,7 +109,7 @@ const oldNumbers: fc.Arbitrary<Command> = fc
   })
   .map(({ name, first, behind, ...more }) => takeOver(name, first, behind === undefined ? more : { ...more, behind }));
 
-/** Commands that are refused for what they say, one way or another. */
+/** Commands that are rejected for what they say, one way or another. */
 const hopeless: fc.Arbitrary<Command> = fc.constantFrom<Command>(
   draw(".dot"),
   draw("A", { documentDate: "2026-02-30" }),

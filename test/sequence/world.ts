@@ -164,7 +164,7 @@ export function fullNumbers(drawn: Drawn): string[] {
 export function counters(drawn: Drawn): number[] {
   const { step } = drawn.definition;
   return drawn.ranges.flatMap(({ first, last }) =>
-    Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+    Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
   );
 }
 

@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
-import type { Gap, GapPlace } from "../../sequence/slot-query.js";
+import type { Gap, GapPosition } from "../../sequence/slot-query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
@@ -134,11 +134,11 @@ const GAP_STATES = ["reserved", "released", "void", "skipped"] as const satisfie
 
 const GAP_CURSOR = /^([0-9A-Z-]{0,11})~([0-9]{1,15})~(-?[0-9]{1,16})~(.*)$/;
 
-function formatCursor({ period, epoch, counter, scopeKey }: GapPlace): string {
+function formatCursor({ period, epoch, counter, scopeKey }: GapPosition): string {
   return [period, epoch, counter, scopeKey].join("~");
 }
 
-function parseCursor(text: string): GapPlace {
+function parseCursor(text: string): GapPosition {
   const [, period = "", epoch, counter, scopeKey = ""] = GAP_CURSOR.exec(text) ?? [];
   if (epoch === undefined || !Number.isSafeInteger(Number(counter))) {
     throw invalidField("after", CURSOR_EXPECTED);

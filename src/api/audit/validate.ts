@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import type { SeriesCount, SeriesPlace } from "../../sequence/slot-query.js";
+import type { SeriesCount, SeriesRef } from "../../sequence/slot-query.js";
 import { PREFIX_SYNTAX } from "../../sequence/text.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
@@ -71,7 +71,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
 
 const SERIES_CURSOR = new RegExp(`^(${PREFIX_SYNTAX})~([0-9A-Z-]{0,11})~(.*)$`);
 
-function parseCursor(text: string): SeriesPlace {
+function parseCursor(text: string): SeriesRef {
   const [, prefix, period = "", scopeKey = ""] = SERIES_CURSOR.exec(text) ?? [];
   if (prefix === undefined) throw invalidField("after", CURSOR_EXPECTED);
   return { prefix, period, scopeKey };

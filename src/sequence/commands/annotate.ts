@@ -36,7 +36,7 @@ export interface Explained {
 
 const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text" } as const;
 
-export const EXPLAIN: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
+export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   result: "explained",
   needs: "explanations",
   toMessage: (command) => command,

@@ -47,7 +47,7 @@ export interface KeyChanged {
 
 /** All keys are stored in one row and kept in memory. */
 const HOLDERS_MAX = 1000;
-/** The most keys that one caller can have at a time. */
+/** The maximum number of keys that one caller can have at a time. */
 const KEYS_MAX = 10;
 
 const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as const;
@@ -56,7 +56,7 @@ export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS>
   result: "keyChanged",
   needs: "apiKeys",
   fieldsNeed: ({ limits }) =>
-    limits?.prefixes?.some((one) => isPattern(one) || tenantOf(one) !== "") ? ["tenants"] : [],
+    limits?.prefixes?.some((prefix) => isPattern(prefix) || tenantOf(prefix) !== "") ? ["tenants"] : [],
   toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
   fromMessage: (message, provenance) => ({
     kind: "changeKey",

@@ -92,7 +92,7 @@ function applyClosePeriod(
   if (asked === undefined) return invalid("period", "invalidPeriod", { period });
   const days = mode === "open" ? daysToReopen(sequence, period, asked, rules) : asked;
   if ("kind" in days) return days;
-  // A mistyped period must not stop invoicing for good.
+  // A mistyped period must not stop invoicing permanently.
   const today = daysFromCivil(localDate(time, definition.zoneTransitions));
   const isEarly = mode === "hard" && rules.hardCloseFreezes && today < days.last;
   const next = withClosing(closings, days, mode, isEarly ? today : days.last);
@@ -113,7 +113,7 @@ function applyClosePeriod(
   return { kind: "periodClosed", prefix, period, mode, ...dates, changed };
 }
 
-/** If a period is closed for good in part, the softly closed days after that part can be reopened. */
+/** If a period is partly hard-closed, the softly closed days after that part can be reopened. */
 function daysToReopen(sequence: Sequence, period: string, days: Days, rules: Rules): Days | Refused {
   const { definition, closings } = sequence;
   const hard = closingIn(closings, days, "hard");

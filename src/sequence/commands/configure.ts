@@ -114,12 +114,12 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
     initialDefinition(state, prefix, context.time),
   );
   if ("kind" in next) return next;
-  const unfit = context.rules.profiles ? profileProblem(next, command.change, context.time) : undefined;
-  if (unfit !== undefined) return unfit;
+  const violation = context.rules.profiles ? profileProblem(next, command.change, context.time) : undefined;
+  if (violation !== undefined) return violation;
   return define(state, command, next, context);
 }
 
-/** Makes a valid definition the one in force. */
+/** Activates a valid definition. */
 function define(
   state: SequenceState,
   command: Configure,
@@ -134,8 +134,8 @@ function define(
   if (raced !== undefined) return raced;
   const target = sequence ?? buildSequence(state, next, context);
   if (next !== current) {
-    const refusal = sequence && amend(state, sequence, next, context.rules);
-    if (refusal !== undefined) return refusal;
+    const rejection = sequence && amend(state, sequence, next, context.rules);
+    if (rejection !== undefined) return rejection;
     put(state, target, context);
   }
   if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
@@ -164,7 +164,7 @@ function raceProblem(state: SequenceState, format: NumberFormat, checkedAt: numb
   return isClear === true ? undefined : refused("NOT_EXECUTED", FORMAT_CHANGES_FIELD, "formatRace");
 }
 
-/** The field of the refusal after which the API checks again. */
+/** The field of the rejection after which the API checks again. */
 export const FORMAT_CHANGES_FIELD = "formatChanges";
 
 function settingsOf(change: DefinitionChange): SettingName[] {

@@ -123,7 +123,7 @@ function applyCorrectDate(
 }
 
 /**
- * Refuses a date so far back that it must be a typo. `days_back` may be set for draws alone, so it only widens the
+ * Rejects a date so far back that it must be a typo. `days_back` may be set for draws alone, so it only widens the
  * limit. Imported numbers can have any age, and often count for the day of their import until they are corrected.
  */
 function farBackProblem(state: SequenceState, { sequence, series, slot }: FoundSlot, day: number, from: number) {
@@ -140,7 +140,7 @@ function farBackProblem(state: SequenceState, { sequence, series, slot }: FoundS
   });
 }
 
-/** Keeps the date that a chronological series must not go back behind. */
+/** Keeps the date that a chronological series must not go below. */
 function moveLastDay(
   state: SequenceState,
   { series: { prefix, period, scopeKey, hasEnded }, slot }: FoundSlot,
@@ -178,7 +178,7 @@ function otherSeriesProblem(
   const earlier = ledger.pastForms.map(({ version }) => state.definitionVersion(definition.prefix, version));
   // A later fiscal year only uses the plain names that were still free, so the latest rule with this name owns it.
   if (rules.correctionChecks) earlier.reverse();
-  const rule = [definition, ...earlier].find((one) => periodOf(from, one) === period);
+  const rule = [definition, ...earlier].find((candidate) => periodOf(from, candidate) === period);
   if (rule !== undefined && periodOf(to, rule) === period) return undefined;
   return refused("CONFLICT", "documentDate", "dateOutsideSeries", { name, period });
 }

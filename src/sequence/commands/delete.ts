@@ -61,8 +61,8 @@ function applyDelete(state: SequenceState, command: Delete, context: CommandCont
   if (ledger.highest !== NOTHING_ISSUED && !force) {
     return refused("CONFLICT", "force", "deleteNeedsForce", { highest: ledger.highest, prefix });
   }
-  const unfit = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
-  if (unfit !== undefined) return unfit;
+  const problem = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
+  if (problem !== undefined) return problem;
   const firstVersion = (state.formerSequence(prefix)?.version ?? 0) + 1;
   state.deleteSequence(sequence, context.rules.checksDeletedSeries ? firstVersion : 0);
   state.indexAudit(prefix, context.index);

@@ -107,7 +107,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
   ) => ({
     period,
     epoch,
-    // Encoding only reads.
+    // The cast is safe, because encoding doesn't modify it.
     ranges: ranges as { first: number; last: number }[],
     definitionVersion: definition.version,
     replayOf: replayed ? messageId : "",

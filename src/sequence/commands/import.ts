@@ -11,7 +11,7 @@ import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { versionProblem } from "../definition-checks/validate.js";
 import { type Allocation, indexInAudit, takeNumbers } from "../draws/allocate.js";
 import { hasDrawn, holeAfter, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
-import { dateOf, drawPlace, farDateProblem, seriesFloor, validityProblem } from "../draws/select-series.js";
+import { dateOf, farDateProblem, resolveDrawTarget, seriesFloor, validityProblem } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
@@ -78,7 +78,7 @@ const AUDIT_FIELDS = {
   reason: "text",
 } as const;
 
-export const TAKE_OVER: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
+export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
   result: "takenOver",
   needs: "imports",
   toMessage: (command) => ({
@@ -159,7 +159,7 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   if (first > maximum - (count - 1) * step) return invalid("first", "importPastMaximum", { prefix, maximum });
   const range = { first, last: first + (count - 1) * step };
   const scope = normalizedScope(given, context.rules);
-  const place = drawPlace(definition, template, { documentDate, scope }, context.time);
+  const place = resolveDrawTarget(definition, template, { documentDate, scope }, context.time);
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
   const documentRef = normalizedDocument(given, context.rules);
@@ -169,14 +169,14 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
   if (found !== undefined && isRepeat) return repeatOf(old, found, context);
   const floor = seriesFloor(state, sequence, old, given, context.rules);
-  const unfit =
+  const violation =
     futureProblem(definition, documentDate, place.day, context.time) ??
     closedProblem(sequence, place.day, given.provenance) ??
     frozenGapProblem(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
     validityProblem(definition, place.date) ??
     orderProblem(state, old, parts, floor, context.rules) ??
     profiledDrawProblem(definition, range, { ...place, scope }, context.rules);
-  return unfit ?? importNumbers(state, old, parts, floor, context);
+  return violation ?? importNumbers(state, old, parts, floor, context);
 }
 
 interface Import extends ImportRequest {

@@ -188,8 +188,8 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
   const allocation = planAllocation(state, wanted, given, context);
   if ("kind" in allocation) return allocation;
-  const unfit = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
-  if (unfit !== undefined) return unfit;
+  const violation = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
+  if (violation !== undefined) return violation;
   const full =
     keyLimitRefusal(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
   if (full !== undefined) return full;
@@ -243,7 +243,7 @@ function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve
   return drawProblem({ ...rest, count, documentDate });
 }
 
-/** Each reserved number may become a range of its own in the pool, which every draw may look at. */
+/** Each reserved number may become its own range in the pool, which every draw may look at. */
 function noRoom(
   state: SequenceState,
   { sequence, place, found }: Allocation,

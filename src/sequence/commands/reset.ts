@@ -3,7 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import { closedForGood } from "../compat/old-rules.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Days } from "../definition/closed-periods.js";
-import { frozenProblem, isClosedForGood } from "../definition/closed-periods.js";
+import { frozenProblem, isHardClosed } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
@@ -147,7 +147,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (problem !== undefined) return problem;
 
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  if (isClosedForGood(sequence.closings, days)) return closedRefusal(sequence, days, context.rules);
+  if (isHardClosed(sequence.closings, days)) return closedRefusal(sequence, days, context.rules);
 
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
@@ -164,8 +164,8 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const plan =
     frozenResetProblem(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
   if ("kind" in plan) return plan;
-  const unfit = profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules);
-  if (unfit !== undefined) return unfit;
+  const violation = profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules);
+  if (violation !== undefined) return violation;
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;

@@ -59,6 +59,6 @@ function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {
   return { kind: "seeded" };
 }
 
-function isWithin(value: number, least: number, most: number): boolean {
-  return Number.isSafeInteger(value) && value >= least && value <= most;
+function isWithin(value: number, min: number, max: number): boolean {
+  return Number.isSafeInteger(value) && value >= min && value <= max;
 }

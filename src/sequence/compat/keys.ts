@@ -2,7 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import type { Rules } from "../levels.js";
 import type { EarlierDraw } from "../retries/earlier-draw.js";
 import { isForgotten, parseFingerprint } from "../retries/earlier-draw.js";
-import { isSamePlace } from "../slots/slots.js";
+import { isSamePosition } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
 import type { IdempotencyRecord, KeyedCall, KeyScope, KeyUsage } from "../state/idempotency-record.js";
 import { isLive, lastExpiry, messageIdOf, QUOTED_KEY, unquoteKey } from "../state/idempotency-record.js";
@@ -62,7 +62,8 @@ export function resolveKeyByOldRules(
   document: EarlierDraw | undefined,
   { steadyTime, rules }: CommandContext,
 ): EarlierDraw | undefined {
-  const origin = document !== undefined && isSamePlace(document.record.place, record.place) ? document.record : record;
+  const origin =
+    document !== undefined && isSamePosition(document.record.place, record.place) ? document.record : record;
   const heldAt = record.call === "reserve" && rules.heldKeys ? steadyTime : undefined;
   const earlier = { record, request: parseFingerprint(origin.fingerprint), heldAt };
   if (record.call === "release") return earlier;

@@ -24,7 +24,7 @@ export function wereImported(state: SequenceState, series: Series, { first, last
   return run !== undefined && last <= run.last;
 }
 
-/** Before `hardCloseFreezes`, any hard close refused a reopening, and a refusal named the days that were asked for. */
+/** Before `hardCloseFreezes`, any hard close rejected a reopening, and a rejection named the days that were asked for. */
 export function closedForGood(prefix: string, { first, last }: Days): Refused {
   return refused("CONFLICT", "period", "closedForGood", { prefix, first: dayText(first), last: dayText(last) });
 }

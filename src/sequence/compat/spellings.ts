@@ -12,7 +12,7 @@ import type { SequenceState } from "../state/state.js";
 
 /** Before `normalizesTexts`, each spelling of a site or document had its own rows. They still count at every level. */
 
-interface SeriesPlace {
+interface SeriesRef {
   readonly definition: Definition;
   readonly place: { readonly period: string };
   /** Normalized. */
@@ -26,7 +26,7 @@ interface SeriesPlace {
  */
 export function highestOfOtherSpellings(
   state: Pick<SequenceState, "series">,
-  { definition, place, scope, found }: SeriesPlace,
+  { definition, place, scope, found }: SeriesRef,
   given: NormalForms & { readonly scope: ScopeValues },
   rules: Rules,
 ): number {
@@ -83,8 +83,8 @@ export function otherSpellings(equal: string, ...known: readonly (string | undef
   for (const text of [equal, ...known]) {
     if (text === undefined || text === "") continue;
     const plain = withPlainBlanks(text);
-    for (const one of new Set([text, plain, plain.replaceAll(" ", NO_BREAK)])) {
-      spellings.add(one).add(`${one} `).add(` ${one}`).add(`${one}${NO_BREAK}`);
+    for (const item of new Set([text, plain, plain.replaceAll(" ", NO_BREAK)])) {
+      spellings.add(item).add(`${item} `).add(` ${item}`).add(`${item}${NO_BREAK}`);
     }
   }
   spellings.delete(equal);

@@ -200,7 +200,7 @@ export function profileProblem(definition: Definition, change: DefinitionChange,
   return look === undefined ? undefined : refusedWith("VALIDATION_ERROR", blamed("template"), look);
 }
 
-/** Why an authority would refuse numbers that are about to be drawn. */
+/** Why an authority would reject numbers that are about to be drawn. */
 export function profiledDrawProblem(
   definition: Definition,
   { first, last }: NumberRange,
@@ -279,13 +279,13 @@ export function profiledResetProblem(
   });
 }
 
-/** Refuses early reservations under a gapless profile. */
+/** Rejects early reservations under a gapless profile. */
 export function profiledReserveProblem(definition: Definition): Refused | undefined {
   if (profileOf(definition)?.isConsecutive !== true) return undefined;
   return refused("CONFLICT", "late", "profileReserves", { profile: definition.profile });
 }
 
-/** Refuses to delete a sequence with a profile, because a later one would repeat its numbers. */
+/** Rejects an attempt to delete a sequence with a profile, because a later one would repeat its numbers. */
 export function profiledDeleteProblem(definition: Definition, rules: Rules): Refused | undefined {
   if (!rules.profiles || profileOf(definition) === undefined) return undefined;
   return refused("CONFLICT", "force", "profileDeletes", { profile: definition.profile, prefix: definition.prefix });

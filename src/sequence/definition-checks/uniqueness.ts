@@ -13,13 +13,13 @@ import { firstOfFiscalYears, identityText, isFiscal } from "../state/series-iden
 
 /**
  * A sequence never writes a full number twice, however its definition changes. The proof is in
- * README.md; the rule, for a change while numbers are out:
+ * README.md; the rule, for a change after numbers were issued:
  *
  * - another *spelling* (the template without the counter's width) must be unable to write any
  *   number of an earlier spelling: else CONFLICT;
- * - the same spelling with other *series* (reset rule, scope, fiscal year) counts on behind the
- *   highest counter ever drawn: a floor, which ends with the change after which no number is out in such series;
- * - the same form with another width just goes on, unless a new series has moved the counters back since: a floor.
+ * - the same spelling with other *series* (reset rule, scope, fiscal year) continues above the
+ *   highest counter ever drawn: this floor ends once a change leaves no such series with issued numbers;
+ * - the same form with a change of width continues the counter, unless a new series has moved the counters back since: a floor.
  */
 interface Form {
   readonly spelling: string;
@@ -28,7 +28,7 @@ interface Form {
 
 export type FormChange = Pick<Ledger, "form" | "pastForms" | "floor">;
 
-/** The most earlier forms per sequence. Every change is compared with all of them. */
+/** The maximum number of earlier forms per sequence. Every change is compared with all of them. */
 const PAST_FORMS_MAX = 32;
 
 /** @param versions reads an earlier version of the definition */
@@ -101,8 +101,8 @@ function formOf(definition: Definition, template: Template): Form {
   return { spelling: JSON.stringify(spelling), identity: identityText(definition) };
 }
 
-function sameForm(one: Form, other: Form): boolean {
-  return one.spelling === other.spelling && one.identity === other.identity;
+function sameForm(a: Form, b: Form): boolean {
+  return a.spelling === b.spelling && a.identity === b.identity;
 }
 
 function widened(use: FormUse, template: Template): FormUse {

@@ -90,8 +90,8 @@ export function changeDefinition(
   const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && rules.chosenZones);
   const settings = { ...givenSettings(change), zoneTransitions, hasChosenZone };
   const next: Definition = { ...base, ...settings, ...look, explicit: true };
-  const refusal = wholeProblem(next, change);
-  if (refusal !== undefined) return refusal;
+  const rejection = wholeProblem(next, change);
+  if (rejection !== undefined) return rejection;
   if (current === undefined) return next;
   if (JSON.stringify(next) === JSON.stringify(current)) return current;
   return { ...next, version: current.version + 1, updatedAt: time };

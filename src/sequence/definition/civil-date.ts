@@ -9,7 +9,7 @@ export interface CivilDate {
 }
 
 /**
- * Civil dates of the proleptic Gregorian calendar by plain arithmetic: apply asks no platform.
+ * Civil dates of the proleptic Gregorian calendar by plain arithmetic, so that apply doesn't depend on the platform.
  * Days are counted from 1970-01-01. Source of the two conversions: Howard Hinnant, "chrono-
  * Compatible Low-Level Date Algorithms" (days_from_civil, civil_from_days).
  */
@@ -77,7 +77,7 @@ export function dayOfYear(date: CivilDate): number {
 
 /**
  * Week of ISO 8601, 1 to 53: the week belongs to the year of its Thursday, so the first days of
- * January may stand in week 52 or 53, and the last of December in week 1.
+ * January may fall in week 52 or 53, and the last of December in week 1.
  */
 export function isoWeek(date: CivilDate): number {
   return Math.floor((dayOfYear(thursdayOf(date)) - 1) / 7) + 1;
@@ -113,6 +113,6 @@ export function padded(value: number, digits: number): string {
   return String(value).padStart(digits, "0");
 }
 
-export function isSameDay(one: CivilDate, other: CivilDate | undefined): boolean {
-  return one.day === other?.day && one.month === other.month && one.year === other.year;
+export function isSameDay(a: CivilDate, b: CivilDate | undefined): boolean {
+  return a.day === b?.day && a.month === b.month && a.year === b.year;
 }

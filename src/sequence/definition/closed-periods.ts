@@ -54,7 +54,7 @@ export function withClosing(
 }
 
 /**
- * Closes or reopens days. Days that are closed for good stay so.
+ * Closes or reopens days. Days that are hard-closed stay so.
  * @param mode undefined: reopen them
  */
 export function withDays(closings: readonly Closing[], days: Days, mode: ClosingMode | undefined): readonly Closing[] {
@@ -62,9 +62,9 @@ export function withDays(closings: readonly Closing[], days: Days, mode: Closing
     closing.mode === "hard" && mode !== "hard" ? [closing] : outside(closing, days),
   );
   if (mode === undefined) return kept;
-  const added = kept.reduce<readonly Days[]>((left, closing) => left.flatMap((one) => outside(one, closing)), [days]);
+  const added = kept.reduce<readonly Days[]>((left, closing) => left.flatMap((item) => outside(item, closing)), [days]);
   const all = [...kept, ...added.map(({ first, last }) => ({ first, last, mode }))];
-  return joined(all.sort((one, other) => one.first - other.first));
+  return joined(all.sort((a, b) => a.first - b.first));
 }
 
 /** Subtracts the second range from the first. */
@@ -93,11 +93,13 @@ export function closingIn(
   { first, last }: Days,
   mode?: ClosingMode,
 ): Closing | undefined {
-  return closings.find((one) => one.first <= last && one.last >= first && (mode === undefined || one.mode === mode));
+  return closings.find(
+    (closing) => closing.first <= last && closing.last >= first && (mode === undefined || closing.mode === mode),
+  );
 }
 
-/** Whether all of the days are closed for good. */
-export function isClosedForGood(closings: readonly Closing[], days: Days): boolean {
+/** Whether all of the days are hard-closed. */
+export function isHardClosed(closings: readonly Closing[], days: Days): boolean {
   return closings.some(({ first, last, mode }) => mode === "hard" && first <= days.first && last >= days.last);
 }
 
@@ -106,7 +108,7 @@ interface Books {
   readonly closings: readonly Closing[];
 }
 
-/** Refuses a draw or an import for a closed day. */
+/** Rejects a draw or an import for a closed day. */
 export function closedProblem(
   { definition: { prefix }, closings }: Books,
   day: number,
@@ -120,7 +122,7 @@ export function closedProblem(
 }
 
 /**
- * Refuses a change if any of the days is closed for good, and names the alternative.
+ * Rejects a change if any of the days is hard-closed, and names the alternative.
  * @param change starts the message, such as "INV-4 can't be voided"
  */
 export function frozenProblem(

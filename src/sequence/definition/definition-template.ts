@@ -9,8 +9,8 @@ import { assembleTemplate, type Template, type TemplateItem, type TemplateProble
 export type NumberFormat = Pick<Definition, "prefix" | "template" | "padding" | "separator">;
 
 /** The template in force: the written one, or prefix, separator and padded counter. */
-export function readTemplate(look: NumberFormat): Template | TemplateProblem {
-  const items = itemsOf(look);
+export function readTemplate(format: NumberFormat): Template | TemplateProblem {
+  const items = itemsOf(format);
   if ("problem" in items) return items;
   const delimiters = readingOf(items);
   return "problem" in delimiters ? delimiters : assembleTemplate(items, delimiters);
@@ -26,7 +26,7 @@ export function numberHead({ prefix, template, separator }: NumberFormat): strin
   // Every template has a counter.
   const end = template.search(/[{}%]/);
   const [before, rest] = [template.slice(0, end), template.slice(end)];
-  const token = ["{PREFIX}", "%s"].find((one) => rest.startsWith(one));
+  const token = ["{PREFIX}", "%s"].find((candidate) => rest.startsWith(candidate));
   if (token === undefined) return before;
   const [behind = ""] = rest.slice(token.length).split(/[{}%]/, 1);
   return before + localName(prefix) + behind;
@@ -39,13 +39,13 @@ export function templateOf(definition: NumberFormat): Template {
   return template;
 }
 
-function itemsOf(look: NumberFormat): readonly TemplateItem[] | TemplateProblem {
-  if (look.template === "") {
+function itemsOf(format: NumberFormat): readonly TemplateItem[] | TemplateProblem {
+  if (format.template === "") {
     return mergeLiterals([
-      { kind: "literal", text: localName(look.prefix) + look.separator },
-      { kind: "counter", width: look.padding },
+      { kind: "literal", text: localName(format.prefix) + format.separator },
+      { kind: "counter", width: format.padding },
     ]);
   }
-  const notation = readNotation(look.template, look.prefix);
+  const notation = readNotation(format.template, format.prefix);
   return "problem" in notation ? notation : notation.items;
 }

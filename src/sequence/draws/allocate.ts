@@ -21,9 +21,9 @@ import type { SequenceState } from "../state/state.js";
 import { localName } from "../tenants.js";
 import {
   backdatingProblem,
-  type DrawPlace,
-  drawPlace,
+  type DrawTarget,
   farDateProblem,
+  resolveDrawTarget,
   seriesFloor,
   validityProblem,
 } from "./select-series.js";
@@ -38,7 +38,7 @@ export interface Allocation {
   readonly sequence: Sequence;
   /** The draw creates the sequence. */
   readonly created: boolean;
-  readonly place: DrawPlace;
+  readonly place: DrawTarget;
   readonly found: Series | undefined;
   /** New numbers must be above this counter. */
   readonly floor: number;
@@ -51,7 +51,7 @@ export interface Allocation {
 }
 
 /** The initial state of reserved or confirmed numbers. */
-export interface Standing {
+export interface InitialState {
   readonly state: "reserved" | "confirmed";
   /** For reserved numbers: the steady time at which they expire, ms. */
   readonly freeAt: number;
@@ -59,7 +59,7 @@ export interface Standing {
 
 const ISSUED = { state: "issued", freeAt: 0 } as const;
 
-/** Chooses the numbers for a request, or refuses it. Changes nothing. */
+/** Chooses the numbers for a request, or rejects it. Changes nothing. */
 export function planAllocation(
   state: SequenceState,
   wanted: NormalizedRequest,
@@ -71,7 +71,7 @@ export function planAllocation(
   if ("kind" in sequence) return sequence;
   const { definition, template } = sequence;
   if (!definition.isActive) return refused("CONFLICT", "prefix", "inactive", { prefix: wanted.prefix });
-  const place = drawPlace(definition, template, wanted, context.time);
+  const place = resolveDrawTarget(definition, template, wanted, context.time);
   if ("kind" in place) return place;
   const isFar = context.rules.typoChecks
     ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
@@ -111,10 +111,10 @@ export function planAllocation(
   allocation.skipped = pendingSkip(state, definition, found, floor);
   const fresh = freshNumbers(allocation, wanted);
   if ("kind" in fresh) return fresh;
-  const unfit =
+  const problem =
     definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.rules);
   allocation.fresh = fresh;
-  return unfit ?? allocation;
+  return problem ?? allocation;
 }
 
 /** The numbers that the pool doesn't supply. */
@@ -139,7 +139,7 @@ export function takeNumbers(
   allocation: Allocation,
   wanted: NormalizedRequest,
   context: CommandContext,
-  standing?: Standing,
+  standing?: InitialState,
 ): Drawn {
   const { sequence, created, place, found, floor, reuse, fresh, skipped } = allocation;
   const { definition, ledger } = sequence;
@@ -195,7 +195,7 @@ function takeReused(
   series: Series,
   { reused, count }: Reuse,
   context: CommandContext,
-  standing: Standing | undefined,
+  standing: InitialState | undefined,
 ): void {
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
@@ -213,7 +213,7 @@ function assignSlots(
   series: Series,
   { first, last, step }: SlotRange,
   { index, ordinal, rules }: CommandContext,
-  standing: Standing | typeof ISSUED,
+  standing: InitialState | typeof ISSUED,
 ): void {
   const life = { index, ordinal };
   const slots = { first, last, step, freeAt: standing.freeAt };

@@ -23,16 +23,16 @@ import type { Drawn } from "../state/draw-request.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
-import type { ChangePlace } from "../state/slot-mark.js";
+import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import type { DrawPlace } from "./select-series.js";
+import type { DrawTarget } from "./select-series.js";
 
 /** The numbers of one import command, and the series they belong to. */
 export interface ImportRequest {
   readonly given: DocumentAndScope & { readonly behind?: number };
   readonly sequence: Sequence;
-  readonly place: DrawPlace;
+  readonly place: DrawTarget;
   /** The scope and the document are normalized. */
   readonly scope: ScopeValues;
   readonly documentRef: string;
@@ -82,7 +82,7 @@ function knownProblem(
   const mark = old.range.first === old.range.last ? markOf(state, series, first) : undefined;
   const voidMatch = mark?.state === "void" ? matchVoidNumber(state, old, series, mark.change, rules) : "no";
   if (voidMatch === "yes") return undefined;
-  // A run can begin with imported numbers and go on with drawn ones.
+  // A run can begin with imported numbers and continue with drawn ones.
   const firstDrawn = rules.reimportsReleased ? (series.takenUntil ?? NO_FLOOR) + 1 : first;
   const drawn = within(known, { first: firstDrawn, last }) ?? known;
   const problem = isImported
@@ -102,7 +102,7 @@ function matchVoidNumber(
   state: SequenceState,
   old: ImportRequest,
   series: Series,
-  voided: ChangePlace,
+  voided: ChangePosition,
   rules: Rules,
 ): "yes" | "no" | "unknown" {
   if (!rules.strictImports) return "unknown";
@@ -281,7 +281,7 @@ function vouchesFor(
 
 function hasNumbers(
   document: Drawn | undefined,
-  { period, scopeKey }: DrawPlace,
+  { period, scopeKey }: DrawTarget,
   { first, last }: NumberRange,
 ): boolean {
   if (document === undefined || document.period !== period) return false;
@@ -313,7 +313,7 @@ function drawnByFolio(old: ImportRequest, { segment }: Series): Refused {
   });
 }
 
-/** Only for refusals: writing a number is half the work of importing one. */
+/** Only for rejections: formatting a number is half the work of importing one. */
 function written({ sequence, place, scope }: ImportRequest, counter: number): string {
   return numberRenderer(sequence.definition, place.date, scope)(counter);
 }

@@ -14,7 +14,7 @@ import type { ScopeValues, Template } from "../definition/template/template.js";
 import { numberReader, type ReadNumber } from "../format/parse.js";
 import { numberRenderer } from "../format/render.js";
 import type { Refused } from "../rejection.js";
-import { drawPlace } from "./select-series.js";
+import { resolveDrawTarget } from "./select-series.js";
 
 /** The series, date and scope that a full number implies. */
 export interface NumberPlace {
@@ -92,7 +92,7 @@ export function placeOfCounter(
   template: Template,
   { counter, date, scope }: Pick<NumberPlace, "date" | "scope"> & { readonly counter: number },
 ): (PlacedCounter & { readonly fullNumber: string }) | Refused {
-  const found = drawPlace(definition, template, { documentDate: date, scope }, 0);
+  const found = resolveDrawTarget(definition, template, { documentDate: date, scope }, 0);
   if ("kind" in found) return found;
   const { period, scopeKey } = found;
   const fullNumber = numberRenderer(definition, found.date, scope)(counter);

@@ -24,7 +24,7 @@ import type { SequenceState } from "../state/state.js";
 import { isPrintable } from "../text.js";
 
 /** Which series a draw is for. */
-export interface DrawPlace {
+export interface DrawTarget {
   readonly date: CivilDate;
   /** The date in days since 1970-01-01. */
   readonly day: number;
@@ -35,12 +35,12 @@ export interface DrawPlace {
 const SCOPE_VALUE_LENGTH_MAX = 200;
 
 /** @param time entry time, ms since the epoch */
-export function drawPlace(
+export function resolveDrawTarget(
   definition: Definition,
   template: Template,
   draw: { readonly documentDate: string; readonly scope: ScopeValues },
   time: number,
-): DrawPlace | Refused {
+): DrawTarget | Refused {
   const date = dateOf(definition, draw.documentDate, time);
   if (date === undefined) return invalid("documentDate", "invalidDate");
   const problem = dateProblem(definition, template, date) ?? scopeProblem(template, draw.scope);
@@ -57,7 +57,11 @@ export function drawPlace(
 export function seriesFloor(
   state: Pick<SequenceState, "series">,
   { definition, ledger }: Sequence,
-  { place, scope, found }: { place: Pick<DrawPlace, "date" | "period">; scope: ScopeValues; found: Series | undefined },
+  {
+    place,
+    scope,
+    found,
+  }: { place: Pick<DrawTarget, "date" | "period">; scope: ScopeValues; found: Series | undefined },
   given: NormalForms & { readonly scope: ScopeValues },
   rules: Rules,
 ): number {
@@ -68,7 +72,7 @@ export function seriesFloor(
 }
 
 /**
- * Refuses dates far from today. Most are typos, and one such number affects every period up to it. Sequences for old
+ * Rejects dates far from today. Most are typos, and one such number affects every period up to it. Sequences for old
  * documents can allow any date.
  */
 export function farDateProblem(
@@ -85,7 +89,7 @@ export function farDateProblem(
   return invalid("documentDate", "farDate", { documentDate, far, prefix: definition.prefix });
 }
 
-/** Refuses dates outside the sequence's validity, such as the days for which a range was granted. */
+/** Rejects dates outside the sequence's validity, such as the days for which a range was granted. */
 export function validityProblem({ prefix, validFrom, validUntil }: Definition, date: CivilDate): Refused | undefined {
   if (validFrom === "" && validUntil === "") return undefined;
   const day = formatCivilDate(date);
@@ -95,7 +99,7 @@ export function validityProblem({ prefix, validFrom, validUntil }: Definition, d
 }
 
 /**
- * Refuses a date before the series' last one, if the sequence is chronological. For numbers from before `dateRules`, only
+ * Rejects a date before the series' last one, if the sequence is chronological. For numbers from before `dateRules`, only
  * the day of the draw is known.
  */
 export function backdatingProblem(

@@ -58,7 +58,7 @@ export interface ReadNumber {
   /** The text of its date tokens. */
   readonly date: DateValues;
   readonly scope: ScopeValues;
-  /** Where the counter stands in the text. */
+  /** Where the counter is in the text. */
   readonly counterFrom: number;
   readonly counterTo: number;
 }
@@ -78,8 +78,8 @@ export function numberReader(
     const period = periodShown(values.date, definition);
     if (counter === undefined || period === undefined) return undefined;
     const scope = { ...EMPTY_SCOPE, ...values.scope };
-    const place = items.findIndex(({ kind }) => kind === "counter");
-    const counterFrom = pieces.slice(0, place).join("").length;
+    const index = items.findIndex(({ kind }) => kind === "counter");
+    const counterFrom = pieces.slice(0, index).join("").length;
     return {
       slot: { period, scopeKey: scopeKeyOf(definition.scope, scope), counter },
       date: values.date,
@@ -102,8 +102,8 @@ function valuesOf(items: readonly TemplateItem[], pieces: readonly string[]): Va
   let counter = "";
   const date: Partial<Record<DateToken, string>> = {};
   const scope: Partial<Record<ScopeField, string>> = {};
-  for (const [place, item] of items.entries()) {
-    const piece = pieces[place] ?? "";
+  for (const [index, item] of items.entries()) {
+    const piece = pieces[index] ?? "";
     if (!mayWrite(item, piece, before)) return undefined;
     if (item.kind === "counter") counter = piece;
     else if (item.kind === "date" && !agrees(date, item.token, piece)) return undefined;
@@ -183,7 +183,7 @@ function digitsAtStart(text: readonly string[]): number {
   return end === -1 ? text.length : end;
 }
 
-/** How many digits stand between a counter and the next non-digit. */
+/** How many digits are between a counter and the next non-digit. */
 function digitsBehind(items: readonly TemplateItem[]): number {
   let digits = 0;
   for (const item of items) {

@@ -62,7 +62,7 @@ function renderTemplate(template: Template, definition: Definition, date: CivilD
   return (counter) => before + String(counter).padStart(width, "0") + after;
 }
 
-/** A check digit depends on everything before it, so it is made for every number. */
+/** A check digit depends on everything before it, so it is computed for every number. */
 function renderChecked(
   items: readonly TemplateItem[],
   width: number,
@@ -71,10 +71,10 @@ function renderChecked(
   const fixed = items.map((item) => (item.kind === "check" || item.kind === "counter" ? "" : text(item)));
   return (counter) => {
     let number = "";
-    for (const [place, item] of items.entries()) {
+    for (const [index, item] of items.entries()) {
       if (item.kind === "counter") number += String(counter).padStart(width, "0");
       else if (item.kind === "check") number += checkDigits(item.algorithm, number);
-      else number += fixed[place];
+      else number += fixed[index];
     }
     return number;
   };
@@ -95,6 +95,6 @@ function textOf(item: TemplateItem, definition: Definition, date: CivilDate, sco
 }
 
 /** @param one undefined if the template has no scope tokens */
-function isAsBound(one: ScopeValues | undefined, other: ScopeValues): boolean {
-  return one === undefined || isSameScope(one, other);
+function isAsBound(one: ScopeValues | undefined, b: ScopeValues): boolean {
+  return one === undefined || isSameScope(one, b);
 }

@@ -3,7 +3,7 @@ import type { CommandContext } from "../apply-context.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import type { CorrectDate, DateCorrected } from "../commands/correct-date.js";
 import { CORRECT_DATE } from "../commands/correct-date.js";
-import { TAKE_OVER, type TakenOver, type TakeOver } from "../commands/import.js";
+import { IMPORT, type TakenOver, type TakeOver } from "../commands/import.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun } from "../query.js";
 import { type Refused, refused } from "../rejection.js";
@@ -46,7 +46,7 @@ export function dryRunImport(
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
   if (!context.rules.imports) return commands.map(() => refused("NOT_EXECUTED", "", "upgradeNeeded"));
-  return commands.map((command, ordinal) => TAKE_OVER.apply(tables, command, { ...entry, ordinal }));
+  return commands.map((command, ordinal) => IMPORT.apply(tables, command, { ...entry, ordinal }));
 }
 
 export function dryRunCorrection(

@@ -44,7 +44,7 @@ interface AppliedCommand extends Applied {
 export class SequenceMachine implements Machine {
   readonly id = SEQUENCE_MACHINE_ID;
   readonly name = "sequence";
-  /** Each node deletes expired idempotency keys in its own time (`sweep`). */
+  /** Each node deletes expired idempotency keys on its own schedule (`sweep`). */
   readonly localRanges = [allKeyedDraws];
   /** The newest applied state, for queries. */
   readonly tables: SequenceTables;

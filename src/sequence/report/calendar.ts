@@ -69,7 +69,7 @@ export class RecordDays {
 
   #settingsAt(record: ExportedRecord) {
     const found = this.#settings.findLast(
-      ({ from }, place) => place === 0 || compareMessageIds(from, String(record["message_id"])) <= 0,
+      ({ from }, index) => index === 0 || compareMessageIds(from, String(record["message_id"])) <= 0,
     );
     invariant(found !== undefined, "a sequence must have a calendar");
     return found;

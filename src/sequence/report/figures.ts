@@ -31,7 +31,7 @@ export function periodSeries({ numbers, skipped }: PeriodRecords, now: number): 
     const gaps = ranges.map((range): PeriodRange => ({ ...range, state: "skipped" }));
     all.set(id, {
       name,
-      ranges: [...(all.get(id)?.ranges ?? []), ...gaps].sort((one, other) => one.first - other.first),
+      ranges: [...(all.get(id)?.ranges ?? []), ...gaps].sort((a, b) => a.first - b.first),
     });
   }
   return [...all.values()];
@@ -61,7 +61,7 @@ export function computeFigures(records: PeriodRecords, all: readonly PeriodSerie
   return { ...countByState(all.flatMap(({ ranges }) => ranges)), unconfirmed, ...lists, ...records.closing, omitted };
 }
 
-/** A counter that only skipped numbers in the period has gaps, but no line of its own. */
+/** A counter that only skipped numbers in the period has gaps, but no separate line. */
 function seriesFigures({ name, ranges }: PeriodSeries) {
   const drawn = ranges.filter(({ state }) => state !== "skipped");
   const [first, last] = [drawn.at(0)?.first, drawn.at(-1)?.last];

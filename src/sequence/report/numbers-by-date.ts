@@ -9,7 +9,7 @@ export interface DatedNumbers extends SlotRange {
   readonly freeAt: number | undefined;
   /** The record that reserved, released or voided the numbers, if causes are kept. */
   readonly cause: ExportedRecord | undefined;
-  /** Drawn, and neither confirmed nor given up since. Only followed if causes are kept. */
+  /** Drawn, and neither confirmed nor released or voided since. Only tracked if causes are kept. */
   readonly isUnconfirmed: boolean;
 }
 
@@ -23,26 +23,26 @@ type Status = Pick<DatedNumbers, "state" | "freeAt" | "cause" | "isUnconfirmed">
 
 const IN_USE: Status = { state: "in_use", freeAt: undefined, cause: undefined, isUnconfirmed: false };
 
-/** Follows the numbers of a sequence through its records, grouped by their documents' dates. */
+/** Tracks the numbers of a sequence through its records, grouped by their documents' dates. */
 export class NumbersByDate {
   /** By `seriesId`. */
   readonly series = new Map<string, DatedSeries>();
   readonly #groupOf: (record: ExportedRecord) => string | undefined;
   readonly #keepsCauses: boolean;
 
-  /** @param groupOf names the group of the numbers that a record draws or redates; undefined: they aren't followed */
+  /** @param groupOf names the group of the numbers that a record draws or redates; undefined: they aren't tracked */
   constructor(groupOf: (record: ExportedRecord) => string | undefined, { keepsCauses = false } = {}) {
     this.#groupOf = groupOf;
     this.#keepsCauses = keepsCauses;
   }
 
-  /** Whether any number of the range is followed. */
+  /** Whether any number of the range is tracked. */
   has(id: string, { first, last }: NumberRange): boolean {
     const numbers = this.series.get(id)?.numbers ?? [];
     return first <= last && (numbers[indexFrom(numbers, first)]?.first ?? Number.POSITIVE_INFINITY) <= last;
   }
 
-  /** @returns the followed numbers that the record changed, as they were before, and those that it added */
+  /** @returns the tracked numbers that the record changed, as they were before, and those that it added */
   read(record: ExportedRecord): readonly DatedNumbers[] {
     const ranges = readRanges(record);
     if (ranges.length === 0) return [];
@@ -52,7 +52,7 @@ export class NumbersByDate {
     const state = kind === "voided" ? "void" : "released";
     const status: Status = kind === "confirmed" ? IN_USE : { ...IN_USE, state, cause: this.#cause(record) };
     const found = ranges.flatMap((range) => replaceSlots(numbers, range, undefined, areAlike));
-    for (const one of found) replaceSlots(numbers, one, { ...one, ...status }, areAlike);
+    for (const item of found) replaceSlots(numbers, item, { ...item, ...status }, areAlike);
     return found;
   }
 
@@ -66,7 +66,7 @@ export class NumbersByDate {
     const { state, freeAt, cause } = record["kind"] === "reserved" ? this.#reserved(record) : IN_USE;
     const changed: DatedNumbers[] = [];
     for (const { first, last, step } of ranges) {
-      // A corrected date keeps what is known of the number. Nothing is known of one that comes from a group that isn't followed.
+      // A corrected date keeps what is known of the number. Nothing is known of one that comes from a group that isn't tracked.
       const before = record["kind"] === "dateCorrected" ? numbers[indexFrom(numbers, first)] : undefined;
       const isUnconfirmed =
         record["kind"] === "drawn" ? this.#keepsCauses : before?.isUnconfirmed === true && before.first <= first;
@@ -92,12 +92,12 @@ export function stateAt({ state, freeAt }: DatedNumbers, now: number): DatedNumb
   return freeAt !== undefined && freeAt <= now ? "released" : state;
 }
 
-function areAlike(one: DatedNumbers, other: DatedNumbers): boolean {
+function areAlike(a: DatedNumbers, b: DatedNumbers): boolean {
   return (
-    one.group === other.group &&
-    one.state === other.state &&
-    one.freeAt === other.freeAt &&
-    one.cause === other.cause &&
-    one.isUnconfirmed === other.isUnconfirmed
+    a.group === b.group &&
+    a.state === b.state &&
+    a.freeAt === b.freeAt &&
+    a.cause === b.cause &&
+    a.isUnconfirmed === b.isUnconfirmed
   );
 }

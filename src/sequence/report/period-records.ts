@@ -4,7 +4,7 @@ import type { RecordDays } from "./calendar.js";
 import { NumbersByDate } from "./numbers-by-date.js";
 import { type ExportedRecord, readDay, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
 
-/** The most entries in each list of a report. Each costs a lookup. */
+/** The maximum number of entries in each list of a report. Each costs a lookup. */
 export const LISTED_MAX = 5000;
 
 export interface SkippedRange extends SlotRange {
@@ -50,13 +50,13 @@ export class PeriodRecords {
     this.numbers = new NumbersByDate(groupOf, { keepsCauses: true });
   }
 
-  /** The weakest mode among the period's days, and the last day that is closed for good. */
+  /** The weakest mode among the period's days, and the last day that is hard-closed. */
   get closing(): { readonly mode: string; readonly hard_until: string | null } {
     const { first, last } = this.days;
     const own = this.#closings
-      .map((one) => ({ ...one, first: Math.max(first, one.first), last: Math.min(last, one.last) }))
-      .filter((one) => one.first <= one.last);
-    const isClosed = own.reduce((days, one) => days + one.last - one.first + 1, 0) > last - first;
+      .map((closing) => ({ ...closing, first: Math.max(first, closing.first), last: Math.min(last, closing.last) }))
+      .filter((candidate) => candidate.first <= candidate.last);
+    const isClosed = own.reduce((days, item) => days + item.last - item.first + 1, 0) > last - first;
     const weakest = own.every(({ mode }) => mode === "hard") ? "hard" : "soft";
     const hard = own.findLast(({ mode }) => mode === "hard");
     return { mode: isClosed ? weakest : "open", hard_until: hard === undefined ? null : dayText(hard.last) };

@@ -48,8 +48,8 @@ export function monthText(day: number): string {
 }
 
 /** Orders message ids as the log does. */
-export function compareMessageIds(one: string, other: string): number {
-  const [index = 0, ordinal = 0] = one.split("-").map(Number);
-  const [otherIndex = 0, otherOrdinal = 0] = other.split("-").map(Number);
+export function compareMessageIds(a: string, b: string): number {
+  const [index = 0, ordinal = 0] = a.split("-").map(Number);
+  const [otherIndex = 0, otherOrdinal = 0] = b.split("-").map(Number);
   return index - otherIndex || ordinal - otherOrdinal;
 }

@@ -25,7 +25,7 @@ interface Run extends SlotRange {
 export interface LookedUpNumber {
   readonly day: number;
   readonly documentRef: string;
-  /** Writes a counter like this number, optionally for another date. */
+  /** Formats a counter like this number, optionally for another date. */
   write(counter: number, date?: CivilDate): string;
 }
 
@@ -61,11 +61,11 @@ export class ReportWriter {
     const { changes, closed, afterClose } = this.#records;
     const figures = computeFigures(this.#records, [...this.#series.values()]);
     const described = (listed: Figures["changes"], sources: readonly Change[]) =>
-      mapInTurn(listed, async (one, place) => ({ ...one, description: await this.#describe(sources[place]) }));
+      mapSequentially(listed, async (one, place) => ({ ...one, description: await this.#describe(sources[place]) }));
     const lists = {
-      series: await mapInTurn(figures.series, (series) => this.#writeSeries(series)),
-      gaps: await mapInTurn(figures.gaps, (gap) => this.#writeGap(gap)),
-      open: await mapInTurn(figures.open, (gap) => this.#writeGap(gap)),
+      series: await mapSequentially(figures.series, (series) => this.#writeSeries(series)),
+      gaps: await mapSequentially(figures.gaps, (gap) => this.#writeGap(gap)),
+      open: await mapSequentially(figures.open, (gap) => this.#writeGap(gap)),
       changes: await described(figures.changes, changes),
       closed: figures.closed && { ...figures.closed, description: await this.#describe(closed && { record: closed }) },
       after_close: await described(figures.after_close, afterClose),
@@ -105,13 +105,13 @@ export class ReportWriter {
     return { ...gap, ...(await this.#texts(gap)), document_ref: found?.documentRef ?? "" };
   }
 
-  /** Writes numbers that were never drawn like the period's own, if one pattern fits them all; otherwise as bare counters. */
+  /** Formats numbers that were never drawn like the period's own, if one pattern fits them all; otherwise as bare counters. */
   async #undrawnTexts(range: Counters) {
     const { first_counter: first, last_counter: last } = range;
     const own = this.#records.numbers.series.get(seriesId(range))?.numbers ?? [];
     const near =
       own.length > 0 ? [own.at(0)?.first, own.at(-1)?.last] : [drawnBefore(await this.#lookups.runs(range), first)];
-    const models = await mapInTurn(near, async (one) =>
+    const models = await mapSequentially(near, async (one) =>
       one === undefined ? undefined : this.#lookups.number(range, one),
     );
     const [model, other = model] = models;
@@ -126,10 +126,10 @@ export class ReportWriter {
     const own = this.#series.get(seriesId(series))?.ranges ?? [];
     const start = indexFrom(runs, bounds.first);
     const steps = largestSteps(runs);
-    for (const [place, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
-      const before = place === 0 ? undefined : runs[start + place - 1];
+    for (const [index, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
+      const before = index === 0 ? undefined : runs[start + index - 1];
       const hole = before && within({ ...run, first: before.last + run.step }, { first: 0, last: run.first - 1 });
-      const shortestJump = steps[start + place] ?? 1;
+      const shortestJump = steps[start + index] ?? 1;
       for (const range of without(hole, own)) await this.#listUndrawn(series, range, run, shortestJump);
       for (const range of without(within(run, { first: bounds.first + 1, last: bounds.last }), own)) {
         if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range));
@@ -146,7 +146,7 @@ export class ReportWriter {
     for (const range of skipped) {
       if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range, range.day));
     }
-    // A reset can leave the counter between two steps, or precede a change of step. That leaves room, but is no jump.
+    // A reset can leave the counter between two steps, or precede a change of step. That leaves room, but isn't a jump.
     const room = within(hole, { first: 0, last: next.first - next.step });
     const passed = this.#lookups.passed(series).map((range) => ({ ...range, first: range.first - next.step + 1 }));
     for (const range of without(room, skipped).flatMap((part) => without(part, passed))) {
@@ -198,9 +198,12 @@ export class ReportWriter {
   }
 }
 
-async function mapInTurn<Item, Mapped>(items: readonly Item[], map: (item: Item, place: number) => Promise<Mapped>) {
+async function mapSequentially<Item, Mapped>(
+  items: readonly Item[],
+  map: (item: Item, place: number) => Promise<Mapped>,
+) {
   const mapped: Mapped[] = [];
-  for (const [place, item] of items.entries()) mapped.push(await map(item, place));
+  for (const [index, item] of items.entries()) mapped.push(await map(item, index));
   return mapped;
 }
 
@@ -221,9 +224,9 @@ function largestSteps(runs: readonly Run[]): readonly number[] {
 }
 
 export function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {
-  const place = indexFrom(runs, counter);
-  const run = runs[place];
-  return (run && within(run, { first: 0, last: counter - 1 }))?.last ?? runs[place - 1]?.last;
+  const index = indexFrom(runs, counter);
+  const run = runs[index];
+  return (run && within(run, { first: 0, last: counter - 1 }))?.last ?? runs[index - 1]?.last;
 }
 
 export function drawnAfter(runs: readonly SlotRange[], counter: number): number | undefined {
@@ -236,10 +239,10 @@ function without(range: SlotRange | undefined, ranges: readonly SlotRange[]): re
   if (range === undefined) return [];
   const parts: SlotRange[] = [];
   let first = range.first;
-  for (const one of ranges.slice(indexFrom(ranges, range.first), indexFrom(ranges, range.last) + 1)) {
-    const part = within(range, { first, last: one.first - 1 });
+  for (const item of ranges.slice(indexFrom(ranges, range.first), indexFrom(ranges, range.last) + 1)) {
+    const part = within(range, { first, last: item.first - 1 });
     if (part !== undefined) parts.push(part);
-    first = one.last + 1;
+    first = item.last + 1;
   }
   const rest = within(range, { first, last: range.last });
   return rest === undefined ? parts : [...parts, rest];

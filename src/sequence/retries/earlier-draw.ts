@@ -10,7 +10,7 @@ import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
 import { phrase, refused } from "../rejection.js";
-import { FIRST_DRAW, isSamePlace, stateOf, stretchesOf } from "../slots/slots.js";
+import { FIRST_DRAW, isSamePosition, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import type { IdempotencyRecord } from "../state/idempotency-record.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -82,7 +82,7 @@ export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlie
   return endedNumbers(state, prefix, earlier)?.isAll === true;
 }
 
-/** Refuses to replay a batch that has lost some of its numbers: fewer would not answer the same request. */
+/** Rejects an attempt to replay a batch that has lost some of its numbers: fewer numbers wouldn't match the request. */
 export function partlyEndedProblem(
   state: SequenceState,
   prefix: string,
@@ -153,7 +153,7 @@ function isOwn(mark: SlotMark | undefined, { record, heldAt }: EarlierDraw): boo
   if (mark === undefined) return true;
   const status = heldAt === undefined ? mark.state : stateOf(mark, heldAt);
   if (status === "released" || status === "void") return false;
-  return isSamePlace(mark.life, FIRST_DRAW) || isSamePlace(mark.life, record.place);
+  return isSamePosition(mark.life, FIRST_DRAW) || isSamePosition(mark.life, record.place);
 }
 
 /** The fields that a retry under a key must repeat: all except the provenance and the key. Short for plain draws. */

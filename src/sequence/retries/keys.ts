@@ -3,7 +3,7 @@ import { noteOlderKeys, olderKeyRecords, olderKeyScope, resolveKeyByOldRules } f
 import type { Rules } from "../levels.js";
 import type { Refused } from "../rejection.js";
 import { refused } from "../rejection.js";
-import { isSamePlace } from "../slots/slots.js";
+import { isSamePosition } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
 import type { IdempotencyRecord, KeyedCall, KeyScope } from "../state/idempotency-record.js";
 import { countKey, forgetExpired, isLive, messageIdOf, unquoteKey } from "../state/idempotency-record.js";
@@ -75,11 +75,11 @@ function findOrigin(
   keyed: IdempotencyRecord,
   current: IdempotencyRecord | undefined,
 ): IdempotencyRecord | undefined {
-  if (current !== undefined && isSamePlace(current.place, keyed.place)) return current;
+  if (current !== undefined && isSamePosition(current.place, keyed.place)) return current;
   const { documentRef } = parseFingerprint(keyed.fingerprint);
   if (documentRef === "") return keyed;
   const document = state.documentDraw(prefix, documentRef);
-  return document !== undefined && isSamePlace(document.place, keyed.place) ? document : undefined;
+  return document !== undefined && isSamePosition(document.place, keyed.place) ? document : undefined;
 }
 
 /** Like `findCallByKey`, but also looks under the caller's former names. */
@@ -145,7 +145,7 @@ function hasRoom(state: SequenceState, steadyTime: number): boolean {
   return usage.total < (state.settings() ?? DEFAULT_SETTINGS).idempotencyKeysMax;
 }
 
-/** Refuses a new key at the limit. */
+/** Rejects a new key at the limit. */
 export function keyLimitRefusal(
   state: SequenceState,
   idempotencyKey: string,

@@ -13,7 +13,7 @@ import { addKey, keyExpiry } from "./keys.js";
 
 /**
  * Clients number the keys that they generate: `~lane~turn~nonce`. A lane carries one draw at a time, and its client
- * starts the next turn only once it has the answer. So only the newest turn can need a replay, and each draw
+ * starts the next turn only once it has the response. So only the newest turn can need a replay, and each draw
  * overwrites the row of the one before.
  */
 const NUMBERED_KEY = /^~([A-Za-z0-9._-]{16,60})~([1-9][0-9]{0,14})~([A-Za-z0-9_-]{8,22})$/;
@@ -61,7 +61,7 @@ export function findDrawInLane(
   return isForgotten(state, draw, earlier, rules) ? undefined : earlier;
 }
 
-/** Refuses a turn that may have drawn before: its lane has moved on, or expired. */
+/** Rejects a turn that may have drawn before: its lane has moved on, or expired. */
 export function staleTurnProblem({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
   const isNew = row === undefined ? key.turn === 1 || mayPredateLanes : key.turn > row.newest.turn;
   if (isNew) return undefined;

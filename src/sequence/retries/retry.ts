@@ -34,7 +34,7 @@ interface Attempt {
 }
 
 /**
- * Handles a retry: returns the first result, or a refusal if that can't be repeated. The key decides first, then the
+ * Handles a retry: returns the first result, or a rejection if that can't be repeated. The key decides first, then the
  * document.
  * @returns undefined if the draw is new
  */
@@ -87,7 +87,7 @@ function replayByDocument(
     documentMismatch(state, draw, earlier, context.rules) ??
     partlyEndedProblem(state, draw.prefix, earlier, "documentRef");
   if (problem !== undefined) return problem;
-  // At the limit of keys this one is dropped, and the document still answers.
+  // At the limit of keys this one is dropped, and the document still identifies a retry.
   if (draw.idempotencyKey !== "" && lane === undefined) {
     rememberUnderKey(state, toKeyedCall(draw), { ...earlier.record, fingerprint: keyFingerprint(draw) }, context);
   }
@@ -111,7 +111,7 @@ function findDocumentDraw(
   return isForgotten(state, draw, earlier, rules) ? undefined : earlier;
 }
 
-/** Refuses a draw that asks for something other than what its document already has. */
+/** Rejects a draw that asks for something other than what its document already has. */
 function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw, rules: Rules): Refused | undefined {
   const { fingerprint, ranges } = earlier.record;
   const wanted = documentFingerprint(draw);

@@ -5,7 +5,15 @@ import { indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import { correctedDay } from "../slots/slot-dates.js";
-import { FIRST_DRAW, isSamePlace, runOf, type SlotMark, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
+import {
+  FIRST_DRAW,
+  isSamePosition,
+  runOf,
+  type SlotMark,
+  type Stretch,
+  stateOf,
+  stretchesOf,
+} from "../slots/slots.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
 import { missingDocument } from "./reservation.js";
@@ -101,6 +109,6 @@ export function settleNumber(
 }
 
 function isOthers(mark: SlotMark, messageId: string): boolean {
-  if (messageId === "" || isSamePlace(mark.life, FIRST_DRAW)) return false;
+  if (messageId === "" || isSamePosition(mark.life, FIRST_DRAW)) return false;
   return messageIdOf(mark.life) !== messageId;
 }

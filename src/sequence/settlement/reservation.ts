@@ -10,7 +10,7 @@ import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
-import { type ChangePlace, isSamePlace, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
+import { type ChangePosition, isSamePosition, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
 import { type NormalForms, normalizedDocument } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type Reservation, type ReservedNumbers, reservedNumbers } from "../state/reservation.js";
@@ -40,7 +40,7 @@ export interface Confirmation extends ReservedNumbers {
   readonly count: number;
 }
 
-/** The document that gets the numbers. It may refuse, and changes nothing before `enter`. */
+/** The document that gets the numbers. It may reject, and changes nothing before `enter`. */
 export interface Holder {
   readonly documentRef: string;
   /** Whether it has these numbers already. */
@@ -203,7 +203,7 @@ function settleWhole(
   const hasRunOut = freeAt <= context.steadyTime;
   if (hasRunOut && to === "confirmed") return expiredProblem(id, freeAt, context, firstRedrawn(state, held));
   const own = ownStretches(state, held, drawn.ranges);
-  const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePlace(mark.life, drawn.place);
+  const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePosition(mark.life, drawn.place);
   const stretches = own.filter(isOpen);
   const ranges = joined(stretches, definition.step);
   const settled = { outcome: to, ranges, documentRef: holder.documentRef };
@@ -232,13 +232,14 @@ function settleOne(
   const { id, reservation, drawn, definition, date, sequence, series } = held;
   const render = numberRenderer(definition, date, reservation.scope);
   const counter = countersOf(drawn.ranges, definition.step).find(
-    (one) => one === (named.counter ?? one) && (named.fullNumber === "" || render(one) === named.fullNumber),
+    (candidate) =>
+      candidate === (named.counter ?? candidate) && (named.fullNumber === "" || render(candidate) === named.fullNumber),
   );
   if (counter === undefined) return notInReservation(named);
   const ranges = [{ first: counter, last: counter }];
   const stretches = ownStretches(state, held, ranges);
   const mark = stretches[0]?.mark;
-  const isOwn = mark !== undefined && isSamePlace(mark.life, drawn.place);
+  const isOwn = mark !== undefined && isSamePosition(mark.life, drawn.place);
   const standing = isOwn ? stateOf(mark, context.steadyTime) : "released";
   if (standing === to && (to === "released" || holder.ownsNumbers(confirmationOf(held, ranges)))) {
     return settlementOf(held, ranges);
@@ -276,7 +277,7 @@ function ownStretches(
 
 function countersOf(ranges: readonly NumberRange[], step: number): number[] {
   return ranges.flatMap(({ first, last }) =>
-    Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+    Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
   );
 }
 
@@ -299,8 +300,8 @@ function firstRedrawn(state: SequenceState, held: Held): string {
   return numberRenderer(definition, date, reservation.scope)(gone.first);
 }
 
-function belongsTo(life: ChangePlace | undefined, place: ChangePlace): boolean {
-  return life !== undefined && isSamePlace(life, place);
+function belongsTo(use: ChangePosition | undefined, place: ChangePosition): boolean {
+  return use !== undefined && isSamePosition(use, place);
 }
 
 function expiredProblem(id: string, freeAt: number, { steadyTime }: CommandContext, redrawn: string): Refused {

@@ -104,7 +104,7 @@ export function settleSlots(
   return isReusable && isClosedDay(limits, day) ? { earlier, isClosed: true } : { earlier };
 }
 
-/** A number that was dated ahead by mistake, and is given up, must not hold a chronological series up until that day. */
+/** A number that was dated ahead by mistake, and is then released or voided, must not block a chronological series until that day. */
 function forgetFutureDay(state: SequenceState, { sequence, series, stretches, day }: Slots, time: number): void {
   const newest = state.series(series.prefix, series.period, series.scopeKey);
   if (newest === undefined || newest.recentDays.length === 0 || day === undefined) return;

@@ -86,10 +86,10 @@ export function findOffStep(
 export function addFill(state: SequenceState, series: Series, fill: SlotRange, entry: number): void {
   const { first, last, step } = fill;
   const fills = state.fills.of(series);
-  const place = indexFrom(fills, first);
-  const before = fills[place - 1];
-  if (before !== undefined && continues(before, fill)) fills[place - 1] = { ...before, last };
-  else fills.splice(place, 0, { first, last, step });
+  const index = indexFrom(fills, first);
+  const before = fills[index - 1];
+  if (before !== undefined && continues(before, fill)) fills[index - 1] = { ...before, last };
+  else fills.splice(index, 0, { first, last, step });
   series.hasFills = true;
   series.current = Math.max(series.current, last);
   series.guard = Math.max(series.guard, last);

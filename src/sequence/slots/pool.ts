@@ -4,16 +4,16 @@ import { periodEndDays, periodStartDays } from "../definition/period.js";
 import { NEWEST_RULES, type Rules } from "../levels.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
-import type { ChangePlace, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
+import type { ChangePosition, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { stretchesOf } from "./slots.js";
 
 export type { Pool, PoolRange } from "../state/slot-mark.js";
 
-/** The most ranges in a pool. Each draw may scan all of them. */
+/** The maximum number of ranges in a pool. Each draw may scan all of them. */
 export const POOL_RANGES_MAX = 20_000;
-/** The most pieces that one draw takes from the pool. The rest of a large batch is fresh. */
+/** The maximum number of pieces that one draw takes from the pool. The rest of a large batch is fresh. */
 const PIECES_MAX = 1000;
 
 interface Wanted {
@@ -38,8 +38,8 @@ export function lowestFree(state: SequenceState, series: Series, wanted: Wanted)
   let left = wanted.count;
   for (const piece of freePieces(state, series, pool, wanted)) {
     // If the step has changed, each number becomes its own range.
-    const most = piece.step === wanted.step ? left : Math.min(left, PIECES_MAX - ranges.length);
-    const count = Math.min(most, sizeOf(piece));
+    const max = piece.step === wanted.step ? left : Math.min(left, PIECES_MAX - ranges.length);
+    const count = Math.min(max, sizeOf(piece));
     const { first, step, index, ordinal } = piece;
     const last = first + (count - 1) * step;
     reused.push({ first, last, index, ordinal });
@@ -77,7 +77,7 @@ function* freePieces(
   series: Series,
   pool: Pool,
   { steadyTime, limits }: Wanted,
-): Generator<SlotRange & ChangePlace, void, undefined> {
+): Generator<SlotRange & ChangePosition, void, undefined> {
   const { ranges } = pool;
   const { floor } = limits;
   for (let place = firstFree(pool, steadyTime, limits); place < ranges.length; place++) {
@@ -116,7 +116,7 @@ export function takeFromPool(state: SequenceState, series: Series, range: SlotRa
   if (series.pooled === 0) return 0;
   const taken = changePool(state, series, range, undefined, rules);
   for (const { day } of taken) state.dates.touch(day);
-  return taken.reduce((count, one) => count + sizeOf(one), 0);
+  return taken.reduce((count, item) => count + sizeOf(item), 0);
 }
 
 function changePool(
@@ -153,12 +153,12 @@ function countSlots(range: SlotRange): number {
 
 /** Splits the range that spans the counter without containing it, if there is one. */
 function splitAround(ranges: PoolRange[], counter: number): void {
-  const place = indexFrom(ranges, counter);
-  const range = ranges[place];
+  const index = indexFrom(ranges, counter);
+  const range = ranges[index];
   if (range === undefined || range.first >= counter) return;
   const offset = (counter - range.first) % range.step;
   if (offset === 0) return;
-  ranges.splice(place, 1, { ...range, last: counter - offset }, { ...range, first: counter - offset + range.step });
+  ranges.splice(index, 1, { ...range, last: counter - offset }, { ...range, first: counter - offset + range.step });
 }
 
 function putPool(state: SequenceState, series: Series, pool: Pool): void {
@@ -166,8 +166,8 @@ function putPool(state: SequenceState, series: Series, pool: Pool): void {
   state.putPool(series, pool);
 }
 
-function areAlike(one: PoolRange, other: PoolRange): boolean {
-  return one.freeAt === other.freeAt && one.stays === other.stays && one.day === other.day;
+function areAlike(a: PoolRange, b: PoolRange): boolean {
+  return a.freeAt === b.freeAt && a.stays === b.stays && a.day === b.day;
 }
 
 /** Forgets ranges that are free and stay gaps: they only take up room. */
@@ -193,8 +193,8 @@ function dropRanges(state: SequenceState, series: Series, pool: Pool, isDropped:
 export function freezePool(state: SequenceState, series: Series, steadyTime: number): void {
   if (series.pooled === 0) return;
   const pool = state.pool(series);
-  pool.ranges.forEach((range, place) => {
-    pool.ranges[place] = { ...range, stays: true };
+  pool.ranges.forEach((range, index) => {
+    pool.ranges[index] = { ...range, stays: true };
   });
   putPool(state, series, pool);
   tidyPool(state, series, steadyTime, NO_REUSE_LIMITS);
@@ -264,8 +264,8 @@ export function isClosedDay({ closings, days }: ReuseLimits, day: number | undef
 }
 
 /** Whether `isClosedDay` answers alike for both. Closings are replaced, never changed in place. */
-function closeSameDays(one: Pick<ReuseLimits, "closings" | "days">, other: ReuseLimits): boolean {
-  return one.closings === other.closings && one.days.first === other.days.first && one.days.last === other.days.last;
+function closeSameDays(a: Pick<ReuseLimits, "closings" | "days">, b: ReuseLimits): boolean {
+  return a.closings === b.closings && a.days.first === b.days.first && a.days.last === b.days.last;
 }
 
 /** The document date to store in the pool at this level. */

@@ -13,7 +13,7 @@ import { NO_DAYS, type NumberRange, planReset, type Series } from "../state/seri
 import type { SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceSlots } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { isSamePlace } from "./slots.js";
+import { isSamePosition } from "./slots.js";
 
 /**
  * Every slot counts for exactly one day: a drawn one for its document's date, a skipped one for the date of the import or reset that
@@ -28,10 +28,10 @@ export function correctedDay(
   mark: SlotMark | undefined,
 ): number | undefined {
   const corrected = mark && state.dates.corrected(series, counter);
-  return mark && corrected && isSamePlace(corrected.life, mark.life) ? corrected.day : undefined;
+  return mark && corrected && isSamePosition(corrected.life, mark.life) ? corrected.day : undefined;
 }
 
-/** Refuses a change to slots of a hard-closed day. A slot with an unknown day may belong to any day of its series. */
+/** Rejects a change to slots of a hard-closed day. A slot with an unknown day may belong to any day of its series. */
 export function frozenSlotProblem(
   sequence: Sequence,
   series: Series,
@@ -57,7 +57,7 @@ export function dateSkipped(
 ): void {
   if (!rules.hardCloseFreezes || first > last) return;
   const skipped = state.dates.skipped(series);
-  replaceSlots(skipped, { first, last }, { first, last, step: 1, day }, (one, other) => one.day === other.day);
+  replaceSlots(skipped, { first, last }, { first, last, step: 1, day }, (a, b) => a.day === b.day);
   state.dates.putSkipped(series, skipped);
 }
 
@@ -70,8 +70,8 @@ export function skippedDays(
   const days = new Set<number | undefined>();
   for (const { first, last } of ranges) {
     const skipped = state.dates.skipped(series);
-    for (let next = first, place = indexFrom(skipped, first); next <= last; place++) {
-      const range = skipped[place];
+    for (let next = first, index = indexFrom(skipped, first); next <= last; index++) {
+      const range = skipped[index];
       if (range === undefined || range.first > next) days.add(undefined);
       if (range === undefined || range.first > last) break;
       days.add(range.day);
@@ -81,7 +81,7 @@ export function skippedDays(
   return days;
 }
 
-/** Refuses to fill or undo a gap of a hard-closed day. */
+/** Rejects an attempt to fill or undo a gap of a hard-closed day. */
 export function frozenGapProblem(
   state: SequenceState,
   { sequence, found }: { readonly sequence: Sequence; readonly found: Series | undefined },
@@ -96,7 +96,7 @@ export function frozenGapProblem(
   return undefined;
 }
 
-/** Refuses a reset that could repeat a number of a hard-closed day, or go back over one of its gaps. */
+/** Rejects a reset that could repeat a number of a hard-closed day, or go back over one of its gaps. */
 export function frozenResetProblem(
   state: SequenceState,
   target: {
@@ -121,7 +121,7 @@ export function frozenResetProblem(
 }
 
 /**
- * Stores the day that the slots of a forward reset count for: the nearest day of the series' period that isn't closed for good.
+ * Stores the day that the slots of a forward reset count for: the nearest day of the series' period that isn't hard-closed.
  * The caller has checked that there is one.
  *
  * @returns the day, unless reports can compute it from the time of the reset

@@ -1,19 +1,19 @@
 import { invariant } from "../../lib/assert.js";
 import { NEWEST_RULES } from "../levels.js";
 import type { Segment, Series } from "../state/series.js";
-import type { ChangePlace, SlotMark } from "../state/slot-mark.js";
+import type { ChangePosition, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange } from "../state/slot-ranges.js";
 import type { MarkedState } from "../state/slot-states.js";
 import type { Fills, SequenceState } from "../state/state.js";
 
-export type { ChangePlace, LastChange, SlotMark } from "../state/slot-mark.js";
+export type { ChangePosition, LastChange, SlotMark } from "../state/slot-mark.js";
 
 /** Slots of one run with the same history. */
 export interface Stretch extends SlotRange {
   readonly mark: SlotMark | undefined;
 }
 
-export const FIRST_DRAW: ChangePlace = { index: 0, ordinal: 0 };
+export const FIRST_DRAW: ChangePosition = { index: 0, ordinal: 0 };
 
 /** The marks of this many slots of a run share a row. */
 const SLOTS_PER_ROW = 1024;
@@ -94,8 +94,8 @@ export function* stretchesOf(
     const end = Math.min(last, run.last, row + (SLOTS_PER_ROW - 1) * run.step);
     let from = next;
     const marks = state.slotMarks(series, row);
-    for (let place = indexFrom(marks, from); place < marks.length; place++) {
-      const mark = marks[place];
+    for (let index = indexFrom(marks, from); index < marks.length; index++) {
+      const mark = marks[index];
       if (mark === undefined || mark.first > end) break;
       if (mark.first > from) yield { first: from, last: mark.first - run.step, step: run.step, mark: undefined };
       const marked = { first: Math.max(from, mark.first), last: Math.min(end, mark.last), step: run.step, mark };
@@ -133,19 +133,16 @@ export function marksOfShortRun(
 
 /** The first slot of the row that holds the counter's mark. */
 function rowOf({ first, step }: Segment, counter: number): number {
-  const place = (counter - first) / step;
-  return first + (place - (place % SLOTS_PER_ROW)) * step;
+  const index = (counter - first) / step;
+  return first + (index - (index % SLOTS_PER_ROW)) * step;
 }
 
-function areAlike(one: SlotMark, other: SlotMark): boolean {
+function areAlike(a: SlotMark, b: SlotMark): boolean {
   return (
-    one.state === other.state &&
-    one.freeAt === other.freeAt &&
-    isSamePlace(one.change, other.change) &&
-    isSamePlace(one.life, other.life)
+    a.state === b.state && a.freeAt === b.freeAt && isSamePosition(a.change, b.change) && isSamePosition(a.life, b.life)
   );
 }
 
-export function isSamePlace(one: ChangePlace, other: ChangePlace): boolean {
-  return one.index === other.index && one.ordinal === other.ordinal;
+export function isSamePosition(a: ChangePosition, b: ChangePosition): boolean {
+  return a.index === b.index && a.ordinal === b.ordinal;
 }

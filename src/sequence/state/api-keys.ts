@@ -99,14 +99,14 @@ export function hasEnded({ endsAt }: HeldKey, time: number): boolean {
 /** The principal of a caller without a key. */
 const ANONYMOUS = "anonymous";
 
-/** Refuses a command without an API key once keys are mandatory. The node that accepted it may not have known yet. */
+/** Rejects a command without an API key once keys are mandatory. The node that accepted it may not have known yet. */
 export function keylessProblem(ring: KeyRing, principal: string): Refused | undefined {
   if (!ring.isClosed || principal !== ANONYMOUS) return undefined;
   return refused("UNAUTHENTICATED", "", "apiKeyRequired");
 }
 
 /**
- * Refuses a command whose API key has expired or doesn't cover it. The node that accepted it may not have known yet.
+ * Rejects a command whose API key has expired or doesn't cover it. The node that accepted it may not have known yet.
  * @param about the sequence and site that the command changes
  */
 export function keyProblem(

@@ -52,7 +52,7 @@ export interface FormUse {
   highest: number;
   /** Every series that has numbers in this form has a `lastVersion` of at least `version`. */
   isTracked: boolean;
-  /** A new series began after its numbers, so a counter may now stand below them. */
+  /** A new series began after its numbers, so a counter may now be below them. */
   readonly isSuperseded: boolean;
 }
 

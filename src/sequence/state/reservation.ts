@@ -4,7 +4,7 @@ import type { Drawn } from "./draw-request.js";
 import type { Texts } from "./normalize.js";
 import type { NumberRange } from "./series.js";
 import { scopeKeyOf } from "./series-identity.js";
-import type { ChangePlace } from "./slot-mark.js";
+import type { ChangePosition } from "./slot-mark.js";
 
 /** The most numbers of a series that can be reserved at once. Each may become its own range in the pool. */
 export const RESERVED_MAX = 10_000;
@@ -32,7 +32,7 @@ export interface Reservation {
 export interface ReservedNumbers extends Pick<Drawn, "period" | "epoch" | "ranges"> {
   readonly scopeKey: string;
   readonly definitionVersion: number;
-  readonly place: ChangePlace;
+  readonly place: ChangePosition;
   /** Entry time, ms. */
   readonly time: number;
 }

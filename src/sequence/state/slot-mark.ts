@@ -6,7 +6,7 @@ import type { MarkedState } from "./slot-states.js";
 /** What is stored about slots that changed after their first draw. */
 
 /** A command's position in the log. Index 0 stands for a slot's first draw, which its index row identifies. */
-export interface ChangePlace {
+export interface ChangePosition {
   readonly index: number;
   readonly ordinal: number;
 }
@@ -15,15 +15,15 @@ export interface ChangePlace {
 export interface SlotMark extends SlotRange {
   readonly state: MarkedState;
   /** The command that drew them for their current holder. */
-  readonly life: ChangePlace;
+  readonly life: ChangePosition;
   /** The command that changed them last; its record names the one before, and so on to the first. */
-  readonly change: ChangePlace;
+  readonly change: ChangePosition;
   /** For reserved slots: the steady time at which they expire, ms. */
   readonly freeAt: number;
 }
 
 /** Slots, and the command that had changed them before the current one. */
-export interface LastChange extends ChangePlace {
+export interface LastChange extends ChangePosition {
   readonly first: number;
   readonly last: number;
 }
@@ -59,7 +59,7 @@ export interface EarliestFree {
 /** A number's date after a correction, in days since 1970-01-01. It only applies to the draw `life`. */
 export interface CorrectedDate {
   readonly day: number;
-  readonly life: ChangePlace;
+  readonly life: ChangePosition;
 }
 
 /** The day that skipped slots count for, in days since 1970-01-01. */

@@ -40,10 +40,10 @@ export function replaceSlots<Range extends SlotRange>(
   areAlike: (one: Range, other: Range) => boolean,
 ): readonly Range[] {
   for (const edge of [bounds.first, bounds.last + 1]) {
-    const place = indexFrom(ranges, edge);
-    const range = ranges[place];
+    const index = indexFrom(ranges, edge);
+    const range = ranges[index];
     const below = range && within(range, { first: range.first, last: edge - 1 });
-    if (range && below) ranges.splice(place, 1, { ...range, ...below }, { ...range, first: below.last + range.step });
+    if (range && below) ranges.splice(index, 1, { ...range, ...below }, { ...range, first: below.last + range.step });
   }
   return replaceAlignedSlots(ranges, bounds, by, areAlike);
 }
@@ -68,7 +68,7 @@ export function replaceAlignedSlots<Range extends SlotRange>(
   if (by !== undefined) parts.push(by);
   if (right !== undefined && right.last > last) parts.push({ ...right, first: last + right.step });
   ranges.splice(start, end - start, ...parts);
-  for (let place = start + parts.length; place >= Math.max(1, start); place--) joinAt(ranges, place, areAlike);
+  for (let index = start + parts.length; index >= Math.max(1, start); index--) joinAt(ranges, index, areAlike);
   return cut.map((range) => ({ ...range, first: Math.max(first, range.first), last: Math.min(last, range.last) }));
 }
 

@@ -6,7 +6,7 @@ import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { Segment, Series } from "./series.js";
 import type { Settings } from "./settings.js";
-import type { ChangePlace, Pool, SlotDates, SlotMark } from "./slot-mark.js";
+import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
 /** The last backup that was verified and reported. */
 export interface LastBackup {
@@ -31,7 +31,7 @@ export interface Restore {
 
 /**
  * Everything that apply reads and changes, synchronously. Sequences, series and the key usage are changed in place and
- * then put; the state may cache them for as long as it likes. A refused command puts nothing, except that it may stop
+ * then put; the state may cache them for as long as it likes. A rejected command puts nothing, except that it may stop
  * counting expired keys.
  */
 export interface SequenceState {
@@ -114,7 +114,7 @@ export interface SequenceState {
   /** Records that the entry drew or skipped slots of this epoch, starting at `first`. */
   indexSlot(series: Series, first: number, index: number, isDated?: true): void;
   /** Records that the command moved the counter within the hole after the series' last run. */
-  indexReset(series: Series, command: ChangePlace): void;
+  indexReset(series: Series, command: ChangePosition): void;
 }
 
 /** The runs that imports added between the runs of a series' epoch. */

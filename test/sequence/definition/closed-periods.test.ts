@@ -122,8 +122,8 @@ t.test("closed date ranges match a naive model that tracks each day separately",
         const found = closings.filter(({ first, last }) => first <= day && day <= last).map(({ mode }) => mode);
         deepStrictEqual(found, notes.has(day) ? [notes.get(day)] : [], formatCivilDate(civilFromDays(day)));
       }
-      const touching = closings.filter(({ first, mode }, place) => {
-        const before = closings[place - 1];
+      const touching = closings.filter(({ first, mode }, index) => {
+        const before = closings[index - 1];
         return before !== undefined && (before.last >= first || (before.last + 1 === first && before.mode === mode));
       });
       t.same(touching, [], "they are in order, and as few as can be");

@@ -8,9 +8,9 @@ import { configure, NOBODY, World } from "../world.js";
 const asked: Definition = { ...defaultDefinition("NEW", 0), template: "1{SEQ:8}" };
 
 async function sharedBy(world: World, definition: Definition = asked): Promise<SharedNumber | undefined> {
-  const answer = await world.query({ kind: "sharedNumbers", definitions: [definition] });
-  if (answer.kind !== "sharedNumbers") throw new Error(`answered with ${answer.kind}`);
-  return answer.shared[0];
+  const response = await world.query({ kind: "sharedNumbers", definitions: [definition] });
+  if (response.kind !== "sharedNumbers") throw new Error(`answered with ${response.kind}`);
+  return response.shared[0];
 }
 
 const noPause = async () => undefined;
@@ -40,7 +40,7 @@ t.test(
 
 t.test("the index reflects changes made while definitions are being loaded", async (t) => {
   const world = new World();
-  for (let place = 0; place < 150; place++) world.configured(`S${place}`, {});
+  for (let index = 0; index < 150; index++) world.configured(`S${index}`, {});
   world.configured("ENDS", { template: "12{SEQ:7}" });
   world.configured("Z", { template: "13{SEQ:7}" });
   let pauses = 0;
@@ -51,9 +51,9 @@ t.test("the index reflects changes made while definitions are being loaded", asy
     world.configured("Z", { template: "Z{SEQ:7}" });
     world.configured("A", { template: "14{SEQ:7}" });
   });
-  const answer = await queries.run({ kind: "sharedNumbers", definitions: [asked] }, world.time);
+  const response = await queries.run({ kind: "sharedNumbers", definitions: [asked] }, world.time);
   t.ok(pauses > 1, "it was read in pieces");
-  t.match(answer, { shared: [{ prefix: "A" }] });
+  t.match(response, { shared: [{ prefix: "A" }] });
   world.apply(remove("A"));
   t.equal(await sharedBy(world), undefined);
 });
@@ -67,13 +67,13 @@ t.test("definitions in a list are checked for overlaps as if they were created o
     { ...asked, prefix: "TWICE" },
     { ...asked, prefix: "TWICE" },
   ];
-  const answer = await world.query({ kind: "sharedNumbers", definitions });
-  t.match(answer, { shared: [undefined, undefined, { prefix: "NEW" }, undefined] }, "the last one looks as before");
+  const response = await world.query({ kind: "sharedNumbers", definitions });
+  t.match(response, { shared: [undefined, undefined, { prefix: "NEW" }, undefined] }, "the last one looks as before");
 });
 
 t.test("checking a definition against thousands of others yields to the event loop", async (t) => {
   const numbers = new NumbersInUse();
-  for (let place = 0; place < 2000; place++) numbers.add(defaultDefinition(`C${place}-`, 0));
+  for (let index = 0; index < 2000; index++) numbers.add(defaultDefinition(`C${index}-`, 0));
   numbers.add({ ...defaultDefinition("LAST", 0), template: "C{SEQ:8}" });
   let pauses = 0;
   const pause = async () => {

@@ -171,7 +171,7 @@ t.test("the UTC offset comes from the most recent time zone transition, and is z
     .map((froms) =>
       froms
         .sort((a, b) => a - b)
-        .map((from, place): ZoneTransition => ({ from: from * 1000, offsetSeconds: place * 86_399 })),
+        .map((from, index): ZoneTransition => ({ from: from * 1000, offsetSeconds: index * 86_399 })),
     );
   holds(
     t,

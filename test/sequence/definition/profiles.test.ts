@@ -54,7 +54,7 @@ const TAKEN: readonly (readonly [ProfileName, string, DefinitionChange])[] = [
   ["chained", "INV000042", { start: 42 }],
 ];
 
-/** Definitions that would write numbers which are refused there, and the setting that is to blame. */
+/** Definitions that would write numbers which are rejected there, and the setting that is to blame. */
 const REFUSED: readonly (readonly [ProfileName, string, DefinitionChange])[] = [
   ["free", "template", { template: "A{SEQ} " }],
   ["mexico", "template", { template: "A/{SEQ}" }],
@@ -98,9 +98,9 @@ t.test("each country profile accepts the number formats that its jurisdiction al
     t.equal(world.number("INV"), number, profile);
   }
   for (const [profile, field, change] of REFUSED) {
-    const refusal = new World().refused(configure("INV", { ...change, profile }));
-    t.match(refusal, { code: "VALIDATION_ERROR", field }, `${profile} ${JSON.stringify(change)}`);
-    t.match(refusal.detail, `profile ${profile}`);
+    const rejection = new World().refused(configure("INV", { ...change, profile }));
+    t.match(rejection, { code: "VALIDATION_ERROR", field }, `${profile} ${JSON.stringify(change)}`);
+    t.match(rejection.detail, `profile ${profile}`);
   }
   t.same(new Set(TAKEN.map(([profile]) => profile)), new Set(PROFILE_NAMES), "each is tried");
   t.match(new World().refused(configure("INV", { profile: "atlantis" })), { field: "profile", detail: /one of free/ });
@@ -197,15 +197,16 @@ t.test("a gap-free series issues consecutive numbers under any sequence of comma
       world.configured("P", { template: "{YYYY}/{SEQ:3}", resetRule: "yearly", profile: "gapless", ...DATED });
       const numbers = new Set<string>();
       const last = new Map<string, number>();
-      for (const one of commands) {
-        if (!Array.isArray(one)) {
-          if ("to" in one) world.apply(reset("P", one.to, one));
-          else if ("late" in one) world.apply(reserve("P", 1, one));
-          else if ("counter" in one) world.apply(release({ prefix: "P", period: "2026", counter: one.counter }));
-          else world.apply(configure("P", one.change));
+      for (const command of commands) {
+        if (!Array.isArray(command)) {
+          if ("to" in command) world.apply(reset("P", command.to, command));
+          else if ("late" in command) world.apply(reserve("P", 1, command));
+          else if ("counter" in command)
+            world.apply(release({ prefix: "P", period: "2026", counter: command.counter }));
+          else world.apply(configure("P", command.change));
           continue;
         }
-        const result = world.apply(batch("P", one[1], { documentDate: one[0] }));
+        const result = world.apply(batch("P", command[1], { documentDate: command[0] }));
         if (result.kind !== "drawn") continue;
         for (const counter of counters(result)) {
           const before = last.get(result.period);

@@ -4,28 +4,28 @@ import { batch, draw, release, voided, World } from "../world.js";
 
 /** Where numbers are missing, and the reasons that are known. */
 async function gaps(world: World, prefix = "P"): Promise<readonly string[]> {
-  const answer = await world.query({
+  const response = await world.query({
     kind: "gaps",
     prefix,
     after: undefined,
     limit: 1000,
     states: ["released", "void", "skipped"],
   });
-  if (answer.kind !== "gaps") throw new Error(`no gaps: ${answer.kind}`);
-  return answer.gaps.map(({ period, first, last, changes }) => {
+  if (response.kind !== "gaps") throw new Error(`no gaps: ${response.kind}`);
+  return response.gaps.map(({ period, first, last, changes }) => {
     const reason = String(changes.at(-1)?.reason ?? "without a reason");
     return `${period}: ${first} to ${last}, ${reason}`;
   });
 }
 
 async function skipped(world: World): Promise<number> {
-  const answer = await world.query({ kind: "validation", prefix: "P", after: undefined, limit: 1000 });
-  if (answer.kind !== "validation") throw new Error(`no validation: ${answer.kind}`);
+  const response = await world.query({ kind: "validation", prefix: "P", after: undefined, limit: 1000 });
+  if (response.kind !== "validation") throw new Error(`no validation: ${response.kind}`);
   t.same(
-    answer.series.flatMap(({ problems }) => problems),
+    response.series.flatMap(({ problems }) => problems),
     [],
   );
-  return answer.series.reduce((count, { states }) => count + states.skipped, 0);
+  return response.series.reduce((count, { states }) => count + states.skipped, 0);
 }
 
 t.test("after the reset rule changes, numbers drawn under the old rule aren't reported as gaps", async (t) => {

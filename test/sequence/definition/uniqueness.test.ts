@@ -196,7 +196,7 @@ const COHERENT = TEMPLATES.flatMap((template) =>
       [1, 4].map((fiscalYearStart): DefinitionChange => ({ template, resetRule, scope, fiscalYearStart })),
     ),
   ),
-).filter((one) => !("kind" in changeDefinition("P", undefined, one, 0)));
+).filter((candidate) => !("kind" in changeDefinition("P", undefined, candidate, 0)));
 
 const change: fc.Arbitrary<DefinitionChange> = fc.record(
   {
@@ -239,8 +239,8 @@ const commands: fc.Arbitrary<Command> = fc.oneof(
     arbitrary: fc.tuple(scopes, documentDates).map(([scope, documentDate]) => draw("P", { scope, documentDate })),
   },
   { weight: 2, arbitrary: fc.tuple(fc.nat(60), scopes).map(([newValue, scope]) => reset("P", newValue, { scope })) },
-  { weight: 2, arbitrary: change.map((one) => configure("P", one)) },
-  { weight: 6, arbitrary: fc.constantFrom(...COHERENT).map((one) => configure("P", one)) },
+  { weight: 2, arbitrary: change.map((item) => configure("P", item)) },
+  { weight: 6, arbitrary: fc.constantFrom(...COHERENT).map((item) => configure("P", item)) },
 );
 const steps = fc.array(fc.tuple(commands, fc.constantFrom(0, 0, 0, 1, 20, 120)), {
   minLength: 1,

@@ -15,16 +15,16 @@ function worldOfSites(level: number): World {
 }
 
 async function nextOf(world: World, site: string): Promise<string | undefined> {
-  const answer = await world.query({ kind: "status", prefix: "BX", ...at(site) });
-  return answer.kind === "status" ? answer.nextFullNumber : undefined;
+  const response = await world.query({ kind: "status", prefix: "BX", ...at(site) });
+  return response.kind === "status" ? response.nextFullNumber : undefined;
 }
 
 t.test("site names that differ only in Unicode form or whitespace share one counter", async (t) => {
   const world = worldOfSites(2);
   const spellings = [COMPOSED, DECOMPOSED, ` ${COMPOSED}`, `${DECOMPOSED} `, `${COMPOSED}\u00a0`];
-  for (const [place, site] of spellings.entries()) {
-    t.equal(await nextOf(world, site), `BX-${COMPOSED}-000${place + 1}`);
-    t.equal(world.number("BX", at(site)), `BX-${COMPOSED}-000${place + 1}`, JSON.stringify(site));
+  for (const [index, site] of spellings.entries()) {
+    t.equal(await nextOf(world, site), `BX-${COMPOSED}-000${index + 1}`);
+    t.equal(world.number("BX", at(site)), `BX-${COMPOSED}-000${index + 1}`, JSON.stringify(site));
   }
   t.equal(world.number("BX", at("New York")), "BX-New York-0001");
   t.equal(world.number("BX", at("New\u00a0York")), "BX-New York-0002");

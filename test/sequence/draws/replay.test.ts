@@ -172,11 +172,11 @@ t.test("idempotency keys can contain any characters without colliding", (t) => {
     "\u0000",
   ];
   const world = new World();
-  for (const [place, idempotencyKey] of keys.entries()) {
-    t.match(world.drawn(draw("A", { idempotencyKey })), { replayed: false, ranges: [{ first: place + 1 }] });
+  for (const [index, idempotencyKey] of keys.entries()) {
+    t.match(world.drawn(draw("A", { idempotencyKey })), { replayed: false, ranges: [{ first: index + 1 }] });
   }
-  for (const [place, idempotencyKey] of keys.entries()) {
-    t.match(world.drawn(draw("A", { idempotencyKey })), { replayed: true, ranges: [{ first: place + 1 }] });
+  for (const [position, idempotencyKey] of keys.entries()) {
+    t.match(world.drawn(draw("A", { idempotencyKey })), { replayed: true, ranges: [{ first: position + 1 }] });
   }
   t.end();
 });
@@ -190,12 +190,12 @@ t.test("an idempotency key quoted as an HTTP structured field is equivalent to t
     ['say "yes"', '"say \\"yes\\""'],
     ["C:\\1", '"C:\\\\1"'],
   ] as const;
-  for (const [place, [first, again]] of spellings.entries()) {
-    const drawn = `A00000${place + 1}`;
+  for (const [index, [first, again]] of spellings.entries()) {
+    const drawn = `A00000${index + 1}`;
     for (const key of [first, again, first]) t.equal(number(key), drawn, key);
   }
-  for (const [place, key] of ['"', '"order-1', '"a"b"', '"\\"order-1\\""'].entries()) {
-    t.equal(number(key), `A00000${place + 5}`, `${key} is a key of its own`);
+  for (const [position, key] of ['"', '"order-1', '"a"b"', '"\\"order-1\\""'].entries()) {
+    t.equal(number(key), `A00000${position + 5}`, `${key} is a key of its own`);
   }
   t.end();
 });

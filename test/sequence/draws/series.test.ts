@@ -91,7 +91,7 @@ class Run {
     const range = { first, last: first + (count - 1) * step };
     appendRange(this.series, { range, count, step, time: 0 }, (segment) => this.sealed.push(segment));
     this.#exists = true;
-    return Array.from({ length: count }, (_, place) => first + place * step);
+    return Array.from({ length: count }, (_, index) => first + index * step);
   }
 
   /** Whether it was done. */
@@ -202,13 +202,13 @@ t.test("every counter value in an epoch has exactly one state: issued, skipped o
     fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
       const run = new Run();
       let issued = new Set<number>();
-      for (const one of operations) {
-        if ("step" in one) run.slots.step = one.step;
-        else if ("to" in one) {
-          const plan = run.reset(one.to, one.force);
+      for (const operation of operations) {
+        if ("step" in operation) run.slots.step = operation.step;
+        else if ("to" in operation) {
+          const plan = run.reset(operation.to, operation.force);
           if (!("kind" in plan) && plan.newEpoch) issued = new Set();
         } else {
-          for (const counter of run.draw(one.draw)) {
+          for (const counter of run.draw(operation.draw)) {
             if (issued.has(counter)) throw new Error(`${counter} was issued twice in an epoch`);
             issued.add(counter);
           }

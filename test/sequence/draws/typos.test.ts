@@ -1,7 +1,7 @@
 import t from "tap";
 import { configure, draw, seed, World } from "../world.js";
 
-// What is most often a slip of a key is refused, and says what to do where it is meant.
+// What is most often a slip of a key is rejected, and says what to do where it is meant.
 
 t.test("a draw doesn't create a sequence that differs from another only in letter case", async (t) => {
   const world = new World();

@@ -15,11 +15,11 @@ import { batch, configure, draw, NOBODY, reset, World } from "../world.js";
 /** The lines of each entry and prefix, as whoever has the journal tells them. */
 function toldIn(world: World): Map<string, string[]>[] {
   const counts = new Map<string, number>();
-  return Array.from({ length: world.index }, (_, place) => {
-    const entry = readJournal(world.state, place + 1);
+  return Array.from({ length: world.index }, (_, index) => {
+    const entry = readJournal(world.state, index + 1);
     const lines = new Map<string, string[]>();
     for (const { ordinal, payload, record } of entry?.commands ?? []) {
-      const at = { index: place + 1, ordinal, time: entry?.time ?? 0 };
+      const at = { index: index + 1, ordinal, time: entry?.time ?? 0 };
       const told = auditEntryOf(decodeCommand(payload), decodeResult(record), at, world.machine.history);
       if (told === undefined) continue;
       const { prefix } = told;
@@ -38,15 +38,15 @@ t.test("each prefix's hash chain covers exactly the records in its audit trail",
   let long = 0;
   const property = fc.asyncProperty(fc.array(arbitraryEntry, { maxLength: 25, size: "max" }), async (entries) => {
     const world = new World();
-    for (const [place, { commands, waitMs }] of entries.entries()) {
+    for (const [index, { commands, waitMs }] of entries.entries()) {
       world.time += waitMs;
       world.entry(commands);
-      if (place % 7 === 6) await world.restart();
+      if (index % 7 === 6) await world.restart();
     }
     const links = new Map<string, string>();
     const counts = new Map<string, number>();
     const rows: { key: string; value: string }[] = [];
-    for (const [place, told] of toldIn(world).entries()) {
+    for (const [position, told] of toldIn(world).entries()) {
       for (const [prefix, lines] of told) {
         const text = [links.get(prefix) ?? "", ...lines, ""].join("\n");
         const link = createHash("sha256").update(text).digest("hex");
@@ -55,14 +55,14 @@ t.test("each prefix's hash chain covers exactly the records in its audit trail",
         counts.set(prefix, records);
         const [level, count] = [world.level, records].map((value) => Buffer.from([value]).toString("hex"));
         const value = `0a20${link}10${level}18${count}`;
-        rows.push({ key: `m1/a/${prefix}/${String(place + 1).padStart(16, "0")}`, value });
+        rows.push({ key: `m1/a/${prefix}/${String(position + 1).padStart(16, "0")}`, value });
       }
     }
     const kept = (await world.rows()).filter(({ key }) => key.startsWith("m1/a/"));
     deepEqual(
       // The flag that an entry continues a run of draws belongs to the month index.
       kept.map(({ key, value }) => ({ key, value: value.replace(/^(.{76})2001$/, "$1") })),
-      rows.sort((one, other) => (one.key < other.key ? -1 : 1)),
+      rows.sort((a, b) => (a.key < b.key ? -1 : 1)),
     );
     for (const prefix of ["A", "B", "C"]) {
       const head = world.machine.chain.head(prefix);

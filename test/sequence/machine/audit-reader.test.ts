@@ -20,9 +20,9 @@ type Asked = Partial<Omit<AuditQuery, "kind">>;
 type Page = Extract<QueryAnswer, { readonly kind: "audit" }>;
 
 async function page(world: World, asked: Asked): Promise<Page> {
-  const answer = await world.query({ kind: "audit", after: "", limit: 100, filter: {}, ...asked });
-  if (answer.kind !== "audit") throw new Error(`the answer is ${answer.kind}`);
-  return answer;
+  const response = await world.query({ kind: "audit", after: "", limit: 100, filter: {}, ...asked });
+  if (response.kind !== "audit") throw new Error(`the answer is ${response.kind}`);
+  return response;
 }
 
 /** All pages, one after the other. */
@@ -38,9 +38,9 @@ async function all(world: World, asked: Asked): Promise<{ records: AuditRecord[]
 }
 
 async function events(world: World, asked: Partial<Omit<EventsQuery, "kind">> = {}): Promise<EventsAnswer> {
-  const answer = await world.query({ kind: "events", after: "", limit: 100, filter: {}, ...asked });
-  if (answer.kind !== "events") throw new Error(`the answer is ${answer.kind}`);
-  return answer;
+  const response = await world.query({ kind: "events", after: "", limit: 100, filter: {}, ...asked });
+  if (response.kind !== "events") throw new Error(`the answer is ${response.kind}`);
+  return response;
 }
 
 const idsOf = (records: readonly AuditRecord[]) => records.map(({ messageId }) => messageId);
@@ -56,7 +56,7 @@ async function busyWorld(): Promise<World> {
       world.index++;
       continue;
     }
-    world.entry(Array.from({ length: 1 + (entry % 4) }, (_, place) => draw(prefixOf(entry + place))));
+    world.entry(Array.from({ length: 1 + (entry % 4) }, (_, index) => draw(prefixOf(entry + index))));
     if (entry === 70) await world.restart();
   }
   return world;
@@ -76,8 +76,8 @@ t.test(
         const descending = await all(world, { ...of, limit, newestFirst: true });
         t.same(idsOf(ascending.records), expected);
         t.same(idsOf(descending.records), expected.toReversed());
-        const least = Math.ceil(expected.length / limit);
-        t.same([ascending.pages, descending.pages], [least, least], "the last page knows that it is the last");
+        const min = Math.ceil(expected.length / limit);
+        t.same([ascending.pages, descending.pages], [min, min], "the last page knows that it is the last");
       }
     }
     t.same(await world.query({ kind: "audit", prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
@@ -233,9 +233,9 @@ t.test("a journal reader's offset stays valid after a snapshot install and a res
   let after = "";
   const follow = async (world: World) => {
     for (let isMore = true; isMore; ) {
-      const answer = await events(world, { after, limit: 30 });
-      seen.push(...idsOf(answer.records));
-      ({ next: after, isMore } = answer);
+      const response = await events(world, { after, limit: 30 });
+      seen.push(...idsOf(response.records));
+      ({ next: after, isMore } = response);
     }
   };
   await follow(behind);
@@ -271,14 +271,14 @@ t.test("the event feed reports every issued number exactly once, from any resume
     const numbers: string[] = [];
     const ids: string[] = [];
     for (let after = "", isMore = true; isMore; ) {
-      const answer = await events(world, { after, limit, expand: true });
-      const named = answer.records.flatMap((record) => record.numbers ?? []);
+      const response = await events(world, { after, limit, expand: true });
+      const named = response.records.flatMap((record) => record.numbers ?? []);
       t.ok(named.length <= 1000);
       numbers.push(...named.map(({ fullNumber }) => fullNumber));
-      ids.push(...idsOf(answer.records));
+      ids.push(...idsOf(response.records));
       // As a reader does who remembers the last event, and not the page.
-      after = answer.records.at(-1)?.messageId ?? answer.next;
-      ({ isMore } = answer);
+      after = response.records.at(-1)?.messageId ?? response.next;
+      ({ isMore } = response);
     }
     const last = numbers.pop();
     t.same(numbers, expected);

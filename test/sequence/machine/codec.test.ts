@@ -197,8 +197,8 @@ function withNormalForms(one: Command): Command {
 t.test("every command round-trips through encoding and decoding", (t) => {
   holds(
     t,
-    fc.property(command, (one) => {
-      t.same(decodeCommand(encodeCommand(one)), withNormalForms(one));
+    fc.property(command, (item) => {
+      t.same(decodeCommand(encodeCommand(item)), withNormalForms(item));
     }),
     { numRuns: 500 },
   );
@@ -208,7 +208,10 @@ t.test("every command round-trips through encoding and decoding", (t) => {
 t.test("a command's prefix can be read without decoding the whole command", (t) => {
   holds(
     t,
-    fc.property(command, (one) => prefixOfCommand(encodeCommand(one)) === ("prefix" in one ? one.prefix : undefined)),
+    fc.property(
+      command,
+      (item) => prefixOfCommand(encodeCommand(item)) === ("prefix" in item ? item.prefix : undefined),
+    ),
   );
   t.end();
 });

@@ -2,9 +2,9 @@ import t from "tap";
 import { batch, configure, draw, NOBODY, NOWHERE, reset, World } from "../world.js";
 
 async function find(world: World, fullNumber: string, prefix?: string) {
-  const answer = await world.query({ kind: "number", fullNumber, prefix });
-  if (answer.kind !== "number") throw new Error(`the answer is ${answer.kind}`);
-  return answer.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
+  const response = await world.query({ kind: "number", fullNumber, prefix });
+  if (response.kind !== "number") throw new Error(`the answer is ${response.kind}`);
+  return response.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
 }
 
 t.test("looking up a full number returns who drew it, when, and for which document", async (t) => {
@@ -14,8 +14,8 @@ t.test("looking up a full number returns who drew it, when, and for which docume
   const clerk = { ...NOBODY, generatedBy: "maria" };
   const drawn = world.drawn(draw("RE", { documentRef: "order-7", provenance: clerk }));
   world.drawn(batch("RE", 5));
-  const answer = await world.query({ kind: "number", fullNumber: "RE-2026-00017", prefix: undefined });
-  t.match(answer, {
+  const response = await world.query({ kind: "number", fullNumber: "RE-2026-00017", prefix: undefined });
+  t.match(response, {
     numbers: [
       {
         fullNumber: "RE-2026-00017",

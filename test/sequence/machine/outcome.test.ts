@@ -35,8 +35,8 @@ t.test("the journal returns each command's original result, regardless of later 
         world.machine.reload();
       }
     }
-    for (const [place, results] of told.entries()) {
-      deepEqual(outcomesOf(world, place + 1), results);
+    for (const [index, results] of told.entries()) {
+      deepEqual(outcomesOf(world, index + 1), results);
       for (const { kind } of results) kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
     }
   });
@@ -77,7 +77,7 @@ t.test("every kind of rejection is read back from the journal with its exact ori
   ];
   await world.restart();
   t.same(
-    refusals.map((_, place) => outcomesOf(world, place + 3)[0]),
+    refusals.map((_, index) => outcomesOf(world, index + 3)[0]),
     refusals,
   );
   t.ok(new Set(refusals.map(({ code }) => code)).size >= 5);

@@ -12,9 +12,9 @@ const CLERK = {
 };
 
 async function ask<Kind extends QueryAnswer["kind"]>(world: World, query: Query & { readonly kind: Kind }) {
-  const answer = await world.query(query);
-  if (answer.kind !== query.kind) throw new Error(`the answer is ${answer.kind}`);
-  return answer as Extract<QueryAnswer, { kind: Kind }>;
+  const response = await world.query(query);
+  if (response.kind !== query.kind) throw new Error(`the answer is ${response.kind}`);
+  return response as Extract<QueryAnswer, { kind: Kind }>;
 }
 
 function status(world: World, prefix: string, scope = NOWHERE) {
@@ -191,14 +191,14 @@ t.test("audit trail pagination neither skips nor repeats records, even across ch
   const world = new World();
   for (let entry = 0; entry < 70; entry++) {
     world.time += DAY_MS;
-    world.entry(Array.from({ length: 1 + (entry % 4) }, (_, place) => draw(place === 2 ? "OTHER" : "P")));
+    world.entry(Array.from({ length: 1 + (entry % 4) }, (_, index) => draw(index === 2 ? "OTHER" : "P")));
     if (entry === 30) await world.restart();
   }
   const { records: all } = await audit(world, "P", { limit: 1000 });
   const counters = all.map(({ ranges }) => ranges?.[0]?.first);
   t.same(
     counters,
-    Array.from({ length: counters.length }, (_, place) => place + 1),
+    Array.from({ length: counters.length }, (_, index) => index + 1),
   );
   for (const limit of [1, 3, 7, counters.length, 1000]) {
     const joined: string[] = [];
@@ -270,7 +270,7 @@ t.test(
       queries.run({ kind: "audit", prefix: "SG", after: "", limit: 1000, filter: { clientId: "nobody" } }, world.time);
     const answers = await Promise.all([page(), page(), page()]);
     t.same(
-      answers.map((answer) => answer.kind === "audit" && answer.records.length),
+      answers.map((response) => response.kind === "audit" && response.records.length),
       [0, 0, 0],
     );
     t.ok(pauses >= 3 * 8, `${pauses} pauses in three reads of 800 commands`);

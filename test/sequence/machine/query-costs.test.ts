@@ -20,7 +20,7 @@ async function readsFor(world: World, query: Query): Promise<{ keys: readonly st
 async function worldOf(sequences: number): Promise<World> {
   const world = new World();
   world.entry(
-    Array.from({ length: sequences }, (_, place) => configure(`C${place}-`, { template: "{PREFIX}{SEQ:4}" })),
+    Array.from({ length: sequences }, (_, index) => configure(`C${index}-`, { template: "{PREFIX}{SEQ:4}" })),
   );
   world.number("C7-");
   await world.restart();
@@ -48,11 +48,11 @@ t.test(
 t.test("listing a page of gaps reads each journal entry only once", async (t) => {
   const world = new World();
   world.configured("P", {});
-  const old = Array.from({ length: 300 }, (_, place) => takeOver("P", 2 * place + 2));
+  const old = Array.from({ length: 300 }, (_, index) => takeOver("P", 2 * index + 2));
   world.entry(old.slice(0, 150));
   world.entry(old.slice(150));
   world.entry(Array.from({ length: 100 }, () => draw("P")));
-  world.entry(Array.from({ length: 50 }, (_, place) => voided("P", 601 + 2 * place)));
+  world.entry(Array.from({ length: 50 }, (_, index) => voided("P", 601 + 2 * index)));
   const states = ["skipped", "void"] as const;
   const { keys, answer } = await readsFor(world, { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states });
   const gaps = answer.kind === "gaps" ? answer.gaps : [];
@@ -88,17 +88,17 @@ t.test("concurrent lookups of numbers in the same log entry share a single read"
   });
   const scope = { site: "", partition: "", documentType: "" };
   const found = await Promise.all(
-    Array.from({ length: 100 }, (_, place) => {
-      const fullNumber = `P${String(place + 1).padStart(6, "0")}`;
+    Array.from({ length: 100 }, (_, index) => {
+      const fullNumber = `P${String(index + 1).padStart(6, "0")}`;
       return queries.run(
-        place % 2 === 0
+        index % 2 === 0
           ? { kind: "number", fullNumber, prefix: "P" }
-          : { kind: "counter", prefix: "P", counter: place + 1, period: "", scope },
+          : { kind: "counter", prefix: "P", counter: index + 1, period: "", scope },
         world.time,
       );
     }),
   );
-  t.ok(found.every((answer) => answer.kind === "number" && answer.numbers.length === 1));
+  t.ok(found.every((response) => response.kind === "number" && response.numbers.length === 1));
   t.equal(blocks, 1);
   t.equal(scans, 100, "one for the entry of each number");
   t.ok(pauses <= 200, "none waits for those before it");
@@ -126,10 +126,10 @@ t.test("a number's current holder is found without reading all earlier holders",
 t.test("draws from the reuse pool don't rescan reserved numbers each time", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse" });
-  world.entry(Array.from({ length: 1000 }, (_, place) => reserve("P", DAY_MS + place)));
+  world.entry(Array.from({ length: 1000 }, (_, index) => reserve("P", DAY_MS + index)));
   world.entry(Array.from({ length: 20 }, () => draw("P")));
   const releaseOf = (counter: number) => release({ prefix: "P", counter });
-  world.entry(Array.from({ length: 10 }, (_, place) => releaseOf(1001 + 2 * place)));
+  world.entry(Array.from({ length: 10 }, (_, index) => releaseOf(1001 + 2 * index)));
   const { tables } = world.machine;
   const series = tables.series("P", "", "");
   if (series === undefined) throw new Error("numbers were drawn");
@@ -145,9 +145,9 @@ t.test("draws from the reuse pool don't rescan reserved numbers each time", asyn
     looks = 0;
     tables.putPool(series, { ...pool, ranges: watched });
     const scope = { site: "", partition: "", documentType: "" };
-    const answer = await world.query({ kind: "preview", prefix: "P", scope, count: 1 });
+    const response = await world.query({ kind: "preview", prefix: "P", scope, count: 1 });
     tables.putPool(series, pool);
-    return answer.kind === "preview" && answer.fullNumbers[0];
+    return response.kind === "preview" && response.fullNumbers[0];
   };
   t.equal(world.number("P"), "P001001");
   t.equal(await preview(), "P001003");
@@ -164,7 +164,7 @@ t.test("draws from the reuse pool don't rescan reserved numbers each time", asyn
 t.test("a read is cancelled when its caller disconnects, and queued reads proceed", async (t) => {
   const world = new World();
   world.entry(Array.from({ length: 200 }, () => draw("P")));
-  world.entry(Array.from({ length: 200 }, (_, place) => voided("P", place + 1)));
+  world.entry(Array.from({ length: 200 }, (_, index) => voided("P", index + 1)));
   let pauses = 0;
   const queries = world.queries(async () => {
     pauses++;
@@ -221,8 +221,8 @@ t.test(
     }
     const scope = { site: "", partition: "", documentType: "" };
     const preview = async () => {
-      const answer = await world.query({ kind: "preview", prefix: "P", scope, count: 9 });
-      return answer.kind === "preview" ? answer.fullNumbers : [];
+      const response = await world.query({ kind: "preview", prefix: "P", scope, count: 9 });
+      return response.kind === "preview" ? response.fullNumbers : [];
     };
     const promised = await preview();
     t.match(await world.query({ kind: "status", prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });

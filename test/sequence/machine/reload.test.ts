@@ -66,15 +66,15 @@ t.test("an audit trail read returns correct results when a snapshot is installed
   const ask = (after: string) => queries.run({ kind: "audit", prefix: "SG", after, limit: 1000, filter: {} }, 0);
   const records: AuditRecord[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const answer = await ask(after);
-    if (answer.kind !== "audit") throw new Error(answer.kind);
-    records.push(...answer.records);
-    after = answer.next;
+    const response = await ask(after);
+    if (response.kind !== "audit") throw new Error(response.kind);
+    records.push(...response.records);
+    after = response.next;
   }
   const drawn = records.filter(({ kind }) => kind === "drawn");
   t.same(
     drawn.map(({ ranges }) => ranges?.[0]?.first),
-    Array.from({ length: 1200 }, (_, place) => place + 1),
+    Array.from({ length: 1200 }, (_, index) => index + 1),
   );
   t.equal(drawn[0]?.firstFullNumber, "SG000001");
   t.equal(drawn.at(-1)?.firstFullNumber, "N-1200");

@@ -180,7 +180,9 @@ export class LifeRun {
     const { time, steadyTime, level, index } = this.world;
     let results: readonly CommandResult[] = [];
     const idOf = (ordinal: number) => `${index + 1}-${ordinal}`;
-    this.#transcript.push(() => commands.map((one, at) => `${idOf(at)} ${describe(one, results[at])}`).join("\n"));
+    this.#transcript.push(() =>
+      commands.map((command, at) => `${idOf(at)} ${describe(command, results[at])}`).join("\n"),
+    );
     ({ results } = this.world.entry(commands));
     for (const [ordinal, command] of commands.entries()) {
       const result = results[ordinal];

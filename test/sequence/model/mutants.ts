@@ -73,7 +73,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "shared-reuse",
     "a document keeps a number that was released and drawn again",
     "retries/earlier-draw",
-    "return isSamePlace(mark.life, FIRST_DRAW) || isSamePlace(mark.life, record.place)",
+    "return isSamePosition(mark.life, FIRST_DRAW) || isSamePosition(mark.life, record.place)",
     "return true",
   ),
   mutant(

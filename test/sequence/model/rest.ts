@@ -176,7 +176,8 @@ export class RestDriver {
       return [...this.#proposals, { command, result, numbers: [], id: own?.id ?? "rest" }];
     }
     insist(own !== undefined && own.result.kind !== "refused", `answered ${statusCode} without an accepted command`);
-    const texts: string[] | undefined = body.full_numbers ?? body.numbers?.map((one: typeof body) => one.full_number);
+    const texts: string[] | undefined =
+      body.full_numbers ?? body.numbers?.map((number: typeof body) => number.full_number);
     const shown = texts ?? (own.numbers.length === 1 && body.full_number ? [body.full_number] : undefined);
     if (shown !== undefined) same("numbers in the response", shown.length, own.numbers.length);
     const numbers = own.numbers.map(({ counter, text }, index) => ({ counter, text: shown?.[index] ?? text }));

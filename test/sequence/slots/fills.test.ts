@@ -7,8 +7,8 @@ const CONFLICT = { code: "CONFLICT" } as const;
 
 async function gapsOf(world: World): Promise<readonly string[]> {
   const states = ["skipped", "void"] as const;
-  const answer = await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 100, states });
-  return answer.kind === "gaps" ? answer.gaps.map(({ first, last, state }) => `${first}-${last} ${state}`) : [];
+  const response = await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 100, states });
+  return response.kind === "gaps" ? response.gaps.map(({ first, last, state }) => `${first}-${last} ${state}`) : [];
 }
 
 /** The backup has 1 to 3, and the restore skipped 4 to 13. */
@@ -136,7 +136,7 @@ t.test(
     const world = new World();
     world.configured("A", PLAIN);
     world.reset("A", 100_000);
-    world.entry(Array.from({ length: FILLS_MAX }, (_, place) => takeOver("A", 2 * place + 1)));
+    world.entry(Array.from({ length: FILLS_MAX }, (_, index) => takeOver("A", 2 * index + 1)));
     await world.restart();
     t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
     t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });

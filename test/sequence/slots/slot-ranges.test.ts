@@ -11,7 +11,7 @@ function slotsIn(ranges: readonly Labelled[]): (readonly [counter: number, label
   return ranges.flatMap((range) =>
     Array.from(
       { length: Math.ceil(sizeOf(range)) },
-      (_, place) => [range.first + place * range.step, range.label] as const,
+      (_, index) => [range.first + index * range.step, range.label] as const,
     ),
   );
 }
@@ -30,12 +30,7 @@ t.test("replacing a range of slots affects only the slots within its bounds, for
     for (const { first, count, step, label, isRemoval } of replacements) {
       const range = { first, last: first + (count - 1) * step, step, label };
       const before = slotsIn(ranges);
-      const removed = replaceSlots(
-        ranges,
-        range,
-        isRemoval ? undefined : range,
-        (one, other) => one.label === other.label,
-      );
+      const removed = replaceSlots(ranges, range, isRemoval ? undefined : range, (a, b) => a.label === b.label);
       const expected = [
         ...before.filter(([counter]) => counter < first),
         ...slotsIn(isRemoval ? [] : [range]),

@@ -11,7 +11,7 @@ import {
 
 /**
  * Proves that full numbers can be parsed: that the text alone shows which characters are the counter, the date and the
- * site. A template without such a proof is refused, because two draws might produce the same number.
+ * site. A template without such a proof is rejected, because two draws might produce the same number.
  *
  * The proof is an order in which a parser can strip items from both ends of a number. Fixed-width items come off at
  * once. A counter comes off if a non-digit ends its run of digits, with only a known number of digits in between

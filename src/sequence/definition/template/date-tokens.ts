@@ -40,7 +40,7 @@ interface Era {
   readonly firstDay: CivilDate;
 }
 
-/** Japanese eras, the newest first: Reiwa, Heisei, Showa. A later one needs a level of its own (src/raft/state-machine/feature-levels.ts). */
+/** Japanese eras, the newest first: Reiwa, Heisei, Showa. A later one needs its own level (src/raft/state-machine/feature-levels.ts). */
 const ERAS: readonly Era[] = [
   { letter: "R", firstDay: { year: 2019, month: 5, day: 1 } },
   { letter: "H", firstDay: { year: 1989, month: 1, day: 8 } },
@@ -89,7 +89,7 @@ export function dateText(token: DateToken, date: CivilDate, start: FiscalStart):
   }
 }
 
-/** Why a token cannot write the date; undefined if all can. */
+/** Why a token cannot format the date; undefined if all can. */
 export function dateTextProblem(
   tokens: ReadonlySet<DateToken>,
   date: CivilDate,
@@ -134,9 +134,9 @@ export function yearOfBuddhist(year: number): number {
   return year > 99 ? year - BUDDHIST_YEARS : longYear((((year - BUDDHIST_YEARS) % 100) + 100) % 100);
 }
 
-/** The calendar year of a year of a Japanese era; undefined for a letter that stands for none. */
+/** The calendar year of a year of a Japanese era; undefined for an unknown letter. */
 export function yearOfEra(letter: string | undefined, year: number): number | undefined {
-  const era = ERAS.find((one) => one.letter === letter);
+  const era = ERAS.find((candidate) => candidate.letter === letter);
   return era && era.firstDay.year + year - 1;
 }
 
@@ -233,7 +233,7 @@ function dayShown(shown: DateValues, { calendar, fiscal }: Years, rule: PeriodRu
   const candidates = calendar === undefined ? yearsOfFiscal(fiscal) : [calendar];
   const date = candidates
     .map((year) => ({ year, month, day: Number(day) }))
-    .find((one) => isCivilDate(one) && (calendar !== undefined || fiscalYear(one, rule) === fiscal));
+    .find((candidate) => isCivilDate(candidate) && (calendar !== undefined || fiscalYear(candidate, rule) === fiscal));
   if (date === undefined || dayOfYear === undefined) return date;
   const counted = civilFromDays(daysFromCivil({ year: date.year, month: 1, day: 1 }) + Number(dayOfYear) - 1);
   return counted.year === date.year ? counted : undefined;

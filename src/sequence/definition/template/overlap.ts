@@ -23,8 +23,8 @@ export interface Writings {
 }
 
 /** Whether both patterns can produce the same text. */
-export function mayCoincide(one: Writings, other: Writings): boolean {
-  return commonText(cellsOf(one), cellsOf(other)) !== undefined;
+export function mayCoincide(a: Writings, b: Writings): boolean {
+  return commonText(cellsOf(a), cellsOf(b)) !== undefined;
 }
 
 const UNREACHED = -1;
@@ -46,14 +46,14 @@ export function commonText(left: readonly Cell[], right: readonly Cell[]): strin
     if (from[place + step] === UNREACHED) from[place + step] = place;
     furthest = Math.max(furthest, place + step);
   };
-  for (let place = 0; place <= furthest; place++) {
-    if (from[place] === UNREACHED) continue;
-    const a = left[Math.floor(place / width)];
-    const b = right[place % width];
+  for (let index = 0; index <= furthest; index++) {
+    if (from[index] === UNREACHED) continue;
+    const a = left[Math.floor(index / width)];
+    const b = right[index % width];
     const isShared = a !== undefined && b !== undefined && meet(a, b);
-    if (isShared) reach(place, width + 1);
-    if (a?.optional || (isShared && b.repeats)) reach(place, width);
-    if (b?.optional || (isShared && a.repeats)) reach(place, 1);
+    if (isShared) reach(index, width + 1);
+    if (a?.optional || (isShared && b.repeats)) reach(index, width);
+    if (b?.optional || (isShared && a.repeats)) reach(index, 1);
   }
   return from[end] === UNREACHED ? undefined : textTo(end, { from, left, right });
 }
@@ -61,13 +61,13 @@ export function commonText(left: readonly Cell[], right: readonly Cell[]): strin
 /** A quick check: most pairs differ at a fixed distance from their start or end. */
 function partsAtAnEnd(left: readonly Cell[], right: readonly Cell[]): boolean {
   const shorter = Math.min(left.length, right.length);
-  for (let place = 0; place < shorter; place++) {
-    const fit = fitOf(left[place], right[place]);
+  for (let index = 0; index < shorter; index++) {
+    const fit = fitOf(left[index], right[index]);
     if (fit === "never") return true;
     if (fit === "perhaps") break;
   }
-  for (let place = 1; place <= shorter; place++) {
-    const fit = fitOf(left[left.length - place], right[right.length - place]);
+  for (let position = 1; position <= shorter; position++) {
+    const fit = fitOf(left[left.length - position], right[right.length - position]);
     if (fit !== "always") return fit === "never";
   }
   return false;
@@ -75,11 +75,11 @@ function partsAtAnEnd(left: readonly Cell[], right: readonly Cell[]): boolean {
 
 /** Whether the pattern can start with the text. Errs on the side of true. */
 export function mayBegin(cells: readonly Cell[], text: string): boolean {
-  for (let place = 0; place < text.length; place++) {
-    const cell = cells[place];
+  for (let index = 0; index < text.length; index++) {
+    const cell = cells[index];
     if (cell === undefined) return false;
     if (cell.optional || cell.repeats) return true;
-    if (!holds(cell, text.charAt(place))) return false;
+    if (!holds(cell, text.charAt(index))) return false;
   }
   return true;
 }
@@ -143,7 +143,7 @@ export function cellsOf({ items, digits }: Writings): Cell[] {
     if (item.kind === "scope") return FREE_TEXT;
     if (item.kind === "date" && item.token === "G") return CAPITAL;
     const { least, most } = item.kind === "counter" ? digits : digitsOf(fixedWidth(item));
-    return Array.from({ length: most }, (_, place) => (place < least ? DIGIT : OPTIONAL_DIGIT));
+    return Array.from({ length: most }, (_, index) => (index < least ? DIGIT : OPTIONAL_DIGIT));
   });
 }
 

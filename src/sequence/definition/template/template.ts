@@ -38,11 +38,11 @@ export function givenScope({ site, partition, documentType }: ScopeValues) {
   };
 }
 
-export function isSameScope(one: ScopeValues, other: ScopeValues): boolean {
-  return one.site === other.site && one.partition === other.partition && one.documentType === other.documentType;
+export function isSameScope(a: ScopeValues, b: ScopeValues): boolean {
+  return a.site === b.site && a.partition === b.partition && a.documentType === b.documentType;
 }
 
-/** How many characters a date token always has: digits, but for G. undefined: one or two. */
+/** How many characters a date token always has: digits, except for G. undefined: one or two. */
 export const DATE_WIDTHS = {
   YYYY: 4,
   YY: 2,
@@ -75,9 +75,9 @@ export interface Template {
   /** The counter's minimum number of digits. */
   readonly width: number;
   readonly dateTokens: ReadonlySet<DateToken>;
-  /** A draw must give these. */
+  /** A draw must provide these. */
   readonly scopeFields: ReadonlySet<ScopeField>;
-  /** Characters that a value must not hold, because the template ends the value with them. */
+  /** Characters that a value must not contain, because the template ends the value with them. */
   readonly delimiters: readonly Delimiter[];
 }
 

@@ -7,7 +7,7 @@ import type { NumberRange } from "../../state/series.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { JournalPage } from "./reader.js";
 
-/** The most numbers on a page. A larger draw is split into parts. */
+/** A page has at most this many numbers. A larger draw is split into parts. */
 const NUMBERS_PER_PAGE = 1000;
 const PART = /^(\d{1,16})-(\d{1,9})-(\d{1,9})$/;
 const ORDINAL_MAX = 999_999_999;

@@ -16,8 +16,8 @@ import { auditEntryOf } from "./record.js";
 
 const ENTRIES_PER_PAGE = 32;
 /**
- * A page ends with the entry that reaches this many characters. Short pages die young, so they are cheap to collect
- * even if many readers take turns.
+ * A page ends with the entry that reaches this many characters. Small pages are short-lived, so they are cheap to collect
+ * even with many readers.
  */
 const PAGE_LENGTH = 32 * 1024;
 /** The commands that are decoded without a pause: a fraction of a millisecond. */
@@ -34,7 +34,7 @@ export class AuditExport {
   /** Caches the hash of each prefix's records from before the chain. They never change, and take a while to read. */
   readonly #earlier = new Map<string, Promise<ChainHead>>();
   /** Settles when the previous page has been read or has failed. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
     this.#state = state;
@@ -44,8 +44,8 @@ export class AuditExport {
 
   /** Reads a page. Every page but the last has at least one record. */
   page(query: ExportQuery, pause = this.#node.pause): Promise<ExportAnswer> {
-    const page = this.#turn.then(() => this.#pageOf(query, pause));
-    this.#turn = page.catch(() => undefined);
+    const page = this.#queue.then(() => this.#pageOf(query, pause));
+    this.#queue = page.catch(() => undefined);
     return page;
   }
 
@@ -124,8 +124,8 @@ export class AuditExport {
       // Once the export has begun, every later entry belongs to it, so that the chain has no holes.
       if (after > 0 || lines.length > 0 || entry.time >= from) {
         const read = await entryLines(this.#state, this.#machine, { prefix, row, entry }, pause);
-        for (const [place, line] of read.entries()) {
-          lines.push(link !== "" && place === read.length - 1 ? withLinks(line, { previous, link }) : line);
+        for (const [index, line] of read.entries()) {
+          lines.push(link !== "" && index === read.length - 1 ? withLinks(line, { previous, link }) : line);
           length += line.length;
         }
       }
@@ -164,8 +164,8 @@ export async function entryLines(
   }
   const { records } = decodeAuditRow(row);
   const instant = instantText(time);
-  return audited.map((one, place) =>
-    canonicalAuditLine(one, { record: records === 0 ? 0 : records - audited.length + place + 1, instant }),
+  return audited.map((item, index) =>
+    canonicalAuditLine(item, { record: records === 0 ? 0 : records - audited.length + index + 1, instant }),
   );
 }
 

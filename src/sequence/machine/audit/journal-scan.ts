@@ -70,7 +70,7 @@ async function entriesWithin(
   }
   if (prefix === undefined || isPattern(prefix) || last - first < NEAR) {
     const length = Math.min(last - first + 1, ENTRIES_PER_STEP);
-    return Array.from({ length }, (_, place) => (newestFirst ? last - place : first + place));
+    return Array.from({ length }, (_, index) => (newestFirst ? last - index : first + index));
   }
   const range = { ...auditRange(prefix, { first, last }), limit: ENTRIES_PER_STEP, reverse: newestFirst };
   return (await scanRows(state, range)).map(({ key }) => auditIndexOf(key));

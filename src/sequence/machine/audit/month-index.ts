@@ -84,7 +84,7 @@ export class MonthIndex {
     const rows = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
     const months = [...rows.map(({ key }) => monthOfKey(key)), ...(await this.#readUnindexed(prefix, pause)).keys()];
     return months
-      .filter((one) => one < month)
+      .filter((candidate) => candidate < month)
       .sort()
       .at(-1);
   }
@@ -168,7 +168,7 @@ export class MonthIndex {
         const end = rows[ROWS_PER_SCAN - 1];
         from = (end === undefined ? last : auditIndexOf(end.key)) + 1;
       }
-      const keys = Array.from({ length: last - from + 1 }, (_, place) => auditKey(prefix, from + place));
+      const keys = Array.from({ length: last - from + 1 }, (_, index) => auditKey(prefix, from + index));
       yield keys.flatMap((key) => [this.#state.get(key)].flatMap((value) => (value ? [{ key, value }] : [])));
     }
   }
@@ -208,7 +208,7 @@ function affectedMonths(record: ExportedRecord, numbers: NumbersByDate): readonl
 
 function merge(spans: Span[]): readonly Span[] {
   const merged: Span[] = [];
-  for (const span of spans.sort((one, other) => one.first - other.first)) {
+  for (const span of spans.sort((a, b) => a.first - b.first)) {
     const before = merged.at(-1);
     if (before === undefined || before.last + 1 < span.first) merged.push(span);
     else merged[merged.length - 1] = { first: before.first, last: Math.max(before.last, span.last) };

@@ -61,7 +61,7 @@ interface Start {
 
 /**
  * Reads the journal in pages, for the audit trail and the event feed, for one sequence or all. It reads one page at a
- * time and pauses between slices, so that any number of readers can't hold up the node.
+ * time and pauses between slices, so that any number of readers can't block the node.
  */
 export class AuditReader {
   readonly #state: StateStore;
@@ -69,7 +69,7 @@ export class AuditReader {
   readonly #node: ReadingNode;
   readonly #documents: DocumentEntries;
   /** Settles when the previous page has been read or has failed. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #decoded = 0;
 
   constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
@@ -81,8 +81,8 @@ export class AuditReader {
 
   /** @throws StorageFailure when the state cannot be read */
   page(query: AuditQuery | EventsQuery, pause = this.#node.pause): Promise<JournalPage> {
-    const page = this.#turn.then(() => this.#read(query, pause));
-    this.#turn = page.catch(() => undefined);
+    const page = this.#queue.then(() => this.#read(query, pause));
+    this.#queue = page.catch(() => undefined);
     return page;
   }
 
@@ -183,11 +183,11 @@ export class AuditReader {
   }
 }
 
-function take<Item>(items: Iterable<Item>, passes: (item: Item) => boolean, most: number): Item[] {
+function take<Item>(items: Iterable<Item>, passes: (item: Item) => boolean, max: number): Item[] {
   const taken: Item[] = [];
   for (const item of items) {
     if (passes(item)) taken.push(item);
-    if (taken.length === most) break;
+    if (taken.length === max) break;
   }
   return taken;
 }

@@ -11,7 +11,7 @@ import { decodeCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
 
 /**
- * Builds the audit record of a journalled command. Refusals, retries and changes without effect have none.
+ * Builds the audit record of a journalled command. Rejections, retries and changes without effect have none.
  * @param kinds skips most of the work for other kinds; undefined: all kinds that concern a sequence
  */
 export function auditRecord(

@@ -27,7 +27,7 @@ export function encodeCommand(command: Command, writer?: BinaryWriter): Uint8Arr
   return CommandBytes.encode({ provenance, body }, writer).finish();
 }
 
-/** @throws InvariantViolation for bytes that are no command; these never get into a log. */
+/** @throws InvariantViolation for bytes that aren't a command; these never get into a log. */
 export function decodeCommand(bytes: Uint8Array): Command {
   const { provenance, body } = CommandBytes.decode(bytes);
   invariant(body !== undefined, "unknown command type");

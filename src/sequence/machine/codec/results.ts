@@ -52,7 +52,7 @@ export function outcomeOf(
   return kind.fromRecord(value, command, place, history);
 }
 
-/** A refusal's message as the journal and other machines store it. */
-export function storedText(refusal: Refused, rules: Rules): string {
-  return rules.messageIds ? encodeMessage(messageOf(refusal)) : frozenSentence(refusal, rules);
+/** A rejection's message as the journal and other machines store it. */
+export function storedText(rejection: Refused, rules: Rules): string {
+  return rules.messageIds ? encodeMessage(messageOf(rejection)) : frozenSentence(rejection, rules);
 }

@@ -53,7 +53,7 @@ const PLAIN = /^[A-Za-z0-9._=~-]*$/;
 const PART_LENGTH_MAX = 120;
 const WIDTH = 16;
 
-export type SeriesPlace = Pick<Series, "prefix" | "period" | "scopeKey">;
+export type SeriesRef = Pick<Series, "prefix" | "period" | "scopeKey">;
 
 export function definitionKey(prefix: string): string {
   return `m1/d/${sortKey(prefix)}`;
@@ -65,7 +65,7 @@ export function definitionKey(prefix: string): string {
  */
 export function definitionRange(after: string, start = "", pattern?: string): RowRange {
   const { gte, lt } = tenantRange("m1/d", pattern);
-  // "!" sorts before everything that a prefix may go on with, "~" after it.
+  // "!" sorts before everything that a prefix may continue with, "~" after it.
   const first = [gte, definitionKey(start), after === "" ? gte : `${definitionKey(after)}!`].sort().at(-1) ?? gte;
   const end = start === "" ? lt : ([lt, `${definitionKey(start)}~`].sort()[0] ?? lt);
   return { gte: first, lt: [first, end].sort()[1] ?? end };
@@ -116,7 +116,7 @@ export function prefixOfKey(key: string): string {
   return key.slice("m1/d/".length).replace("~", "");
 }
 
-export function seriesKey(series: SeriesPlace): string {
+export function seriesKey(series: SeriesRef): string {
   return `m1/s/${seriesPath(series)}`;
 }
 
@@ -126,7 +126,7 @@ export function seriesRange(prefix: string): RowRange {
   return { gte: `m1/s/${prefix}/`, lt: `m1/s/${prefix}0` };
 }
 
-export function endedEpochKey(series: SeriesPlace, epoch: number): string {
+export function endedEpochKey(series: SeriesRef, epoch: number): string {
   return `m1/z/${seriesPath(series)}/${fixed(epoch)}`;
 }
 
@@ -139,7 +139,7 @@ export function segmentKey(series: Series): string {
 }
 
 /** The finished runs of all epochs of a series, oldest first. */
-export function runsRange(series: SeriesPlace): RowRange {
+export function runsRange(series: SeriesRef): RowRange {
   return { gte: `m1/g/${seriesPath(series)}/`, lt: `m1/g/${seriesPath(series)}0` };
 }
 
@@ -148,12 +148,12 @@ export function slotKey(series: Series, first: number): string {
 }
 
 /** The slot rows of all epochs of a series, oldest first. */
-export function slotRange(series: SeriesPlace): RowRange {
+export function slotRange(series: SeriesRef): RowRange {
   return { gte: `m1/i/${seriesPath(series)}/`, lt: `m1/i/${seriesPath(series)}0` };
 }
 
 /** The slot rows of earlier epochs and, with a counter, those of this epoch that start at or before it. */
-export function slotRangeUpTo(series: SeriesPlace, epoch: number, counter?: number): RowRange {
+export function slotRangeUpTo(series: SeriesRef, epoch: number, counter?: number): RowRange {
   const { gte } = slotRange(series);
   return { gte, lt: `${gte}${fixed(epoch)}/${counter === undefined ? "" : `${fixed(counter)}!`}` };
 }
@@ -183,7 +183,7 @@ export function fillsKey(series: Series): string {
 }
 
 /** The fills of all epochs of a series, oldest first. */
-export function fillsRange(series: SeriesPlace): RowRange {
+export function fillsRange(series: SeriesRef): RowRange {
   return { gte: `m1/f/${seriesPath(series)}/`, lt: `m1/f/${seriesPath(series)}0` };
 }
 
@@ -196,12 +196,12 @@ export function filledSlotKey(series: Series, first: number): string {
 }
 
 /** The rows of filled slots of all epochs of a series, oldest first. */
-export function filledSlotRange(series: SeriesPlace): RowRange {
+export function filledSlotRange(series: SeriesRef): RowRange {
   return { gte: `m1/j/${seriesPath(series)}/`, lt: `m1/j/${seriesPath(series)}0` };
 }
 
 /** Rows of filled slots of one epoch that begin no later than the counter. */
-export function filledSlotRangeUpTo(series: SeriesPlace, epoch: number, counter: number): RowRange {
+export function filledSlotRangeUpTo(series: SeriesRef, epoch: number, counter: number): RowRange {
   const gte = `${filledSlotRange(series).gte}${fixed(epoch)}/`;
   return { gte, lt: `${gte}${fixed(counter)}!` };
 }
@@ -211,7 +211,7 @@ export function marksKey(series: Series, first: number): string {
 }
 
 /** Rows of marks of one epoch that begin no later than the counter. */
-export function marksRangeUpTo(series: SeriesPlace, epoch: number, counter: number): RowRange {
+export function marksRangeUpTo(series: SeriesRef, epoch: number, counter: number): RowRange {
   const gte = `m1/e/${seriesPath(series)}/${fixed(epoch)}/`;
   return { gte, lt: `${gte}${fixed(counter)}!` };
 }
@@ -302,7 +302,7 @@ export function auditIndexOf(key: string): number {
   return Number(key.slice(-WIDTH));
 }
 
-function seriesPath({ prefix, period, scopeKey }: SeriesPlace): string {
+function seriesPath({ prefix, period, scopeKey }: SeriesRef): string {
   return `${prefix}/${period}/${escapePart(scopeKey)}`;
 }
 

@@ -69,7 +69,7 @@ export function decodeFormat(bytes: Uint8Array): NumberFormat {
 }
 
 export function encodeLedger(ledger: Ledger, writer?: BinaryWriter): Uint8Array {
-  // Encoding only reads.
+  // The cast is safe, because encoding doesn't modify it.
   return StoredLedger.encode(ledger as Ledger & { pastForms: FormUse[] }, writer).finish();
 }
 
@@ -203,8 +203,8 @@ export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
   const { hours, counts, hour, olderKeysEnd, lanelessKeysEnd } = StoredKeyUsage.decode(bytes);
   const buckets = new Map<number, number>();
   let total = 0;
-  for (const [place, bucket] of hours.entries()) {
-    const count = counts[place];
+  for (const [index, bucket] of hours.entries()) {
+    const count = counts[index];
     invariant(count !== undefined, "stored key usage must have a count for every hour");
     buckets.set(bucket, count);
     total += count;

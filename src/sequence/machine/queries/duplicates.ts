@@ -4,10 +4,10 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { RepeatedNumber } from "../../slot-query.js";
 import type { NumberRange, Series } from "../../state/series.js";
 import type { Pause } from "../audit/reader.js";
-import { epochOfFills, epochOfRow, fillsRange, runsRange, type SeriesPlace } from "../codec/row-keys.js";
+import { epochOfFills, epochOfRow, fillsRange, runsRange, type SeriesRef } from "../codec/row-keys.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 
-/** The most slots of a series that are checked individually. */
+/** The maximum number of slots of a series that are checked individually. */
 const SLOTS_MAX = 200;
 const ROWS_PER_SCAN = 100;
 
@@ -48,9 +48,9 @@ export class RepeatedNumberSearch {
         if (checked.size === SLOTS_MAX) return found(true);
         checked.add(counter);
         await pause();
-        const lives = await this.#search.numbersAt(slotLives, prefix, { period, scopeKey, counter }, steadyTime);
+        const uses = await this.#search.numbersAt(slotLives, prefix, { period, scopeKey, counter }, steadyTime);
         const held = new Set<string>();
-        const again = lives.find(({ fullNumber, state }) => {
+        const again = uses.find(({ fullNumber, state }) => {
           if (held.has(fullNumber)) return true;
           if (state !== "released") held.add(fullNumber);
           return false;
@@ -85,7 +85,7 @@ interface Run extends NumberRange {
  * Lists the runs and fills of all epochs of a series, by their first counter. The caller has flushed the state.
  * @param current the series as it is now, whose open run has no row yet
  */
-export async function allRuns(state: StateStore, place: SeriesPlace, pause: Pause, current: Series | undefined) {
+export async function allRuns(state: StateStore, place: SeriesRef, pause: Pause, current: Series | undefined) {
   const runs: (Run & { readonly epoch: number; readonly isFill?: true })[] = [];
   const open = current?.segment && { ...current.segment, epoch: current.epoch };
   for await (const { key, value } of eachRow(state, { ...runsRange(place), limit: ROWS_PER_SCAN }, pause)) {
@@ -97,5 +97,5 @@ export async function allRuns(state: StateStore, place: SeriesPlace, pause: Paus
   // The open run may have been sealed meanwhile.
   if (open !== undefined && !runs.some(({ first, epoch }) => first === open.first && epoch === open.epoch))
     runs.push(open);
-  return runs.sort((one, other) => one.first - other.first);
+  return runs.sort((a, b) => a.first - b.first);
 }

@@ -5,7 +5,7 @@ import { declaresUnused } from "../../definition-checks/profiles.js";
 import type { FoundNumber } from "../../query.js";
 import type {
   Gap,
-  GapPlace,
+  GapPosition,
   GapsAnswer,
   GapsQuery,
   SeriesCount,
@@ -24,7 +24,7 @@ import type { SequenceMachine } from "../sequence-machine.js";
 import { eachPrefix } from "../tables/documents.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
-import type { SlotHistory, SlotLife } from "./slot-history.js";
+import type { SlotHistory, SlotUse } from "./slot-history.js";
 
 const ROWS_PER_SCAN = 100;
 /** Limits a search by counter: a daily sequence has a number 1 for every day. */
@@ -104,14 +104,14 @@ export class GapScan {
       changes: passing === undefined ? [] : [passing],
     };
     if (mark === undefined && !isDeclared) return unwritten;
-    const life = await (mark === undefined ? this.#importAfter(series, first) : this.lifeOf(series, first));
-    if (life === undefined) return unwritten;
-    const render = this.#machine.history.renderers.renderer(life.definition, life.date, life.scope);
+    const use = await (mark === undefined ? this.#importAfter(series, first) : this.latestUse(series, first));
+    if (use === undefined) return unwritten;
+    const render = this.#machine.history.renderers.renderer(use.definition, use.date, use.scope);
     return {
       ...unwritten,
       numbers: { first: render(first), last: render(last) },
-      ...(mark !== undefined && { draw: life.draw, changes: life.changes }),
-      ...(isDeclared && life.draw.kind === "takenOver" && { listedOn: life.date }),
+      ...(mark !== undefined && { draw: use.draw, changes: use.changes }),
+      ...(isDeclared && use.draw.kind === "takenOver" && { listedOn: use.date }),
     };
   }
 
@@ -120,15 +120,17 @@ export class GapScan {
     return sequence !== undefined && declaresUnused(sequence.definition);
   }
 
-  async lifeOf({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotLife | undefined> {
-    return (await this.#lives.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
+  async latestUse({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotUse | undefined> {
+    return (await this.#lives.of(prefix, { period, scopeKey, counter })).findLast(
+      (candidate) => candidate.epoch === epoch,
+    );
   }
 
-  /** The imported number that ends a gap. Slots before the series' first number are no gap of a list. */
-  async #importAfter(series: Series, skipped: number): Promise<SlotLife | undefined> {
+  /** The imported number that ends a gap. Slots before the series' first number aren't a gap in a list. */
+  async #importAfter(series: Series, skipped: number): Promise<SlotUse | undefined> {
     const [first, next] = [0, skipped].map((counter) => runFrom(this.#machine.tables, series, counter)?.first);
-    const life = next === undefined || next === first ? undefined : await this.lifeOf(series, next);
-    return life?.draw.kind === "takenOver" ? life : undefined;
+    const use = next === undefined || next === first ? undefined : await this.latestUse(series, next);
+    return use?.draw.kind === "takenOver" ? use : undefined;
   }
 
   /** Counts each series' slots by state, and checks that every slot has exactly one. */
@@ -156,7 +158,7 @@ export class GapScan {
       // One lookup finds the numbers of all epochs.
       if (counter > series.current || recent.some((other) => seriesKey(other) === seriesKey(series))) continue;
       recent.push(series);
-      recent.sort((one, other) => other.lastIndex - one.lastIndex).splice(SAME_COUNTER_MAX);
+      recent.sort((a, b) => b.lastIndex - a.lastIndex).splice(SAME_COUNTER_MAX);
     }
     const found: FoundNumber[] = [];
     for (const { prefix: owner, period, scopeKey } of recent) {
@@ -167,10 +169,10 @@ export class GapScan {
   }
 
   async *#seriesBehind({ prefix, after }: Pick<ValidationQuery, "prefix" | "after">): AsyncGenerator<Series> {
-    for await (const one of eachPrefix(this.#state, this.#machine.tables, prefix, this.#pause)) {
-      if (after !== undefined && sortKey(one) < sortKey(after.prefix)) continue;
-      const from = one === after?.prefix ? after : undefined;
-      for await (const series of this.seriesOf(one, from)) {
+    for await (const item of eachPrefix(this.#state, this.#machine.tables, prefix, this.#pause)) {
+      if (after !== undefined && sortKey(item) < sortKey(after.prefix)) continue;
+      const from = item === after?.prefix ? after : undefined;
+      for await (const series of this.seriesOf(item, from)) {
         if (from?.period !== series.period || from.scopeKey !== series.scopeKey) yield series;
       }
     }
@@ -195,7 +197,7 @@ export class GapScan {
   /** Yields the valid epochs of a sequence's series in key order, starting with `after`. */
   async *seriesOf(
     prefix: string,
-    after: (Pick<GapPlace, "period" | "scopeKey"> & { readonly epoch?: number }) | undefined,
+    after: (Pick<GapPosition, "period" | "scopeKey"> & { readonly epoch?: number }) | undefined,
   ): AsyncGenerator<Series> {
     const { tables } = this.#machine;
     // Frequently changed state only becomes rows when it is flushed.
@@ -283,8 +285,8 @@ export class GapScan {
     if (step === 1 || ![...partsWithin(skipped, { first, last: last + step - 1 })].some(isOffStep)) return yield fill;
     const { prefix, period, scopeKey, epoch } = series;
     for (let counter = within(fill, { first, last: from })?.last ?? first; counter <= last; ) {
-      const lives = await this.#lives.of(prefix, { period, scopeKey, counter });
-      const ranges = lives.find((life) => life.epoch === epoch)?.draw.ranges;
+      const uses = await this.#lives.of(prefix, { period, scopeKey, counter });
+      const ranges = uses.find((use) => use.epoch === epoch)?.draw.ranges;
       const end = ranges?.find((range) => range.first <= counter && counter <= range.last)?.last ?? last;
       yield { first: counter, last: end };
       counter = end + step;
@@ -301,7 +303,7 @@ export class GapScan {
     const isBelowRuns = before === undefined && series.hasFills && series.segment !== undefined;
     const last = isBelowRuns ? hole.last : reached;
     if (Math.max(from, hole.first) > last) return;
-    const passed = await this.#lives.passedBy(series, { ...hole, last });
+    const passed = await this.#lives.skippedIn(series, { ...hole, last });
     if (passed.length === 0 && (await this.#lives.isOlder(series.prefix))) {
       const skipped = skippedBefore(next, before ?? this.#start(series));
       if (skipped !== undefined) yield* skippedFrom(skipped, from);
@@ -384,7 +386,7 @@ function repeatedText({ numbers, mayBeMore }: RepeatedNumbers): string {
 }
 
 /** The counter at which a page begins in this series. */
-export function counterAfter(after: GapPlace | undefined, { period, scopeKey, epoch }: Series): number {
+export function counterAfter(after: GapPosition | undefined, { period, scopeKey, epoch }: Series): number {
   return after?.period === period && after.scopeKey === scopeKey && after.epoch === epoch ? after.counter + 1 : 0;
 }
 
@@ -401,8 +403,8 @@ function* skippedFrom({ first, last, step }: SlotRange, from: number, passing?: 
 }
 
 function* partsWithin(stretches: readonly Stretch[], bounds: NumberRange): Generator<Stretch> {
-  for (let place = indexFrom(stretches, bounds.first); ; place++) {
-    const stretch = stretches[place];
+  for (let index = indexFrom(stretches, bounds.first); ; index++) {
+    const stretch = stretches[index];
     if (stretch === undefined || stretch.first > bounds.last) return;
     const part = within(stretch, bounds);
     if (part !== undefined) yield { ...stretch, ...part };

@@ -7,7 +7,7 @@ import type { SlotState } from "../../state/slot-states.js";
 import { ANY, isOneSequence, selects, tenantOf } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { documentDate, SlotHistory, type SlotLife } from "./slot-history.js";
+import { documentDate, SlotHistory, type SlotUse } from "./slot-history.js";
 
 /** A deleted sequence doesn't record which versions issued numbers, so the last ones are tried. */
 const FORMER_VERSIONS_MAX = 100;
@@ -30,7 +30,7 @@ export class NumberSearch {
   readonly #state: StateStore;
   readonly #pause: Pause;
   /** Settles when the previous search has ended or failed. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   /** Concurrent lookups in known sequences share what they read. */
   #looking = 0;
   #shared: SlotHistory | undefined;
@@ -45,11 +45,11 @@ export class NumberSearch {
   find(query: NumberQuery, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
     if (isOneSequence(query.prefix))
       return this.#look(pause, (lives) => this.#find(query, steadyTime, { lives, pause }));
-    // Skip the search if the caller has left by its turn.
-    const found = this.#turn
+    // Skip the search if the caller has disconnected in the meantime.
+    const found = this.#queue
       .then(pause)
       .then(() => this.#find(query, steadyTime, { lives: new SlotHistory(this.#state, this.#machine, pause), pause }));
-    this.#turn = found.catch(() => undefined);
+    this.#queue = found.catch(() => undefined);
     return found;
   }
 
@@ -60,7 +60,7 @@ export class NumberSearch {
     steadyTime: number,
     pause: Pause,
   ): Promise<readonly FoundNumber[]> {
-    return this.#look(pause, (lives) => this.numbersAt(lives, prefix, slot, steadyTime, drawsMost));
+    return this.#look(pause, (uses) => this.numbersAt(uses, prefix, slot, steadyTime, drawsMost));
   }
 
   async #look(pause: Pause, look: (lives: SlotHistory) => Promise<readonly FoundNumber[]>) {
@@ -83,9 +83,9 @@ export class NumberSearch {
     const numbers: FoundNumber[] = [];
     // Numbers are stored in NFC, except those from before texts were normalized.
     for (const text of new Set([fullNumber, fullNumber.normalize("NFC")])) {
-      for (const one of await this.#writers(text, prefix, pause)) {
+      for (const item of await this.#writers(text, prefix, pause)) {
         if (numbers.length >= FOUND_MAX) return numbers;
-        numbers.push(...(await this.#findIn(lives, { prefix: one, fullNumber: text, drawsMost }, steadyTime)));
+        numbers.push(...(await this.#findIn(lives, { prefix: item, fullNumber: text, drawsMost }, steadyTime)));
         await pause();
       }
     }
@@ -96,20 +96,22 @@ export class NumberSearch {
   async #writers(text: string, pattern: string | undefined, pause: Pause): Promise<readonly string[]> {
     const among = (tenant: string) => this.#machine.knownNumbers.of(tenant).writersOf(text, pause);
     if (pattern === undefined) return [...(await among("")), ...(await among(ANY))];
-    return isOneSequence(pattern) ? [pattern] : (await among(tenantOf(pattern))).filter((one) => selects(pattern, one));
+    return isOneSequence(pattern)
+      ? [pattern]
+      : (await among(tenantOf(pattern))).filter((candidate) => selects(pattern, candidate));
   }
 
   async #findIn(
-    lives: SlotHistory,
+    uses: SlotHistory,
     { prefix, fullNumber, drawsMost }: { prefix: string; fullNumber: string; drawsMost: number | undefined },
     steadyTime: number,
   ): Promise<readonly FoundNumber[]> {
     const found = new Map<string, FoundNumber>();
     for (const slot of this.#slots(prefix, fullNumber)) {
-      let numbers = await this.numbersAt(lives, prefix, slot, steadyTime, drawsMost);
+      let numbers = await this.numbersAt(uses, prefix, slot, steadyTime, drawsMost);
       // After a change of format, the newest draws may have another text, and hide an older one that matches.
       const isOther = numbers.some((number) => number.fullNumber !== fullNumber);
-      if (isOther && drawsMost !== undefined) numbers = await this.numbersAt(lives, prefix, slot, steadyTime);
+      if (isOther && drawsMost !== undefined) numbers = await this.numbersAt(uses, prefix, slot, steadyTime);
       for (const number of numbers) {
         if (number.fullNumber === fullNumber) found.set(number.draw.messageId, number);
       }
@@ -118,26 +120,26 @@ export class NumberSearch {
   }
 
   async numbersAt(
-    slotLives: SlotHistory,
+    history: SlotHistory,
     prefix: string,
     slot: NumberSlot,
     steadyTime: number,
     drawsMost?: number,
   ): Promise<readonly FoundNumber[]> {
     const { counter } = slot;
-    const lives = await slotLives.of(prefix, slot, drawsMost);
+    const uses = await history.of(prefix, slot, drawsMost);
     const series = this.#machine.tables.series(prefix, slot.period, slot.scopeKey);
-    return lives.map((life, place) => {
-      const { definition, date, scope, draw, changes } = life;
-      const next = lives[place + 1];
-      const isOver = next !== undefined && next.epoch === life.epoch;
+    return uses.map((use, index) => {
+      const { definition, date, scope, draw, changes } = use;
+      const next = uses[index + 1];
+      const isOver = next !== undefined && next.epoch === use.epoch;
       return {
         fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
         ...slot,
-        state: isOver ? "released" : stateOf(life, steadyTime),
-        date: documentDate(life),
-        isCurrent: !isOver && series !== undefined && life.epoch >= series.epoch - series.keptEpochs,
-        ...(life.epoch < (series?.forcedEpoch ?? 0) && { precedesForce: true as const }),
+        state: isOver ? "released" : stateOf(use, steadyTime),
+        date: documentDate(use),
+        isCurrent: !isOver && series !== undefined && use.epoch >= series.epoch - series.keptEpochs,
+        ...(use.epoch < (series?.forcedEpoch ?? 0) && { precedesForce: true as const }),
         draw,
         changes,
       };
@@ -159,7 +161,7 @@ export class NumberSearch {
 }
 
 /** @param steadyTime decides whether a reservation has expired */
-function stateOf({ draw, changes, freeAt }: SlotLife, steadyTime: number): SlotState {
+function stateOf({ draw, changes, freeAt }: SlotUse, steadyTime: number): SlotState {
   const { kind } = changes.findLast((change) => change.kind !== "dateCorrected") ?? draw;
   if (kind === "reserved") return freeAt <= steadyTime ? "released" : "reserved";
   return STATES[kind] ?? "issued";

@@ -14,7 +14,7 @@ import { newSeries, type Series } from "../../state/series.js";
 import { indexFrom, within } from "../../state/slot-ranges.js";
 import { MonthIndex } from "../audit/month-index.js";
 import type { Pause, ReadingNode } from "../audit/reader.js";
-import { type SeriesPlace, seriesKey } from "../codec/row-keys.js";
+import { type SeriesRef, seriesKey } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { allRuns } from "./duplicates.js";
@@ -26,7 +26,7 @@ export class PeriodQueries {
   readonly #machine: SequenceMachine;
   readonly #index: MonthIndex;
   /** Settles when the previous report has ended: one is built at a time. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
     this.#state = state;
@@ -40,14 +40,14 @@ export class PeriodQueries {
     const changed = this.#calendarChanges(definition);
     const records: ExportedRecord[] = [];
     if (changed.length > 1) await this.#index.read(prefix, {}, (read) => records.push(...read), pause);
-    const calendars = changed.map((one) => {
+    const calendars = changed.map((item) => {
       const isStart = ({ kind, version }: ExportedRecord) =>
-        (kind === "configured" && version === one.version) || (kind === "deleted" && version === one.version - 1);
-      return toCalendar(one, String(records.find(isStart)?.["message_id"] ?? "0-0"));
+        (kind === "configured" && version === item.version) || (kind === "deleted" && version === item.version - 1);
+      return toCalendar(item, String(records.find(isStart)?.["message_id"] ?? "0-0"));
     });
     // A closed fiscal year keeps its days when the start of the year changes.
     const closing = records.findLast(
-      (one) => one["kind"] === "periodClosed" && one["period"] === period && one["mode"] !== "open",
+      (record) => record["kind"] === "periodClosed" && record["period"] === period && record["mode"] !== "open",
     );
     const [first, last] = ["first_day", "last_day"].map((field) => closing && readDay(closing, field));
     const isClosed = first !== undefined && last !== undefined && closingIn(closings, { first, last }) !== undefined;
@@ -61,16 +61,16 @@ export class PeriodQueries {
 
   /** The first version of the definition, and each one that changed its calendar. */
   #calendarChanges({ prefix, version }: Definition): readonly Definition[] {
-    const versions = Array.from({ length: version }, (_, place) =>
-      this.#machine.tables.definitionVersion(prefix, place + 1),
+    const versions = Array.from({ length: version }, (_, index) =>
+      this.#machine.tables.definitionVersion(prefix, index + 1),
     );
-    const texts = versions.map((one) => JSON.stringify(toCalendar(one, "")));
-    return versions.filter((_, place) => texts[place] !== texts[place - 1]);
+    const texts = versions.map((version) => JSON.stringify(toCalendar(version, "")));
+    return versions.filter((_, index) => texts[index] !== texts[index - 1]);
   }
 
   report(sequence: Sequence, query: PeriodReportQuery, pause: Pause): Promise<PeriodReportAnswer> {
-    const report = this.#turn.then(pause).then(() => this.#report(sequence, query, pause));
-    this.#turn = report.catch(() => undefined);
+    const report = this.#queue.then(pause).then(() => this.#report(sequence, query, pause));
+    this.#queue = report.catch(() => undefined);
     return report;
   }
 
@@ -130,12 +130,14 @@ export class PeriodQueries {
     };
     return {
       number: async ({ period, scope_key: scopeKey, epoch }, counter) => {
-        const life = (await history.of(prefix, { period, scopeKey, counter })).findLast((one) => one.epoch === epoch);
-        if (life === undefined) return undefined;
+        const use = (await history.of(prefix, { period, scopeKey, counter })).findLast(
+          (candidate) => candidate.epoch === epoch,
+        );
+        if (use === undefined) return undefined;
         return {
-          day: daysFromCivil(documentDate(life)),
-          documentRef: [life.draw, ...life.changes].findLast(({ documentRef }) => documentRef)?.documentRef ?? "",
-          write: (one, date = life.date) => renderers.renderer(life.definition, date, life.scope)(one),
+          day: daysFromCivil(documentDate(use)),
+          documentRef: [use.draw, ...use.changes].findLast(({ documentRef }) => documentRef)?.documentRef ?? "",
+          write: (one, date = use.date) => renderers.renderer(use.definition, date, use.scope)(one),
         };
       },
       runs: runsOf,
@@ -145,10 +147,10 @@ export class PeriodQueries {
         // A skip is indexed by its first slot, which may lie before numbers that imports have filled in since.
         const counted = (await runsOf({ period, scope_key: scopeKey, epoch })).filter(({ isFill }) => isFill !== true);
         const first = (counted[indexFrom(counted, range.first) - 1]?.last ?? -1) + 1;
-        const passed = await history.passedBy(newSeries(prefix, period, scopeKey, epoch), { first, last: range.last });
-        const inRange = passed.flatMap((one) => {
-          const slots = within(one, range);
-          return slots === undefined ? [] : [{ ...slots, record: one.record }];
+        const passed = await history.skippedIn(newSeries(prefix, period, scopeKey, epoch), { first, last: range.last });
+        const inRange = passed.flatMap((item) => {
+          const slots = within(item, range);
+          return slots === undefined ? [] : [{ ...slots, record: item.record }];
         });
         return inRange.map(({ record: { kind, messageId, time, documentDate: date }, ...slots }) => {
           const record = { kind, period, message_id: messageId, time: instantText(time), document_date: date };
@@ -160,7 +162,7 @@ export class PeriodQueries {
 }
 
 /** Unlike the tables, this also finds the series of a deleted sequence. */
-function storedSeries(state: StateStore, place: SeriesPlace): Series | undefined {
+function storedSeries(state: StateStore, place: SeriesRef): Series | undefined {
   const key = seriesKey(place);
   const value = state.get(key);
   return value && seriesOfRow({ key, value });

@@ -4,7 +4,7 @@ import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { pendingSkip } from "../../commands/restore.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
-import { isClosedForGood } from "../../definition/closed-periods.js";
+import { isHardClosed } from "../../definition/closed-periods.js";
 import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
@@ -57,7 +57,7 @@ import { SlotHistory } from "./slot-history.js";
 import { TextChecks } from "./text-checks.js";
 
 /** The current state of a series, for a status or a preview. */
-interface Standing {
+interface SeriesStatus {
   readonly sequence: Sequence;
   readonly date: CivilDate;
   readonly period: string;
@@ -339,7 +339,7 @@ export class SequenceQueries {
     };
   }
 
-  #standing(sequence: Sequence, asked: ScopeValues, now: number, rules: Rules, tables = this.#tables): Standing {
+  #standing(sequence: Sequence, asked: ScopeValues, now: number, rules: Rules, tables = this.#tables): SeriesStatus {
     const { definition } = sequence;
     const date = localDate(now, definition.zoneTransitions);
     const period = periodOf(date, definition);
@@ -355,7 +355,7 @@ export class SequenceQueries {
     return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, rules) };
   }
 
-  #status(standing: Standing, steadyTime: number): QueryAnswer {
+  #status(standing: SeriesStatus, steadyTime: number): QueryAnswer {
     const { sequence, period, series, floor, next } = standing;
     const { definition, ledger } = sequence;
     return {
@@ -372,21 +372,21 @@ export class SequenceQueries {
     };
   }
 
-  #preview(standing: Standing, count: number, steadyTime: number): QueryAnswer {
+  #preview(standing: SeriesStatus, count: number, steadyTime: number): QueryAnswer {
     return { kind: "preview", fullNumbers: this.#write(standing, count, steadyTime), period: standing.period };
   }
 
-  /** Formats up to `count` next numbers, in the order of single draws; none if a draw would be refused. */
-  #write(standing: Standing, count: number, steadyTime: number, tables = this.#tables): string[] {
+  /** Formats up to `count` next numbers, in the order of single draws; none if a draw would be rejected. */
+  #write(standing: SeriesStatus, count: number, steadyTime: number, tables = this.#tables): string[] {
     const { sequence, date, scope, next } = standing;
     const { definition, template } = sequence;
-    const refusal = dateProblem(definition, template, date) ?? scopeProblem(template, scope);
-    if (refusal !== undefined || isShut(sequence, date)) return [];
+    const rejection = dateProblem(definition, template, date) ?? scopeProblem(template, scope);
+    if (rejection !== undefined || rejectsDraws(sequence, date)) return [];
     const { step } = definition;
     const released = releasedNumbers(tables, standing, count, steadyTime);
     const left = count - released.length;
     const length = next === undefined ? 0 : Math.min(left, roomFrom(definition, next));
-    const fresh = Array.from({ length }, (_, place) => (next ?? 0) + place * step);
+    const fresh = Array.from({ length }, (_, index) => (next ?? 0) + index * step);
     return [...released, ...fresh].map(this.#renderers.renderer(definition, date, scope));
   }
 
@@ -403,16 +403,16 @@ export class SequenceQueries {
 }
 
 /** Whether no number can be drawn for this date, whatever the format. */
-function isShut({ definition, closings }: Sequence, date: CivilDate): boolean {
+function rejectsDraws({ definition, closings }: Sequence, date: CivilDate): boolean {
   const day = daysFromCivil(date);
-  const isClosed = isClosedForGood(closings, { first: day, last: day });
+  const isClosed = isHardClosed(closings, { first: day, last: day });
   return !definition.isActive || isClosed || validityProblem(definition, date) !== undefined;
 }
 
 /** Released numbers, which are drawn before new ones. */
 function releasedNumbers(
   tables: SequenceTables,
-  { sequence: { definition }, series, limits }: Standing,
+  { sequence: { definition }, series, limits }: SeriesStatus,
   count: number,
   steadyTime: number,
 ): readonly number[] {
@@ -420,7 +420,7 @@ function releasedNumbers(
   const { step } = definition;
   const { ranges = [] } = lowestFree(tables, series, { count, step, steadyTime, limits }) ?? {};
   return ranges.flatMap(({ first, last }) =>
-    Array.from({ length: (last - first) / step + 1 }, (_, place) => first + place * step),
+    Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
   );
 }
 
@@ -479,7 +479,7 @@ class UnconfirmedScan {
   }
 
   async #wasDrawnBefore(series: Series, { last, mark }: Stretch, time: number): Promise<boolean> {
-    const draw = mark === undefined ? (await this.#scan.lifeOf(series, last))?.draw : undefined;
+    const draw = mark === undefined ? (await this.#scan.latestUse(series, last))?.draw : undefined;
     // If the clock was set back, earlier draws can have later times.
     return draw?.kind === "drawn" && draw.time + this.#setBackMs < time;
   }
@@ -487,12 +487,12 @@ class UnconfirmedScan {
   /** The slots at the start of a stretch that one command drew. */
   async #drawAt(series: Series, { first, last: end, step, state }: Stretch): Promise<Gap> {
     const { period, scopeKey, epoch } = series;
-    const life = await this.#scan.lifeOf(series, first);
-    const range = life?.draw.ranges?.find((one) => one.first <= first && first <= one.last);
+    const use = await this.#scan.latestUse(series, first);
+    const range = use?.draw.ranges?.find((range) => range.first <= first && first <= range.last);
     const last = Math.min(end, range?.last ?? first);
-    const render = life && this.#renderers.renderer(life.definition, life.date, life.scope);
+    const render = use && this.#renderers.renderer(use.definition, use.date, use.scope);
     const numbers = render && { first: render(first), last: render(last) };
     const slots = { period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-    return { ...slots, numbers, draw: life?.draw, changes: life?.changes ?? [] };
+    return { ...slots, numbers, draw: use?.draw, changes: use?.changes ?? [] };
   }
 }

@@ -7,7 +7,7 @@ import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import type { AuditRecord } from "../../query.js";
 import type { NumberRange } from "../../result.js";
-import type { ChangePlace, LastChange } from "../../slots/slots.js";
+import type { ChangePosition, LastChange } from "../../slots/slots.js";
 import type { SlotRange } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
 import { auditRecord } from "../audit/record.js";
@@ -19,14 +19,14 @@ import type { SequenceMachine } from "../sequence-machine.js";
 export interface SlotEvent {
   readonly record: AuditRecord;
   /** The numbers that the command drew. */
-  readonly taking: Taking | undefined;
+  readonly taking: DrawnNumbers | undefined;
   /** The previous change of each slot that the command didn't draw for the first time. */
   readonly earlier: readonly LastChange[];
   /** The slots that the command skipped. */
   readonly skipped: SlotRange | undefined;
 }
 
-export interface Taking {
+export interface DrawnNumbers {
   readonly epoch: number;
   readonly definition: Definition;
   readonly date: CivilDate;
@@ -99,7 +99,7 @@ export class SlotEvents {
     return machine === this.#machine.id && record.length > 0 && prefixOfCommand(payload) === prefix;
   }
 
-  async at({ index, ordinal }: ChangePlace): Promise<SlotEvent | undefined> {
+  async at({ index, ordinal }: ChangePosition): Promise<SlotEvent | undefined> {
     const read = this.#read(index);
     const command = read?.entry.commands[ordinal];
     return read && command && this.#eventOf(read, command);
@@ -145,7 +145,7 @@ export class SlotEvents {
     if (audited === undefined) return undefined;
     const place: CommandPlace = { index: entry.index, ordinal, time: entry.time };
     const outcome = this.#machine.outcomeOf(payload, record, place);
-    const taking = takingOf(outcome);
+    const taking = drawnNumbers(outcome);
     const earlier = taking?.reused ?? ("earlier" in outcome ? outcome.earlier : []);
     return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome) };
   }
@@ -153,7 +153,7 @@ export class SlotEvents {
   #skippedBy(outcome: CommandResult): SlotRange | undefined {
     if (!("skipped" in outcome) || outcome.skipped === undefined) return undefined;
     const { skipped, prefix } = outcome;
-    if (outcome.kind !== "reset") return { ...skipped, step: takingOf(outcome)?.definition.step ?? 1 };
+    if (outcome.kind !== "reset") return { ...skipped, step: drawnNumbers(outcome)?.definition.step ?? 1 };
     const { version = 0 } = outcome;
     // The oldest resets do not say which definition was in force.
     return { ...skipped, step: version === 0 ? 1 : this.#machine.history.definitionVersion(prefix, version).step };
@@ -178,7 +178,7 @@ function rangesNamed(command: JournaledCommand): readonly RangeNamed[] {
   }
 }
 
-function takingOf(outcome: CommandResult): Taking | undefined {
+function drawnNumbers(outcome: CommandResult): DrawnNumbers | undefined {
   switch (outcome.kind) {
     case "drawn":
     case "reserved":

@@ -9,7 +9,7 @@ import { type Rules, rulesAt } from "../../levels.js";
 import type { AuditRecord } from "../../query.js";
 import { compareMessageIds } from "../../report/records.js";
 import type { NumberRange } from "../../result.js";
-import { type ChangePlace, markOf } from "../../slots/slots.js";
+import { type ChangePosition, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
@@ -29,10 +29,10 @@ import {
 } from "../codec/row-keys.js";
 import { decodeMarks } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { type SlotEvent, SlotEvents, type Taking } from "./slot-events.js";
+import { type DrawnNumbers, type SlotEvent, SlotEvents } from "./slot-events.js";
 
 /** One use of a number: its draw, and every change up to its next draw. */
-export interface SlotLife {
+export interface SlotUse {
   readonly epoch: number;
   readonly definition: Definition;
   readonly date: CivilDate;
@@ -45,7 +45,7 @@ export interface SlotLife {
 }
 
 /** Slots that a reset or an import skipped. */
-export interface PassedBy extends SlotRange {
+export interface SkippedSlots extends SlotRange {
   readonly record: AuditRecord;
 }
 
@@ -53,7 +53,7 @@ export interface PassedBy extends SlotRange {
 const EPOCHS_MAX = 100;
 /** Only this many of a number's newest changes are shown. */
 const CHANGES_MAX = 200;
-const BEFORE_ALL: ChangePlace = { index: 0, ordinal: 0 };
+const BEFORE_ALL: ChangePosition = { index: 0, ordinal: 0 };
 const ROWS_PER_SCAN = 100;
 
 /**
@@ -80,18 +80,18 @@ export class SlotHistory {
   }
 
   /**
-   * Lists a slot's lives, oldest first. @param most keeps only this many of the newest @throws StorageFailure when the
+   * Lists a slot's uses, oldest first. @param most keeps only this many of the newest @throws StorageFailure when the
    * state cannot be read
    */
-  async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotLife[]> {
-    const lives: SlotLife[] = [];
+  async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotUse[]> {
+    const uses: SlotUse[] = [];
     for (const index of await this.#entriesOf(prefix, slot)) {
       for (const first of await this.#firstDraws(index, prefix, slot)) {
         const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking.epoch, most);
-        lives.push(...livesOf([first, ...events], freeAt));
+        uses.push(...groupByUse([first, ...events], freeAt));
       }
     }
-    return lives.slice(-most);
+    return uses.slice(-most);
   }
 
   /**
@@ -99,8 +99,8 @@ export class SlotHistory {
    * counters there were jumped over after a change of settings.
    * @param hole begins right after a run, or at 0
    */
-  async passedBy(series: Series, hole: NumberRange): Promise<readonly PassedBy[]> {
-    const passed: PassedBy[] = [];
+  async skippedIn(series: Series, hole: NumberRange): Promise<readonly SkippedSlots[]> {
+    const passed: SkippedSlots[] = [];
     for (const { record, skipped, isOlderReset } of await this.#movesIn(series, hole)) {
       let { first } = hole;
       if (isOlderReset) first = Math.max(first, skipped === undefined ? 0 : keepOtherSteps(passed, skipped, record));
@@ -190,7 +190,7 @@ export class SlotHistory {
       if (filled !== undefined) entries.add(StoredSlotIndex.decode(filled.value).index);
       newest = await this.#lastRow({ gte: fills.gte, lt: upToCounter.gte });
     }
-    return [...entries].sort((one, other) => one - other);
+    return [...entries].sort((a, b) => a - b);
   }
 
   /**
@@ -239,7 +239,7 @@ export class SlotHistory {
     let isFirst = false;
     let draws = 0;
     const isEnough = () => events.length === CHANGES_MAX || draws === drawsMost;
-    for (let place: ChangePlace = mark?.change ?? BEFORE_ALL; place.index > 0 && !isEnough(); ) {
+    for (let place: ChangePosition = mark?.change ?? BEFORE_ALL; place.index > 0 && !isEnough(); ) {
       const event = await this.#entries.at(place);
       if (event === undefined) break;
       events.push(event);
@@ -273,7 +273,7 @@ export class SlotHistory {
  * skipped, but with the step and start of its own time. If those have changed, the earlier slots that are still known stay.
  * @returns the first counter that the command adds
  */
-function keepOtherSteps(passed: PassedBy[], { first, step }: SlotRange, record: AuditRecord): number {
+function keepOtherSteps(passed: SkippedSlots[], { first, step }: SlotRange, record: AuditRecord): number {
   const { oldValue = 0, newValue = 0 } = record;
   const before = passed.at(-1);
   if (before === undefined) return 0;
@@ -285,18 +285,18 @@ function keepOtherSteps(passed: PassedBy[], { first, step }: SlotRange, record: 
 }
 
 /** Removes the slots that a reset goes back over. What is left of a range gets the reset's reason. */
-function undoAbove(passed: PassedBy[], counter: number, reset: AuditRecord): void {
+function undoAbove(passed: SkippedSlots[], counter: number, reset: AuditRecord): void {
   const [cut] = replaceSlots(passed, { first: counter + 1, last: Number.MAX_SAFE_INTEGER }, undefined, () => false);
   const rest = passed.at(-1);
   if (cut !== undefined && rest?.record === cut.record) passed[passed.length - 1] = { ...rest, record: reset };
 }
 
 /** The document's date: the one that the number was drawn for, unless it was corrected. */
-export function documentDate({ date, changes }: SlotLife): CivilDate {
+export function documentDate({ date, changes }: SlotUse): CivilDate {
   return parseCivilDate(changes.findLast(({ kind }) => kind === "dateCorrected")?.documentDate ?? "") ?? date;
 }
 
-function holds({ ranges, definition }: Taking, counter: number): boolean {
+function holds({ ranges, definition }: DrawnNumbers, counter: number): boolean {
   const range = rangeWith(ranges, counter);
   return range !== undefined && (counter - range.first) % definition.step === 0;
 }
@@ -306,19 +306,19 @@ function rangeWith<Range extends NumberRange>(ranges: readonly Range[], counter:
 }
 
 /**
- * Groups events into lives.
+ * Groups events by use.
  * @param events of one slot in one epoch, starting with a draw
- * @param freeAt when the last life's reservation expires
+ * @param freeAt when the last use's reservation expires
  */
-function livesOf(events: readonly SlotEvent[], freeAt: number): SlotLife[] {
-  const lives: (SlotLife & { readonly changes: AuditRecord[] })[] = [];
+function groupByUse(events: readonly SlotEvent[], freeAt: number): SlotUse[] {
+  const uses: (SlotUse & { readonly changes: AuditRecord[] })[] = [];
   for (const { record, taking } of events) {
     if (taking === undefined) {
-      lives.at(-1)?.changes.push(record);
+      uses.at(-1)?.changes.push(record);
       continue;
     }
     const { epoch, definition, date, scope } = taking;
-    lives.push({ epoch, definition, date, scope, draw: record, changes: [], freeAt });
+    uses.push({ epoch, definition, date, scope, draw: record, changes: [], freeAt });
   }
-  return lives;
+  return uses;
 }

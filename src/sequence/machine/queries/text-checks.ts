@@ -4,7 +4,7 @@ import type { CivilDate } from "../../definition/civil-date.js";
 import { civilFromDays, daysFromCivil, parseCivilDate } from "../../definition/civil-date.js";
 import { periodEndDays, periodStartDays } from "../../definition/period.js";
 import { dateText } from "../../definition/template/date-tokens.js";
-import { drawPlace } from "../../draws/select-series.js";
+import { resolveDrawTarget } from "../../draws/select-series.js";
 import { NEWEST_RULES } from "../../levels.js";
 import type { CorrectionAnswer, FoundNumber, OtherText, OtherTextQuery } from "../../query.js";
 import { drawnAfter, drawnBefore } from "../../report/report.js";
@@ -19,11 +19,11 @@ import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { allRuns } from "./duplicates.js";
 import type { NumberSearch } from "./number-search.js";
-import type { SlotLife } from "./slot-history.js";
+import type { SlotUse } from "./slot-history.js";
 import { SlotHistory } from "./slot-history.js";
 
 /** Numbers that are listed or issued together, with what their texts depend on. */
-type Texts = Pick<SlotLife, "definition" | "date" | "scope">;
+type Texts = Pick<SlotUse, "definition" | "date" | "scope">;
 
 /** How many void or released numbers are passed over in search of a neighbour. */
 const NEIGHBOURS_MAX = 100;
@@ -54,7 +54,7 @@ export class TextChecks {
     const listedBySeries = new Map<string, (SlotRange & Texts)[]>();
     for (const [command, { first, count, documentDate, scope: given }] of commands.entries()) {
       const scope = normalizedScope({ scope: given }, NEWEST_RULES);
-      const place = drawPlace(definition, template, { documentDate, scope }, now);
+      const place = resolveDrawTarget(definition, template, { documentDate, scope }, now);
       if ("kind" in place || hasOneText(sequence, place.date)) continue;
       const { period, scopeKey, date } = place;
       const { step } = definition;
@@ -79,12 +79,12 @@ export class TextChecks {
       const run = runFrom(this.#machine.tables, series, next);
       const counter = run && within(listed, { first: Math.max(next, run.first), last: listed.last })?.first;
       if (counter === undefined) break;
-      const [life] = await this.#history.of(prefix, { period, scopeKey, counter }, 1);
-      const isIssued = life?.epoch === epoch;
-      const found = isIssued ? this.#compare(listed, life, counter) : undefined;
+      const [use] = await this.#history.of(prefix, { period, scopeKey, counter }, 1);
+      const isIssued = use?.epoch === epoch;
+      const found = isIssued ? this.#compare(listed, use, counter) : undefined;
       if (found !== undefined) return found;
       // The rest of that draw has the same texts, unless some of it was released and drawn again.
-      const drawn = isIssued && series.pooled + series.endedIndex === 0 ? life.draw.ranges : undefined;
+      const drawn = isIssued && series.pooled + series.endedIndex === 0 ? use.draw.ranges : undefined;
       next = (drawn?.find(({ first, last }) => first <= counter && counter <= last)?.last ?? counter) + 1;
       await this.#pause();
     }
@@ -114,9 +114,9 @@ export class TextChecks {
     const { prefix, epoch, counter } = command;
     const date = parseCivilDate(command.documentDate);
     if (date === undefined) return { textOnDate: undefined, passed: [] };
-    const life = (await this.#history.of(prefix, command)).findLast((other) => other.epoch === epoch);
-    const text = life && this.#text({ ...life, date }, counter);
-    const textOnDate = life && text !== this.#text(life, counter) ? text : undefined;
+    const use = (await this.#history.of(prefix, command)).findLast((other) => other.epoch === epoch);
+    const text = use && this.#text({ ...use, date }, counter);
+    const textOnDate = use && text !== this.#text(use, counter) ? text : undefined;
     if (!definition.chronological) return { textOnDate, passed: [] };
     const { tables } = this.#machine;
     tables.flush();
@@ -145,8 +145,8 @@ export class TextChecks {
   ): Promise<FoundNumber | undefined> {
     let counter = move(own);
     for (let tries = 0; counter !== undefined && tries < NEIGHBOURS_MAX; tries++) {
-      const lives = await this.#search.numbersAt(this.#history, prefix, { period, scopeKey, counter }, steadyTime);
-      const found = lives.findLast(({ draw }) => (draw.epoch ?? 0) === epoch);
+      const uses = await this.#search.numbersAt(this.#history, prefix, { period, scopeKey, counter }, steadyTime);
+      const found = uses.findLast(({ draw }) => (draw.epoch ?? 0) === epoch);
       if (found !== undefined && found.state !== "void" && found.state !== "released") return found;
       counter = move(counter);
     }

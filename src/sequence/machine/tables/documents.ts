@@ -52,9 +52,9 @@ export class DocumentEntries {
     const equal = normalizedDocument({ documentRef, ...forms }, NEWEST_RULES);
     const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
     const entries = new Set<number>();
-    for await (const one of eachPrefix(this.#state, this.#tables, prefix, pause)) {
-      const found = spellings.flatMap((text) => this.#tables.documentDraw(one, text) ?? []);
-      if (found.length > 0 && (await this.#hasBegunAnew(one, pause))) return undefined;
+    for await (const item of eachPrefix(this.#state, this.#tables, prefix, pause)) {
+      const found = spellings.flatMap((text) => this.#tables.documentDraw(item, text) ?? []);
+      if (found.length > 0 && (await this.#hasBegunAnew(item, pause))) return undefined;
       // Reserved numbers became the document's when they were confirmed.
       for (const { place, confirmedIndex = place.index } of found) entries.add(confirmedIndex);
     }

@@ -15,7 +15,7 @@ import {
   correctedDateKey,
   filledSlotKey,
   fillsKey,
-  type SeriesPlace,
+  type SeriesRef,
   seriesKey,
   skippedDaysKey,
   slotKey,
@@ -49,7 +49,7 @@ export class SeriesTable {
   }
 
   /** @param sequence undefined if it doesn't exist */
-  get(sequence: Sequence | undefined, place: SeriesPlace): Series | undefined {
+  get(sequence: Sequence | undefined, place: SeriesRef): Series | undefined {
     const series = sequence?.series;
     const isBeside = series !== undefined && series.period === place.period && series.scopeKey === place.scopeKey;
     return isBeside ? series : this.#others.get(pathOf(place));
@@ -97,8 +97,8 @@ export class SeriesTable {
   }
 }
 
-/** Neither prefix nor period holds a slash, so the last part may. */
-function pathOf({ prefix, period, scopeKey }: SeriesPlace): string {
+/** Prefixes and periods contain no slash, so only the last part can. */
+function pathOf({ prefix, period, scopeKey }: SeriesRef): string {
   return `${prefix}/${period}/${scopeKey}`;
 }
 

@@ -33,7 +33,7 @@ import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
-import type { ChangePlace } from "../../state/slot-mark.js";
+import type { ChangePosition } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
 import { tenantOf } from "../../tenants.js";
 import {
@@ -449,7 +449,7 @@ export class SequenceTables implements SequenceState {
     this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index, isDated }, this.#writer).finish());
   }
 
-  indexReset(series: Series, { index, ordinal }: ChangePlace): void {
+  indexReset(series: Series, { index, ordinal }: ChangePosition): void {
     this.#state.put(resetKey(series, (series.segment?.last ?? -1) + 1, index, ordinal), new Uint8Array(0));
   }
 

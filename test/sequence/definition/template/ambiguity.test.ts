@@ -73,17 +73,17 @@ t.test("an unambiguous template never renders different values as the same numbe
       if ("problem" in delimiters) return;
       accepted++;
       const writings = new Map<string, string>();
-      for (const one of many) {
+      for (const item of many) {
         const isFree = delimiters.every(
-          ({ field, character }) => !one[field as "site" | "documentType"].includes(character),
+          ({ field, character }) => !item[field as "site" | "documentType"].includes(character),
         );
         if (!isFree) continue;
-        const number = write(template, one);
+        const number = write(template, item);
         const known = writings.get(number);
         // The width of a counter is no value: 01 and 1 are one counter.
-        if (known !== undefined && known !== shown(template, one))
-          throw new Error(`${number}: ${known} and ${shown(template, one)}`);
-        writings.set(number, shown(template, one));
+        if (known !== undefined && known !== shown(template, item))
+          throw new Error(`${number}: ${known} and ${shown(template, item)}`);
+        writings.set(number, shown(template, item));
       }
     }),
     { numRuns: 1000 },
@@ -99,10 +99,10 @@ t.test("a template never renders two counter values as the same number, regardle
       const delimiters = readingOf(template);
       if ("problem" in delimiters) return;
       const counterOf = new Map<string, number>();
-      for (const [place, one] of many.entries()) {
+      for (const [index, one] of many.entries()) {
         if (delimiters.some(({ field, character }) => one[field as "site" | "documentType"].includes(character)))
           continue;
-        const width = place % 4;
+        const width = index % 4;
         const number = write(
           template.map((item) => (item.kind === "counter" ? { ...item, width } : item)),
           one,
@@ -134,13 +134,13 @@ t.test("two templates reported as non-overlapping never produce the same number"
   let together = 0;
   holds(
     t,
-    fc.property(writings, writings, fc.array(values, { minLength: 50, maxLength: 50 }), (one, other, many) => {
-      const pattern = patternOf(other);
-      const own = patternOf(one);
+    fc.property(writings, writings, fc.array(values, { minLength: 50, maxLength: 50 }), (a, b, many) => {
+      const pattern = patternOf(b);
+      const own = patternOf(a);
       const common = many
-        .map((chosen) => write(one.items, chosen))
+        .map((chosen) => write(a.items, chosen))
         .filter((number) => own.test(number) && pattern.test(number));
-      const shared = commonText(cellsOf(one), cellsOf(other));
+      const shared = commonText(cellsOf(a), cellsOf(b));
       if (shared !== undefined) {
         together++;
         if (!own.test(shared) || !pattern.test(shared)) throw new Error(`only one of them writes ${shared}`);
@@ -148,7 +148,7 @@ t.test("two templates reported as non-overlapping never produce the same number"
         apart++;
         if (common.length > 0) throw new Error(`both write ${common[0]}`);
       }
-      return mayCoincide(one, other) === mayCoincide(other, one);
+      return mayCoincide(a, b) === mayCoincide(b, a);
     }),
     { numRuns: 2000 },
   );

@@ -35,7 +35,7 @@ const DEFAULTS: Settings = {
   description: "",
 };
 
-/** One life of a number: from a draw or an import until it is drawn again. */
+/** One use of a number: from a draw or an import until it is drawn again. */
 export interface Holding {
   readonly counter: number;
   readonly text: string;
@@ -67,7 +67,7 @@ export interface Series {
   readonly period: string;
   readonly scopeKey: string;
   readonly epoch: number;
-  /** The newest life of each counter. */
+  /** The newest use of each counter. */
   readonly slots: Map<number, Holding>;
   readonly imported: Set<number>;
   /** The counters that resets and imports passed over. Only complete if `hasKnownGaps`. */
@@ -162,7 +162,7 @@ export interface Sequence {
   readonly series: Map<string, Series>;
   /** Every epoch of every counter, oldest first. */
   readonly epochs: Series[];
-  /** Every life of every number, oldest first. */
+  /** Every use of every number, oldest first. */
   readonly holdings: Holding[];
   readonly closedDays: Map<string, "soft" | "hard">;
   /** Every close that changed something, oldest first. */
@@ -350,7 +350,7 @@ export class Books {
   }
 
   /**
-   * Checks that the call was refused if a reason in `must` applies, accepted unless one in `may` does, and that its code is
+   * Checks that the call was rejected if a reason in `must` applies, accepted unless one in `may` does, and that its code is
    * that of a reason that applies. `may` is for cases that the manual leaves to Folio.
    */
   wasAccepted({ result, level }: Pick<Call, "result" | "level">, must: Reasons, may: Reasons = {}): boolean {
@@ -371,7 +371,7 @@ export class Books {
   }
 }
 
-/** Reasons to refuse a call, each after its error code, and whether it applies. */
+/** Reasons to reject a call, each after its error code, and whether it applies. */
 export type Reasons = Readonly<Record<`${Extract<CommandResult, { kind: "refused" }>["code"]}: ${string}`, boolean>>;
 
 function applicable(reasons: Reasons): string[] {
@@ -464,7 +464,7 @@ export function hasHardClose({ closedDays }: Sequence, days = ALL_DAYS): boolean
 /** The manual describes the levels from this one on. Below it, the ledger follows the results and only checks what every level promises. */
 export const MANUAL_LEVEL = 7;
 
-/** From this level on, a new series can start at 1, and a mistyped date doesn't hold up a chronological sequence. */
+/** From this level on, a new series can start at 1, and a mistyped date doesn't block a chronological sequence. */
 export const NEW_SERIES_LEVEL = 9;
 
 /** Folio and the ledger disagree. */

@@ -286,7 +286,7 @@ function judgeClosePeriod(books: Books, call: Call<ClosePeriod>): void {
   insist(result.kind === "periodClosed", "a close has another kind of result");
   const hardUntil = call.level < MANUAL_LEVEL ? days.last : books.today(sequence);
   const before = dates.map((date) => closedDays.get(date));
-  for (const date of dates.filter((one) => closedDays.get(one) !== "hard")) {
+  for (const date of dates.filter((date) => closedDays.get(date) !== "hard")) {
     if (mode === "open") closedDays.delete(date);
     else closedDays.set(date, mode === "hard" && date <= hardUntil ? "hard" : "soft");
   }

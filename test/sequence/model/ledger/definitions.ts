@@ -78,7 +78,7 @@ export function overlapping(books: Books, prefix: string, next: Settings): Seque
   const isNew = !isSameFormat(before, next);
   const [own, tenant] = [intendedPattern(prefix, next), tenantPart(prefix)];
   const sharesText = (other: Sequence) =>
-    other.prefix !== prefix && patternsOf(other).some((one) => shareText(own, one));
+    other.prefix !== prefix && patternsOf(other).some((candidate) => shareText(own, candidate));
   // Every tenant that has no copy of a `per_tenant` definition may still get one.
   const ofTenants = books.living.filter(
     (other) => tenantPart(other.prefix) !== "" && !books.sequence(tenantPart(other.prefix) + prefix),

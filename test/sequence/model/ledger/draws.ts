@@ -100,7 +100,7 @@ export class Key {
     return counted.filter(({ isUncertain }) => !isUncertain).length < keysMax ? "maybe" : "yes";
   }
 
-  /** Why a call that is not a retry is refused. */
+  /** Why a call that is not a retry is rejected. */
   get reasons(): Reasons {
     return {
       "OUTCOME_UNKNOWN: its lane has moved on": this.#isStaleTurn,
@@ -108,11 +108,11 @@ export class Key {
     };
   }
 
-  /** Why it may be refused, as long as keys of an older level count. */
+  /** Why it may be rejected, as long as keys of an older level count. */
   get doubts(): Reasons {
     const { keys, lanes, steadyTime } = this.#books;
     const name = this.#name.replace(/ lane$/, "");
-    const uses = [name, `${name} lane`].flatMap((one) => keys.get(one) ?? []);
+    const uses = [name, `${name} lane`].flatMap((item) => keys.get(item) ?? []);
     const mayBeInUse =
       this.isUncertain && uses.some(({ expiresAt }) => expiresAt > steadyTime || this.#mayPredateLanes);
     return {
@@ -169,7 +169,9 @@ function checkReplay<One extends Pick<Grant, "holdings">>(
   grants: readonly (One | undefined)[],
 ): One | undefined {
   const texts = textsOf(call.numbers).join();
-  const grant = grants.find((one) => one && !isPartlyLost(books, one) && textsOf(one.holdings).join() === texts);
+  const grant = grants.find(
+    (grant) => grant && !isPartlyLost(books, grant) && textsOf(grant.holdings).join() === texts,
+  );
   insist(grant !== undefined || call.level < MANUAL_LEVEL, `replayed ${texts}, which this caller doesn't hold`);
   return grant;
 }
@@ -222,8 +224,8 @@ export function judgeReserve(books: Books, call: Call<Reserve>): void {
       "CONFLICT: some of the numbers have ended": !late && use?.ticket !== undefined && isPartlyLost(books, use.ticket),
     };
     if (!books.wasAccepted(call, must)) return;
-    const tickets = (key.isUncertain ? key.candidates : [use]).map((one) => one?.ticket);
-    const ticket = tickets.find((one) => "messageId" in call.result && one?.id === call.result.messageId);
+    const tickets = (key.isUncertain ? key.candidates : [use]).map((item) => item?.ticket);
+    const ticket = tickets.find((ticket) => "messageId" in call.result && ticket?.id === call.result.messageId);
     expectSame(call, "replays its own reservation", ticket !== undefined, true);
     if (!late) checkReplay(books, call, [ticket]);
     return;

@@ -28,7 +28,7 @@ import {
   type Target,
 } from "./numbers.js";
 
-/** Splits an import's numbers into new and known ones, and lists the reasons to refuse it. */
+/** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
 export function planImport(books: Books, command: TakeOver) {
   const { prefix, documentDate, behind } = command;
   const target = findTarget(books, command);
@@ -91,7 +91,8 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
   for (const counter of counters) series.imported.add(counter);
   const { step } = target.sequence.settings;
-  const isBesideGap = (counter: number) => [...series.skipped].some((one) => Math.abs(one - counter) < step);
+  const isBesideGap = (counter: number) =>
+    [...series.skipped].some((candidate) => Math.abs(candidate - counter) < step);
   series.hasKnownGaps &&= !counters.some(isBesideGap);
   for (const counter of hole) series.skipped.add(counter);
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
@@ -141,7 +142,9 @@ function holderReasons(books: Books, { prefix, documentRef, count }: TakeOver, k
   const isVoid = count === 1 && known[0]?.state === "void" && last !== undefined;
   // If the document's numbers aren't consecutive, the list must have the first run of them.
   const [first] = last?.holdings ?? [];
-  const run = last?.holdings.filter((one, index) => first && one.counter === first.counter + index * one.settings.step);
+  const run = last?.holdings.filter(
+    (holding, index) => first && holding.counter === first.counter + index * holding.settings.step,
+  );
   const isListed =
     known.length === count && run?.length === count && known.every(isOwn) && known[0]?.counter === first?.counter;
   const isAgreed = isListed && (document !== undefined || isVoid);
@@ -163,7 +166,7 @@ function orderReasons(target: Target, listed: readonly number[], added: readonly
   const reached = series?.current ?? -1;
   const beyond = added.filter((counter) => counter > reached);
   const fills = series?.hasDrawn ? added : added.filter((counter) => counter <= reached);
-  const dates = series ? added.filter((counter) => counter <= reached).map((one) => gapDate(series, one)) : [];
+  const dates = series ? added.filter((counter) => counter <= reached).map((item) => gapDate(series, item)) : [];
   const must: Reasons = {
     "CONFLICT: Folio has drawn the numbers before them":
       beyond.length > 0 && series?.hasDrawn === true && reached === series.runEnd,
@@ -178,7 +181,7 @@ function orderReasons(target: Target, listed: readonly number[], added: readonly
     "CONFLICT: an earlier epoch may have issued them":
       series !== undefined &&
       series.epoch > 0 &&
-      fills.some((one) => one <= Math.min(series.guard, ...series.slots.keys())),
+      fills.some((fill) => fill <= Math.min(series.guard, ...series.slots.keys())),
     "CONFLICT: they may fill an undated gap of a hard-closed day":
       dates.includes(undefined) && hasHardClose(sequence, days),
     "CONFLICT: an older level may have put numbers between two steps": mayBeOffStep(sequence),

@@ -156,7 +156,13 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
       ? [...sequence.closedDays.keys()].some((day) => includes(days, day))
       : sequence.closedDays.has(date);
   const reused = [...(gapPolicy === "reuse" && !wanted.contiguous ? (series?.slots.values() ?? []) : [])]
-    .filter((one) => books.stateOf(one) === "released" && one.isReusable && one.counter > floor && !isClosed(one))
+    .filter(
+      (candidate) =>
+        books.stateOf(candidate) === "released" &&
+        candidate.isReusable &&
+        candidate.counter > floor &&
+        !isClosed(candidate),
+    )
     .map(({ counter }) => counter)
     .sort((a, b) => a - b);
   const first = nextCounter(target) + pendingDistance(books, target) * step;
@@ -221,7 +227,7 @@ export function issueNext(
   return holdings;
 }
 
-/** A chronological series doesn't go back behind this date. */
+/** A chronological series accepts no date before this one. */
 export function latestDate(series: Series | undefined): string {
   const { lastDate = "", recentDates = [] } = series?.memory ?? {};
   return [lastDate, ...recentDates].sort().at(-1) ?? "";
@@ -229,9 +235,9 @@ export function latestDate(series: Series | undefined): string {
 
 /** Only the eight latest days can be taken back. */
 export function rememberDate({ memory }: Series, date: string): void {
-  const dates = [...(memory.recentDates ?? []), date].filter((one) => one > memory.lastDate);
+  const dates = [...(memory.recentDates ?? []), date].filter((candidate) => candidate > memory.lastDate);
   memory.lastDate = [...new Set(dates)].sort().at(-9) ?? memory.lastDate;
-  memory.recentDates = dates.filter((one) => one > memory.lastDate);
+  memory.recentDates = dates.filter((date) => date > memory.lastDate);
 }
 
 export function forgetDate({ memory: { recentDates = [] } }: Series, date: string): void {

@@ -62,19 +62,19 @@ function each(judge: (books: Books, folio: Folio, sequence: Sequence) => Promise
 
 async function judgeDefinition(books: Books, folio: Folio): Promise<void> {
   for (const prefix of [...books.sequences.keys(), "UNUSED"]) {
-    const answer = await folio.query({ kind: "definition", prefix });
+    const response = await folio.query({ kind: "definition", prefix });
     const sequence = books.sequence(prefix);
     if (sequence === undefined) {
-      const found = answer.kind === "absent" && [answer.wasDeleted === true, answer.needsDefinition === true];
+      const found = response.kind === "absent" && [response.wasDeleted === true, response.needsDefinition === true];
       same(`${prefix} was deleted, needs a definition`, found, [
         books.sequences.has(prefix),
         !books.cluster.autoCreate && !books.sharedDefinition(prefix),
       ]);
       continue;
     }
-    insist(answer.kind === "definition", `${prefix} has no definition`);
+    insist(response.kind === "definition", `${prefix} has no definition`);
     for (const [name, value] of Object.entries({ ...sequence.settings, version: sequence.version })) {
-      same(`${name} of ${prefix}`, Reflect.get(answer.definition, name), value);
+      same(`${name} of ${prefix}`, Reflect.get(response.definition, name), value);
     }
   }
 }
@@ -110,7 +110,8 @@ async function judgeStatus(books: Books, folio: Folio, sequence: Sequence): Prom
   const status = await read(folio, { kind: "status", prefix, scope: HQ });
   const { target, counters, texts, isKnown } = upcoming(books, sequence, HQ, 1);
   const { period, series, guard } = target;
-  const count = (state: string) => [...(series?.slots.values() ?? [])].filter((one) => books.stateOf(one) === state);
+  const count = (state: string) =>
+    [...(series?.slots.values() ?? [])].filter((candidate) => books.stateOf(candidate) === state);
   const expected = {
     period,
     epoch: series?.epoch ?? 0,
@@ -182,7 +183,11 @@ async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
     insist(result !== undefined, "a dry run has no result");
     const { must, may, added } = planImport(books, command);
     if (!books.wasAccepted({ result, level }, must, may) || result.kind === "refused") continue;
-    same("new counters of a dry run", result.repeated ? [] : folio.numbersIn(result).map((one) => one.counter), added);
+    same(
+      "new counters of a dry run",
+      result.repeated ? [] : folio.numbersIn(result).map((item) => item.counter),
+      added,
+    );
   }
 }
 
@@ -250,7 +255,7 @@ async function judgeOtherText(books: Books, folio: Folio): Promise<void> {
 async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix } = sequence;
   const isInUse = (holding: Holding) => !["void", "released"].includes(books.stateOf(holding));
-  const holdings = sequence.holdings.filter((one) => isInUse(one) && isValid(one.series));
+  const holdings = sequence.holdings.filter((holding) => isInUse(holding) && isValid(holding.series));
   for (const [index, holding] of sample(holdings, 2).entries()) {
     const { series, counter, text, settings, scope, date: oldDate, changedBy } = holding;
     const { period, scopeKey, epoch } = series;
@@ -262,16 +267,16 @@ async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): 
     const { level } = books;
     const { must, may } = planCorrection(books, { command, level });
     if (!books.wasAccepted({ result, level }, must, may)) continue;
-    const others = holdings.filter((one) => one.series === series).sort((a, b) => a.counter - b.counter);
+    const others = holdings.filter((holding) => holding.series === series).sort((a, b) => a.counter - b.counter);
     const neighbours = [
       ...others
-        .filter((one) => one.counter < counter)
+        .filter((other) => other.counter < counter)
         .slice(-1)
-        .filter((one) => one.date > date),
+        .filter((other) => other.date > date),
       ...others
-        .filter((one) => one.counter > counter)
+        .filter((other) => other.counter > counter)
         .slice(0, 1)
-        .filter((one) => one.date < date),
+        .filter((other) => other.date < date),
     ];
     same(
       `warnings for moving ${text} to ${date}`,
@@ -325,7 +330,10 @@ async function judgeNumbers(books: Books, folio: Folio): Promise<void> {
 function livesOfSlot(books: Books, { sequence, period, scopeKey }: Series, counter: number): Holding[] {
   return books
     .holdings(sequence.prefix)
-    .filter((one) => one.counter === counter && one.series.period === period && one.series.scopeKey === scopeKey);
+    .filter(
+      (candidate) =>
+        candidate.counter === counter && candidate.series.period === period && candidate.series.scopeKey === scopeKey,
+    );
 }
 
 async function judgeCounters(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
@@ -348,7 +356,9 @@ async function judgeCounterSearch(books: Books, folio: Folio): Promise<void> {
   const { living } = books;
   const counter = living[0]?.holdings.at(-1)?.counter ?? 1;
   const { numbers } = await read(folio, { kind: "counterSearch", prefix: undefined, counter });
-  const reached = living.flatMap(({ epochs }) => epochs).filter((one) => isValid(one) && (one.current ?? 0) >= counter);
+  const reached = living
+    .flatMap(({ epochs }) => epochs)
+    .filter((candidate) => isValid(candidate) && (candidate.current ?? 0) >= counter);
   const lives = [...new Set(reached.flatMap((series) => livesOfSlot(books, series, counter)))];
   if (reached.length <= 50) sameLives(`search for the counter ${counter}`, books, numbers, lives);
 }

@@ -1,6 +1,6 @@
 /** How the judges of queries read Folio. */
 import type { ExportAnswer, Query, QueryAnswer } from "../../../../src/sequence/query.js";
-import type { Gap, GapPlace, GapsQuery } from "../../../../src/sequence/slot-query.js";
+import type { Gap, GapPosition, GapsQuery } from "../../../../src/sequence/slot-query.js";
 import { type Books, type Call, insist } from "./books.js";
 
 export interface SummaryLine {
@@ -27,15 +27,15 @@ export type QueryJudge = (books: Books, folio: Folio) => Promise<void>;
 type AnswerKind<Kind> = Kind extends "counter" | "counterSearch" ? "number" : Kind;
 
 export async function read<Kind extends Query["kind"]>(folio: Folio, query: Query & { readonly kind: Kind }) {
-  const answer = await folio.query(query);
+  const response = await folio.query(query);
   const kind = query.kind === "counter" || query.kind === "counterSearch" ? "number" : query.kind;
-  insist(answer.kind === kind, `${query.kind} answered ${answer.kind}`);
-  return answer as Extract<QueryAnswer, { readonly kind: AnswerKind<Kind> }>;
+  insist(response.kind === kind, `${query.kind} answered ${response.kind}`);
+  return response as Extract<QueryAnswer, { readonly kind: AnswerKind<Kind> }>;
 }
 
 export async function listGaps(folio: Folio, query: Pick<GapsQuery, "prefix" | "states" | "unconfirmed">) {
   const gaps: Gap[] = [];
-  let after: GapPlace | undefined;
+  let after: GapPosition | undefined;
   do {
     const page = await read(folio, { kind: "gaps", after, limit: 7, ...query });
     gaps.push(...page.gaps);

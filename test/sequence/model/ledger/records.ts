@@ -27,7 +27,9 @@ export async function judgeAudit(books: Books, folio: Folio): Promise<void> {
     const found: string[] = [];
     for (let after: string | undefined = ""; after !== undefined; ) {
       const page: AuditAnswer = await read(folio, { kind: "audit", prefix, newestFirst, after, limit: 25, filter: {} });
-      found.push(...page.records.map((one) => [one.messageId, one.kind, one.time, one.principal].join(" ")));
+      found.push(
+        ...page.records.map((record) => [record.messageId, record.kind, record.time, record.principal].join(" ")),
+      );
       after = page.next;
     }
     same(`audit trail of ${prefix}`, newestFirst ? found.reverse() : found, recordedCalls(books, prefix).map(outline));
@@ -46,7 +48,9 @@ export async function judgeEvents(books: Books, folio: Folio): Promise<void> {
     }
     [after, isMore] = [page.next, page.isMore];
   }
-  const expected = calls.slice(-20).map(({ id }) => [id, ...textsOf(holdings.filter((one) => one.drawId === id))]);
+  const expected = calls
+    .slice(-20)
+    .map(({ id }) => [id, ...textsOf(holdings.filter((holding) => holding.drawId === id))]);
   same(
     "events",
     found,
@@ -76,7 +80,7 @@ export async function judgeExport(books: Books, folio: Folio): Promise<void> {
     const records = lines.map((line) => JSON.parse(line));
     same(
       `export of ${prefix}`,
-      records.map((one) => [one.message_id, one.kind, Date.parse(one.time), one.principal].join(" ")),
+      records.map((record) => [record.message_id, record.kind, Date.parse(record.time), record.principal].join(" ")),
       recordedCalls(books, prefix).map(outline),
     );
     const middle = lines.findIndex((line, index) => index >= lines.length / 2 && line.includes('"link"')) + 1;

@@ -113,7 +113,8 @@ export async function judgeValidation(books: Books, folio: Folio, sequence: Sequ
     // The list of gaps has its own judge.
     const skipped = gaps.filter((gap) => nameOf(gap) === name).flatMap(countersOf);
     for (const [state, count] of Object.entries(states)) {
-      const expected = state === "skipped" ? skipped : slotsOf(series).filter((one) => books.stateOf(one) === state);
+      const expected =
+        state === "skipped" ? skipped : slotsOf(series).filter((candidate) => books.stateOf(candidate) === state);
       same(`${state} numbers of ${name}`, count, expected.length);
     }
     // Repeats between epochs are reported for the newest.
@@ -136,11 +137,11 @@ async function judgeSummary(folio: Folio, prefix: string, epochs: readonly Serie
   const expected = epochs.map(slotsOf).flatMap((slots) =>
     [...new Set(slots.map(({ date }) => date.slice(0, 7)))].map((month) => {
       const own = slots.filter(({ date }) => date.startsWith(month));
-      return [month, own[0]?.text, own.at(-1)?.text, own.length, own.filter((one) => !isInUse(one)).length].join();
+      return [month, own[0]?.text, own.at(-1)?.text, own.length, own.filter((item) => !isInUse(item)).length].join();
     }),
   );
-  const lines = (await folio.summary(prefix)).map((one) =>
-    [one.month, one.first_full_number, one.last_full_number, one.total, one.cancelled].join(),
+  const lines = (await folio.summary(prefix)).map((item) =>
+    [item.month, item.first_full_number, item.last_full_number, item.total, item.cancelled].join(),
   );
   same("summary", lines.sort(), expected.sort());
 }
@@ -149,7 +150,7 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
   const { prefix } = sequence;
   const history = books.history(prefix);
   if (history.some(mayBeOffStep)) return;
-  const epochs = history.flatMap((one) => one.epochs);
+  const epochs = history.flatMap((item) => item.epochs);
   await judgeSummary(folio, prefix, epochs);
   const ids: string[] = (await exportLines(folio, prefix)).map((line) => JSON.parse(line).message_id);
   const { calendars } = await read(folio, { kind: "period", prefix, period: "" });
@@ -185,7 +186,7 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
   for (const { days, call: close } of sequence.closes.filter(({ call }) => call.level >= MANUAL_LEVEL).slice(-3)) {
     const found = await report(days);
     const modes = datesOf(days).map((date) => sequence.closedDays.get(date) ?? "open");
-    const mode = ["open", "soft", "hard"].find((one) => modes.includes(one as "open"));
+    const mode = ["open", "soft", "hard"].find((candidate) => modes.includes(candidate as "open"));
     const hardUntil = datesOf(days)[modes.lastIndexOf("hard")] ?? null;
     same(`close from ${days.first}`, [found.mode, found.hard_until], [mode, hardUntil]);
     const listed = found.after_close.map(({ record }) => ids[record - 1]);
@@ -234,7 +235,9 @@ function compareFigures(found: Report, epochs: readonly Series[], days: Days): v
   }
   same(
     `series in the ${what}`,
-    found.series.map((one) => [seriesOf(one), one.first_full_number, one.last_full_number, one.total].join(" ")).sort(),
+    found.series
+      .map((series) => [seriesOf(series), series.first_full_number, series.last_full_number, series.total].join(" "))
+      .sort(),
     lines.sort(),
   );
   const listed = found.gaps

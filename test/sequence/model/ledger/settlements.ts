@@ -92,7 +92,7 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
   for (const holding of changed) {
     insist(CAN_BECOME[books.stateOf(holding)].includes(to), `${holding.text} went from ${holding.state} to ${to}`);
     holding.series.sequence.changes.push({ date: holding.date, call });
-    // A number that was dated ahead and is given up no longer holds up a chronological series.
+    // A number that was dated ahead and is then released or voided no longer blocks a chronological series.
     const isAhead = holding.date > books.today(holding.series.sequence);
     if (to !== "confirmed" && holding.state !== "released" && isAhead) forgetDate(holding.series, holding.date);
     holding.state = to;
@@ -132,20 +132,20 @@ function judgeNumber(books: Books, call: Settling): void {
   key?.store({});
 }
 
-/** The lives of the number that a call names: by its text or counter through REST, or else by its slot. */
+/** The uses of the number that a call names: by its text or counter through REST, or else by its slot. */
 function livesNamed(books: Books, { command, rest }: Naming): readonly Holding[] {
   const { prefix, period, scopeKey, counter, fullNumber, messageId } = command;
   const all = books.holdings(prefix);
   if (rest !== undefined && fullNumber !== "") return all.filter(({ text }) => text === fullNumber);
   const lives = all.filter(
-    (one) => one.counter === counter && one.series.period === period && one.series.scopeKey === scopeKey,
+    (item) => item.counter === counter && item.series.period === period && item.series.scopeKey === scopeKey,
   );
   if (rest === undefined) {
     const { epoch = findSeries(books.sequence(prefix), period, scopeKey)?.epoch } = command;
     return lives.filter(({ series }) => series.epoch === epoch);
   }
   const valid = lives.filter(({ series }) => isValid(series));
-  const meant = valid.find((one) => one.drawId === messageId && isNewest(one));
+  const meant = valid.find((candidate) => candidate.drawId === messageId && isNewest(candidate));
   if (meant !== undefined) return valid.filter(({ series }) => series === meant.series);
   const sinceForce = valid.filter(({ series }) => !series.precedesForce);
   return sinceForce.length > 0 ? sinceForce : valid;
@@ -159,7 +159,7 @@ function findNamed(books: Books, call: Naming) {
   const isOthers = holding !== undefined && messageId !== "" && holding.drawId !== messageId;
   const isNamedEpoch = (one: Series) => one.period === period && one.scopeKey === scopeKey && one.epoch === epoch;
   const hasEpoch =
-    epoch === undefined || books.sequence(prefix)?.epochs.some((one) => isNamedEpoch(one) && isValid(one));
+    epoch === undefined || books.sequence(prefix)?.epochs.some((epoch) => isNamedEpoch(epoch) && isValid(epoch));
   const must: Reasons = {
     "NOT_FOUND: the number was never issued": holding === undefined,
     "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined,
@@ -300,7 +300,7 @@ function judgeOneOfTicket(books: Books, call: Settling, ticket: Ticket): void {
   const holding = ticket.holdings.find(({ counter }) => counter === command.counter);
   const state = holding && books.stateOf(holding);
   const document = books.document(command.prefix, documentOf(call));
-  const isOthers = documentOf(call) !== "" && !document?.holdings.some((one) => one === holding);
+  const isOthers = documentOf(call) !== "" && !document?.holdings.some((candidate) => candidate === holding);
   const must: Reasons = {
     "CONFLICT: its counter has started over": isGone(books, ticket),
     "VALIDATION_ERROR: a late reservation has no numbers yet": ticket.holdings.length === 0,
