@@ -30,9 +30,9 @@ func (c *Client) ExportRecords(ctx context.Context, prefix string, options Expor
 }
 
 // Next waits for the next record. It returns false at the end or after an error: check Err.
-func (r *Records) Next() (ok bool) {
-	r.record, ok = r.next()
-	return ok
+func (r *Records) Next() (there bool) {
+	r.record, there = r.next()
+	return there
 }
 
 // Record returns the current record.

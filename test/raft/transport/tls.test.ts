@@ -147,7 +147,7 @@ t.test("new certificate files apply to the next connection, and a partial update
   await writeFile(join(first.folder, "tls.crt"), next.cert);
   await first.watch.reread();
   t.same(await shown(), before);
-  t.match(first.notices, [/stay in force.*not the key/]);
+  t.match(first.notices, [/keeping the current ones.*not the key/]);
   await rm(join(first.folder, "tls.key"));
   await first.watch.reread();
   t.same(await shown(), before);
