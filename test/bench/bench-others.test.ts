@@ -50,14 +50,14 @@ const results: Results = {
   kills: [],
 };
 
-t.test("the comparison states each system's guarantees once", (t) => {
+t.test("the comparison table prints each system's guarantees without repeating them", (t) => {
   const text = comparisonTable(results.compared);
   t.match(text, /Folio.*64.*1000.*1\.00.*3\.00.*200.*agrees/);
   t.equal(text.match(/Folio: kept\./g)?.length, 1);
   t.end();
 });
 
-t.test("the median of several runs is reported, unless any run lost a number", (t) => {
+t.test("the benchmark reports the median of several runs, unless a run lost a number", (t) => {
   const runs = [900, 100, 200].map((acknowledged) => compared("Folio", 1, acknowledged));
   t.equal(medianRun(runs), runs[2]);
   const wrong = { ...compared("Folio", 1, 5), disagreement: "LOST" };
@@ -75,38 +75,44 @@ t.test("the Go clients are compared under the same load", (t) => {
   t.end();
 });
 
-t.test("REST and gRPC are compared with etcd's transaction, and REST also with its plain put", (t) => {
-  const rows = [
-    compared("Folio REST", 64, 300),
-    compared("Folio gRPC", 64, 100),
-    compared(ETCD, 64, 200),
-    compared(ETCD_PLAIN_PUT, 64, 400),
-  ];
-  t.match(
-    formatTables({ ...results, compared: rows }).at(-1),
-    /REST .* 1\.50 .*\n.*REST ÷ etcd, put .* 0\.75 .*\n.*gRPC .* 0\.50 /,
-  );
-  t.end();
-});
+t.test(
+  "the benchmark compares REST and gRPC draws with etcd transactions, and REST draws with plain etcd puts",
+  (t) => {
+    const rows = [
+      compared("Folio REST", 64, 300),
+      compared("Folio gRPC", 64, 100),
+      compared(ETCD, 64, 200),
+      compared(ETCD_PLAIN_PUT, 64, 400),
+    ];
+    t.match(
+      formatTables({ ...results, compared: rows }).at(-1),
+      /REST .* 1\.50 .*\n.*REST ÷ etcd, put .* 0\.75 .*\n.*gRPC .* 0\.50 /,
+    );
+    t.end();
+  },
+);
 
-t.test("calls at random times lead the report, with the median of each percentile and the ratio to etcd", (t) => {
-  const run = (p50: number, p99: number, disagreement = "") => {
-    const { outcome } = compared("Folio", 1, 100);
-    return { outcome: { ...outcome, latencyMs: { p50, p95: p99, p99, p999: p99, max: p99 } }, disagreement };
-  };
-  const steady = [
-    { system: "Folio, Go client", ratePerSecond: 20, ...summarize([run(4, 90), run(9, 12, "LOST"), run(6, 10)]) },
-    { system: "etcd, Go client", ratePerSecond: 1000, ...summarize([run(1, 1)]) },
-    { system: "etcd, Go client", ratePerSecond: 20, ...summarize([run(3, 4)]) },
-  ];
-  t.match(
-    formatTables({ ...results, steady })[0],
-    /Folio, Go client .* 20 .* 6\.00 .* 12\.00 .* 2\.00 .* 3\.00 .* LOST/,
-  );
-  t.end();
-});
+t.test(
+  "the report starts with the steady-load latencies, showing the median of each percentile and its ratio to etcd",
+  (t) => {
+    const run = (p50: number, p99: number, disagreement = "") => {
+      const { outcome } = compared("Folio", 1, 100);
+      return { outcome: { ...outcome, latencyMs: { p50, p95: p99, p99, p999: p99, max: p99 } }, disagreement };
+    };
+    const steady = [
+      { system: "Folio, Go client", ratePerSecond: 20, ...summarize([run(4, 90), run(9, 12, "LOST"), run(6, 10)]) },
+      { system: "etcd, Go client", ratePerSecond: 1000, ...summarize([run(1, 1)]) },
+      { system: "etcd, Go client", ratePerSecond: 20, ...summarize([run(3, 4)]) },
+    ];
+    t.match(
+      formatTables({ ...results, steady })[0],
+      /Folio, Go client .* 20 .* 6\.00 .* 12\.00 .* 2\.00 .* 3\.00 .* LOST/,
+    );
+    t.end();
+  },
+);
 
-t.test("each etcd transaction gets one new document, in all three places", (t) => {
+t.test("each etcd transaction replaces all three placeholders with the same new document id", (t) => {
   const template = Buffer.from(encode(drawTransaction("SG", DOCUMENT_PLACEHOLDER)));
   const documents = () =>
     withNewDocument(template)

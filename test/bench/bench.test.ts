@@ -59,7 +59,7 @@ t.test(
   },
 );
 
-t.test("the benchmark detects lost numbers and unaccounted-for extra numbers", (t) => {
+t.test("the benchmark detects both missing numbers and unexpected extra numbers", (t) => {
   const outcome = { acknowledged: 100, failed: 1, unknownMax: 5, seconds: 1, latencyMs };
   t.equal(disagreement(100, outcome), "");
   t.equal(disagreement(105, outcome), "");
@@ -102,7 +102,7 @@ t.test("options have defaults, and invalid values are rejected with the option's
 });
 
 t.test(
-  "the results table shows throughput, the ratio to the baseline server, and whether the sequence status matches",
+  "the results table shows throughput, its ratio to the baseline server, and the result of the consistency check",
   (t) => {
     const outcome = { acknowledged: 1000, failed: 0, unknownMax: 1, seconds: 2, latencyMs };
     const row: Row = {

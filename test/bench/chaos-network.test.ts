@@ -46,28 +46,25 @@ t.test("an open link forwards data and the end of the stream", async (t) => {
 });
 
 for (const sender of [1, 2]) {
-  t.test(
-    `data held back from node ${sender} arrives after the link heals, while the other direction works`,
-    async (t) => {
-      const { network, caller, callee } = await connectedPair(t);
-      const [muted, other] = sender === 1 ? [caller, callee] : [callee, caller];
-      let arrived = "";
-      other.on("data", (text: string) => {
-        arrived += text;
-      });
-      network.set((from) => (from === sender ? "held" : "open"));
-      for (const word of ["one", "two"]) {
-        muted.write(word);
-        other.write(word);
-        t.equal(await received(muted), word);
-      }
-      muted.end();
-      t.equal(arrived, "");
-      network.set(() => "open");
-      await once(other, "end");
-      t.equal(arrived, "onetwo");
-    },
-  );
+  t.test(`data from node ${sender} is delayed by a one-way partition and arrives once the link heals`, async (t) => {
+    const { network, caller, callee } = await connectedPair(t);
+    const [muted, other] = sender === 1 ? [caller, callee] : [callee, caller];
+    let arrived = "";
+    other.on("data", (text: string) => {
+      arrived += text;
+    });
+    network.set((from) => (from === sender ? "held" : "open"));
+    for (const word of ["one", "two"]) {
+      muted.write(word);
+      other.write(word);
+      t.equal(await received(muted), word);
+    }
+    muted.end();
+    t.equal(arrived, "");
+    network.set(() => "open");
+    await once(other, "end");
+    t.equal(arrived, "onetwo");
+  });
 }
 
 t.test("cutting a link closes both existing and new connections", async (t) => {

@@ -105,7 +105,7 @@ t.test("the history checker reports a violation along with the calls that contra
   t.same(found([call(0, "draw", "unexpected")]), [["expected errors only", [0]]]);
 });
 
-t.test("the report page shows a failure for an injected bug, and HTML-escapes error messages", async (t) => {
+t.test("the HTML report shows an injected bug as a failure and escapes error messages", async (t) => {
   t.match(pageWith(CORRECT), 'class="verdict correct"');
   for (const kind of ["duplicate", "stale-read"] as const) {
     const page = pageWith(plant(CORRECT, kind));
@@ -115,25 +115,22 @@ t.test("the report page shows a failure for an injected bug, and HTML-escapes er
   t.match(pageWith([call(0, "draw", "unexpected")]), "&lt;b&gt;reason");
 });
 
-t.test(
-  "a pause is measured until the next new number is issued, or until the end of the run if there is none",
-  async (t) => {
-    const fault = (index: number, fromMs: number) =>
-      ({ index, kind: "kill", nodes: [1], hitsLeader: true, fromMs, toMs: fromMs + 50 }) as const;
-    const calls = [
-      ...[call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1)],
-      ...[call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3)],
-    ];
-    const { faults, byKind, timeline, checked } = summarize(runWith(calls, [fault(0, 100), fault(1, 400)]));
-    t.same(
-      faults.map(({ pauseMs }) => pauseMs),
-      [200, 600],
-    );
-    t.match(byKind, [{ count: 2, medianPauseMs: 400, longestPauseMs: 600, withoutRetries: { failed: 1, unknown: 1 } }]);
-    t.same(timeline.numbersPerSecond, [4, 8, 0, 0]);
-    t.same(checked, { calls: 7, numbers: 3, reads: 1 });
-  },
-);
+t.test("downtime is measured until the next new number is issued, or until the run ends", async (t) => {
+  const fault = (index: number, fromMs: number) =>
+    ({ index, kind: "kill", nodes: [1], hitsLeader: true, fromMs, toMs: fromMs + 50 }) as const;
+  const calls = [
+    ...[call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1)],
+    ...[call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3)],
+  ];
+  const { faults, byKind, timeline, checked } = summarize(runWith(calls, [fault(0, 100), fault(1, 400)]));
+  t.same(
+    faults.map(({ pauseMs }) => pauseMs),
+    [200, 600],
+  );
+  t.match(byKind, [{ count: 2, medianPauseMs: 400, longestPauseMs: 600, withoutRetries: { failed: 1, unknown: 1 } }]);
+  t.same(timeline.numbersPerSecond, [4, 8, 0, 0]);
+  t.same(checked, { calls: 7, numbers: 3, reads: 1 });
+});
 
 t.test("the terminal progress display shows the remaining time, the throughput and the current fault", async (t) => {
   const status = await new Promise<string>((resolve) => {

@@ -19,7 +19,7 @@ function drawn(caller: number, invoked: number, returned: number, counter: numbe
   return { caller, invoked, returned, counter, entry: counter, failure: undefined };
 }
 
-t.test("a pause is the longest gap between one caller's responses that overlaps the interval", (t) => {
+t.test("the longest pause in a time window is the longest time that any caller waited between two responses", (t) => {
   const answers = new Answers([
     drawn(1, 0, 10, 1),
     drawn(2, 0, 20, 2),
@@ -57,7 +57,7 @@ t.test("time during which the host machine stalled is subtracted from a measured
   t.end();
 });
 
-t.test("leadership handovers are evaluated by their longest pause, excluding host machine stalls", (t) => {
+t.test("a leadership handover is scored by the longest client pause it causes, excluding host machine stalls", (t) => {
   const handOvers = Array.from({ length: 30 }, (_, place) => {
     const from = place * 2000;
     return { quiet: { from, to: from + 1000 }, during: { from: from + 1000, to: from + 2000 }, callMs: 20 };
@@ -133,7 +133,7 @@ t.test("invalid options are rejected with a clear message", (t) => {
   t.end();
 });
 
-t.test("a node that fell behind and installed a snapshot is measured from where it resumed", async (t) => {
+t.test("disk usage is measured from a node's new state directory after it installs a snapshot", async (t) => {
   const dataDir = t.testdir({ "node-3": { log: { "1.log": "12345" }, "state-2": { "1.log": "123" } } });
   const server = createServer((_request, response) =>
     response.end("storage_log_entries 20\nstorage_log_entries_cut_total 0\n"),

@@ -19,27 +19,30 @@ function refuse(code: string): () => never {
   };
 }
 
-t.test("unsupported directory sync is ignored, but a disk failure is an error", async (t) => {
-  let closed = 0;
-  const folder = (code: string) => () =>
-    Promise.resolve({
-      sync: () => Promise.reject(refusal(code)),
-      close: async () => {
-        closed += 1;
-      },
-    });
-  for (const code of ["EPERM", "EISDIR", "EINVAL", "ENOTSUP"]) {
-    await syncDirectory("data", folder(code));
-    await syncDirectory("data", () => Promise.reject(refusal(code)));
-  }
-  t.equal(closed, 4);
-  await t.rejects(syncDirectory("data", folder("EIO")), { code: "EIO" });
-  await t.rejects(
-    syncDirectory("data", () => Promise.reject(refusal("ENOENT"))),
-    { code: "ENOENT" },
-  );
-  t.equal(closed, 5);
-});
+t.test(
+  "a directory fsync error is ignored if the operation is unsupported, but thrown if the disk failed",
+  async (t) => {
+    let closed = 0;
+    const folder = (code: string) => () =>
+      Promise.resolve({
+        sync: () => Promise.reject(refusal(code)),
+        close: async () => {
+          closed += 1;
+        },
+      });
+    for (const code of ["EPERM", "EISDIR", "EINVAL", "ENOTSUP"]) {
+      await syncDirectory("data", folder(code));
+      await syncDirectory("data", () => Promise.reject(refusal(code)));
+    }
+    t.equal(closed, 4);
+    await t.rejects(syncDirectory("data", folder("EIO")), { code: "EIO" });
+    await t.rejects(
+      syncDirectory("data", () => Promise.reject(refusal("ENOENT"))),
+      { code: "ENOENT" },
+    );
+    t.equal(closed, 5);
+  },
+);
 
 t.test("signals that the platform doesn't support are skipped", async (t) => {
   const sent: unknown[] = [];

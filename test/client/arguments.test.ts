@@ -148,7 +148,7 @@ t.test("integer ids, nulls and results from earlier calls are still accepted as 
 });
 
 t.test(
-  "database rows with extra fields and shared option objects are accepted, and only unknown options log a warning",
+  "extra fields in database rows and shared option objects are accepted, and unknown options log a warning",
   async (t) => {
     const warnings = t.capture(console, "warn", () => undefined);
     const folio = new TestFolio();

@@ -152,20 +152,23 @@ t.test("a 503 that didn't come from Folio is reported as an unknown outcome", as
   t.match(await command(["stock", "allotments", "--server", url]), { code: 6 });
 });
 
-t.test("an encryption option that would have no effect is rejected; other unknown options warn", async (t) => {
-  const warnings = t.capture(console, "warn", () => undefined);
-  for (const Client of [FolioClient, GrpcClient]) {
-    const open = (options: object) => new Client({ addresses: ["127.0.0.1:1"], ...options }).close();
-    t.throws(() => open({ ssl: true }), { code: "VALIDATION_ERROR", field: "ssl" });
-    open({ apikey: "secret" });
-  }
-  t.throws(() => new FolioClient({ addresses: ["127.0.0.1:1"], ...Object({ tls: true }) }), {
-    code: "VALIDATION_ERROR",
-    field: "tls",
-  });
-  t.same(warnings.args(), [["folio-numbers: apikey is not a known option, and is ignored. Did you mean apiKey?"]]);
-  new GrpcClient({ addresses: ["127.0.0.1:1"], tls: true, ...Object({ ssl: true }) }).close();
-});
+t.test(
+  "the fetch client rejects a TLS option that it can't apply, and warns about other unknown options",
+  async (t) => {
+    const warnings = t.capture(console, "warn", () => undefined);
+    for (const Client of [FolioClient, GrpcClient]) {
+      const open = (options: object) => new Client({ addresses: ["127.0.0.1:1"], ...options }).close();
+      t.throws(() => open({ ssl: true }), { code: "VALIDATION_ERROR", field: "ssl" });
+      open({ apikey: "secret" });
+    }
+    t.throws(() => new FolioClient({ addresses: ["127.0.0.1:1"], ...Object({ tls: true }) }), {
+      code: "VALIDATION_ERROR",
+      field: "tls",
+    });
+    t.same(warnings.args(), [["folio-numbers: apikey is not a known option, and is ignored. Did you mean apiKey?"]]);
+    new GrpcClient({ addresses: ["127.0.0.1:1"], tls: true, ...Object({ ssl: true }) }).close();
+  },
+);
 
 t.test("the fetch client bundles for a browser in at most 30 kB", async (t) => {
   const entryPoints = [fileURLToPath(import.meta.resolve("folio-numbers/fetch"))];

@@ -146,7 +146,7 @@ t.test("errors keep their code, field, message and request id across the wire", 
   t.equal(backend.commands.length, 3, "NOT_EXECUTED is retried up to the limit");
 });
 
-t.test("a change or a reset with an unknown outcome is not retried", async (t) => {
+t.test("a configuration update or counter reset isn't retried if its outcome is unknown", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
   t.equal((await failureOf(folio.reset("SG", 1, { reason: "r" }))).code, "OUTCOME_UNKNOWN");

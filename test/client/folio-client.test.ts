@@ -157,14 +157,17 @@ t.test("a call fails as not executed when no node is listening", async (t) => {
   t.match(error.requestId, /^[0-9a-f-]{36}$/);
 });
 
-t.test("a rejection after an attempt with an unknown outcome leaves the outcome unknown", async (t) => {
-  const { client } = await world(t, [["unknown", "refuse"]], {
-    retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
-  });
-  await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
-});
+t.test(
+  "the outcome is reported as unknown if the first attempt may have succeeded and the retry is rejected",
+  async (t) => {
+    const { client } = await world(t, [["unknown", "refuse"]], {
+      retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
+    });
+    await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
+  },
+);
 
-t.test("FORBIDDEN, RATE_LIMIT_EXCEEDED or EXHAUSTED on a retry leaves the outcome unknown", async (t) => {
+t.test("the outcome stays unknown if a retry fails with FORBIDDEN, RATE_LIMIT_EXCEEDED or EXHAUSTED", async (t) => {
   const script: [Step, FolioErrorCode][] = [
     ["forbid", "FORBIDDEN"],
     ["throttle", "RATE_LIMIT_EXCEEDED"],
@@ -178,7 +181,7 @@ t.test("FORBIDDEN, RATE_LIMIT_EXCEEDED or EXHAUSTED on a retry leaves the outcom
   }
 });
 
-t.test("an idempotency key already used for a different request causes an error on any attempt", async (t) => {
+t.test("reusing an idempotency key for a different request fails on both the first attempt and a retry", async (t) => {
   const { client } = await world(t, [["unknown", "mismatch"]]);
   await failureOf(t, client.next("SG", { idempotencyKey: "order-1" }), "IDEMPOTENCY_MISMATCH");
 });

@@ -134,7 +134,7 @@ class Simulation {
 }
 
 t.test(
-  "each number goes to exactly one caller despite retries, delayed duplicates, and clients that disappear or are cloned",
+  "each number goes to exactly one caller despite retries, delayed duplicate requests, and crashed or cloned clients",
   async (t) => {
     const seen = new Set<string>();
     const wrong: object[] = [];

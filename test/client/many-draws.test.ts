@@ -61,7 +61,7 @@ t.test("an open stream doesn't keep the process alive unless a draw is in flight
   t.ok(await answered("StreamNext"));
 });
 
-t.test("draws with their own deadline use the stream too", async (t) => {
+t.test("draws with a custom deadline are also sent over the stream", async (t) => {
   const { edge, answered } = await countedNode(t);
   const client = clientOf(t, edge.address);
   for (let count = 0; count < 3; count++) await client.next("SG", { deadlineMs: 30_000 });
@@ -97,7 +97,7 @@ t.test("draws with duplicate request ids or long strings all complete", async (t
   await t.rejects(long, { code: "VALIDATION_ERROR", field: "client_id" });
 });
 
-t.test("when a node stops or disconnects, each of its draws completes once on another node", async (t) => {
+t.test("when a node stops or disconnects, its pending draws complete exactly once on another node", async (t) => {
   const world = new World();
   const nodes = [await countedNode(t, world), await countedNode(t, world), await countedNode(t, world)];
   const client = clientOf(t, ...nodes.map(({ edge }) => edge.address));

@@ -61,7 +61,7 @@ t.test("an OUTCOME_UNKNOWN error from a node counts as a response when checking 
   await t.rejects(client.next("SG"), { code: "OUTCOME_UNKNOWN", isUnanswered: false });
 });
 
-t.test("an unresponsive stream switches to a new connection", async (t) => {
+t.test("an unresponsive stream is reopened on a new connection", async (t) => {
   const node = await scriptedNode(["answer"]);
   const proxy = await StallingProxy.start(Number(node.address.split(":")[1]));
   const client = new FolioClient({ addresses: [`127.0.0.1:${proxy.port}`], deadlineMs: 1000 });

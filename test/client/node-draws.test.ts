@@ -49,7 +49,7 @@ function busyNode() {
   return { stream, draw };
 }
 
-t.test("a late response never reaches another draw, whatever request ids callers use", async (t) => {
+t.test("a late response is never delivered to the wrong draw, even if callers reuse request ids", async (t) => {
   const { stream, draw } = busyNode();
   const other = draw("other", 10_000);
   await t.rejects(draw("same", 5), { code: "OUTCOME_UNKNOWN" });
@@ -87,14 +87,11 @@ t.test(
   },
 );
 
-t.test(
-  "with custom credentials, which may add a fresh token to each call, infrequent draws keep using unary calls",
-  async (t) => {
-    t.equal(await routesTaken(fakeNode(true), 4), "uuuu");
-  },
-);
+t.test("infrequent draws don't switch to a stream when the client uses custom credentials", async (t) => {
+  t.equal(await routesTaken(fakeNode(true), 4), "uuuu");
+});
 
-t.test("a draw that is too large for a stream opens none, which would keep the program running", async (t) => {
+t.test("a draw that is too large to stream uses a unary call and doesn't open a stream", async (t) => {
   const fake = fakeNode();
   await routesTaken(fake, 2);
   const request = GetNextRequest.create({ documentRef: "x".repeat(5000) });

@@ -12,7 +12,7 @@ const CALLERS = 64;
 const VICTIMS = ["leader", "follower", "leader", "leader"] as const;
 
 t.test(
-  `each client draws ${NUMBERS} numbers with a limit of ${KEYS_MAX} idempotency keys while nodes are killed`,
+  `each client draws ${NUMBERS} numbers while nodes are killed and the cluster stores at most ${KEYS_MAX} idempotency keys`,
   async (t) => {
     const cluster = await realCluster(t, { env: { IDEMPOTENCY_KEYS_MAX: String(KEYS_MAX), LOG_REQUESTS: "false" } });
     await t.test("TypeScript", (t) => drawsAll(t, cluster, typescriptDriver(t), "TypeScript"));

@@ -31,7 +31,7 @@ const GENERATORS = {
 };
 
 t.test(
-  "clients generated from a node without API keys compile, and can draw from a node that requires keys",
+  "clients generated from an unauthenticated node's API description compile and work against a node that requires API keys",
   async (t) => {
     const cwd = await folderFor(t);
     const env = { PATH: [join(cwd, "node_modules/.bin"), process.env["PATH"]].join(delimiter) };

@@ -4,7 +4,7 @@ import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js"
 import { noBrowser, openBrowser } from "./browser.js";
 
 t.test(
-  "an order's page lists its credit notes, and only offers to credit the remainder",
+  "an order's page lists its credit notes and only offers a credit for the amount not yet credited",
   { skip: noBrowser },
   async (t) => {
     const cluster = await inProcessCluster(t, { env: { ORDERS_ENABLED: "true" } });

@@ -100,36 +100,39 @@ for (const { title, nodes, size } of clusters) {
   });
 }
 
-t.test("stores and central stock are published on the legacy ports without clashing with nodes", (t) => {
-  const file = compose(parseEnv(read("cluster/stores.env")) as NodeJS.ProcessEnv);
-  const all = startedBy(file, "stores");
-  const stock = all.filter(([, { profiles }]) => profiles !== undefined);
-  const published = (nodes: readonly [string, ComposeNode][]) =>
-    nodes.flatMap(([, { ports }]) => ports.map((port) => Number(port.split(":")[1])));
-  const { stock: centre, metrics } = inventoryPorts(0);
-  const stores = [1, 2, 3, 4].flatMap((place) => Object.values(storePorts(place, 0)));
-  t.strictSame(published(stock), [centre, metrics, ...stores]);
-  t.equal(new Set(published(all)).size, published(all).length, "nobody has the port of another one");
-  for (const [name, node] of stock) {
-    const { join, voter, stock: settings, store } = loadConfig(environmentOf(node));
-    t.strictSame(
-      [join.length, voter, store?.id],
-      [3, false, name === "stock" ? undefined : name.replace("store-", "")],
-    );
-    const inside = settings === undefined ? [store?.port, store?.pagePort] : [settings.port, settings.metricsPort];
-    t.strictSame(
-      node.ports.map((port) => Number(port.split(":")[2])),
-      inside,
-      name,
-    );
-    t.strictSame(
-      node.volumes,
-      [`${name}:/data`, "archive:/archive", "/tmp", "/tls"],
-      "what a store sold outlives its container",
-    );
-  }
-  t.end();
-});
+t.test(
+  "the store and central inventory services are published on their legacy ports, which don't conflict with node ports",
+  (t) => {
+    const file = compose(parseEnv(read("cluster/stores.env")) as NodeJS.ProcessEnv);
+    const all = startedBy(file, "stores");
+    const stock = all.filter(([, { profiles }]) => profiles !== undefined);
+    const published = (nodes: readonly [string, ComposeNode][]) =>
+      nodes.flatMap(([, { ports }]) => ports.map((port) => Number(port.split(":")[1])));
+    const { stock: centre, metrics } = inventoryPorts(0);
+    const stores = [1, 2, 3, 4].flatMap((place) => Object.values(storePorts(place, 0)));
+    t.strictSame(published(stock), [centre, metrics, ...stores]);
+    t.equal(new Set(published(all)).size, published(all).length, "nobody has the port of another one");
+    for (const [name, node] of stock) {
+      const { join, voter, stock: settings, store } = loadConfig(environmentOf(node));
+      t.strictSame(
+        [join.length, voter, store?.id],
+        [3, false, name === "stock" ? undefined : name.replace("store-", "")],
+      );
+      const inside = settings === undefined ? [store?.port, store?.pagePort] : [settings.port, settings.metricsPort];
+      t.strictSame(
+        node.ports.map((port) => Number(port.split(":")[2])),
+        inside,
+        name,
+      );
+      t.strictSame(
+        node.volumes,
+        [`${name}:/data`, "archive:/archive", "/tmp", "/tls"],
+        "what a store sold outlives its container",
+      );
+    }
+    t.end();
+  },
+);
 
 t.test("daily backups run a valid folio command against all initial members and write to a volume", async (t) => {
   const service = three.services["backup"];
@@ -147,7 +150,7 @@ t.test("daily backups run a valid folio command against all initial members and 
   t.strictSame(service?.profiles, ["backups"]);
 });
 
-t.test("a single address routes to every node, but only while that node is ready", (t) => {
+t.test("the load balancer routes requests to every node that is ready, and to no others", (t) => {
   const [rest = "", grpc = ""] = read("cluster/proxy/haproxy.cfg").split("\nbackend ").slice(1);
   const { port, grpcPort } = loadConfig({});
   const founders = startedBy(five, "five").map(([name]) => name);
@@ -214,17 +217,20 @@ t.test("every possible learner is published on its own loopback port", (t) => {
   t.end();
 });
 
-t.test("docs/operations/containers.md walks through scaling with the ports and variables of the Compose file", (t) => {
-  const section = read("docs/operations/containers.md").split("## Learners")[1]?.split("\n## ")[0] ?? "";
-  t.match(section, "--scale learner=2");
-  for (const [name, value] of Object.entries(learner?.environment ?? {})) {
-    if (["NODE_ID", "ADVERTISE_ADDRESS", "VOTER", "LEAVE"].includes(name)) t.match(section, `${name}=${value}`);
-  }
-  t.match(section, "8090");
-  t.end();
-});
+t.test(
+  "the scaling guide in docs/operations/containers.md uses the same ports and variables as the Compose file",
+  (t) => {
+    const section = read("docs/operations/containers.md").split("## Learners")[1]?.split("\n## ")[0] ?? "";
+    t.match(section, "--scale learner=2");
+    for (const [name, value] of Object.entries(learner?.environment ?? {})) {
+      if (["NODE_ID", "ADVERTISE_ADDRESS", "VOTER", "LEAVE"].includes(name)) t.match(section, `${name}=${value}`);
+    }
+    t.match(section, "8090");
+    t.end();
+  },
+);
 
-t.test("every node accepts a copy of .env.example with all its settings", async (t) => {
+t.test("every node accepts all the settings in .env.example", async (t) => {
   const dotEnv = parseEnv(read(".env.example").replaceAll(/^#(?=[A-Z_]+=)/gm, "")) as NodeJS.ProcessEnv;
   const nodes = Object.entries(compose({}).services).filter(([, { environment }]) => environment?.["NODE_ID"]);
   t.equal(nodes.length, 11);
@@ -236,7 +242,7 @@ t.test("every node accepts a copy of .env.example with all its settings", async 
   }
 });
 
-t.test("Compose-only variables in .env don't change or restart any node", async (t) => {
+t.test("changing a Compose-only variable in .env doesn't reconfigure or restart any node", async (t) => {
   const dotEnv = Object.fromEntries(FOR_COMPOSE.map((name) => [name, "true"]));
   for (const [name, node] of Object.entries(compose(dotEnv).services)) {
     const before = three.services[name];
@@ -258,7 +264,7 @@ t.test("all nodes and the restore service share one archive, unless .env overrid
 });
 
 t.test(
-  "the Compose file has no built-in API key, requires one for admin calls, and exposes nothing by default",
+  "the Compose file is secure by default: no built-in API key, no unauthenticated admin calls and no public ports",
   (t) => {
     const ports = Object.values(three.services).flatMap((service) => service.ports ?? []);
     t.ok(ports.every((port) => port.startsWith("127.0.0.1:")));
@@ -283,7 +289,7 @@ t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
   t.end();
 });
 
-t.test("voters open the legacy service ports set in .env, and drain connections for the proxy", async (t) => {
+t.test("voters listen on the legacy ports set in .env and drain proxy connections on shutdown", async (t) => {
   const file = compose({ FOLIO_USERS_PORT: "8081", FOLIO_ORDERS_PORT: "8082", FOLIO_AUDIT_LOGS_PORT: "8083" });
   const checkMs = Number(/check inter (\d+)ms fall 1 /.exec(read("cluster/proxy/haproxy.cfg"))?.[1]);
   const found = startedBy(file, undefined).map(([, node]) => {

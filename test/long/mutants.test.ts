@@ -29,7 +29,7 @@ for (const [bug, kind] of [
   ["unconfirmed failure", "throwingApply"],
   ["still serving", "lostRow"],
 ] as const) {
-  t.test(`a diverged node that keeps responding is caught: ${bug}`, async (t) => {
+  t.test(`the tests detect a diverged node that keeps serving requests: ${bug}`, async (t) => {
     const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
     if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);
     const faults = [{ atMs: 5000, kind, settings: { target: 2, isHot: true, downMs: 100 } }];

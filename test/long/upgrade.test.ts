@@ -79,7 +79,7 @@ function run(options: NodeProcessOptions): Promise<NodeRun> {
 const CRASHING = "65fb1376";
 
 t.test(
-  `a cluster that ${CRASHING} can no longer start keeps all its numbers after an upgrade`,
+  `upgrading recovers a cluster that fails to start on release ${CRASHING}, without losing any numbers`,
   { skip: skipWithout(CRASHING) },
   async (t) => {
     let command = commandOfVersion(CRASHING);

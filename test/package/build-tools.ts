@@ -71,7 +71,7 @@ test("TestFolio draws under fake timers", async () => {
   jest.useRealTimers();
 });
 
-test("both clients draw from an embedded node, past an address that is down", async () => {
+test("both clients skip an unreachable address and draw from an embedded node", async () => {
   const { PORT, GRPC_PORT } = process.env;
   const node = await startNode({ dataDir: __dirname + "/jest-data", settings: { PORT, GRPC_PORT } });
   for (const [Client, port] of [[FolioClient, GRPC_PORT], [FetchClient, PORT]]) {

@@ -6,7 +6,7 @@ import { release, releasedSurface, surfaces } from "./surfaces.js";
 const IS_RELEASE = process.env["FOLIO_RELEASE"] === "1";
 
 for (const [name, surfaceNow] of Object.entries(surfaces)) {
-  t.test(`programs written against the last release still find everything they use: ${name}`, async (t) => {
+  t.test(`the public API is backward compatible with the last release: ${name}`, async (t) => {
     const now = await surfaceNow(t);
     const breaks = breaksOf(releasedSurface(name), now);
     t.same(breaks, []);

@@ -78,7 +78,7 @@ t.test("a file that takes too long fails, and the processes that it started are 
   });
 });
 
-t.test("files can be selected by source, compiled file or folder, and slow ones start first", async (t) => {
+t.test("test files can be selected by source path, compiled path or folder, and slow files run first", async (t) => {
   for (const path of ["test/runner/runner.test.ts", "dist/test/runner/runner.test.js", "./test/runner/"]) {
     t.same(testsAt(path), ["test/runner/runner.test.ts"], path);
   }

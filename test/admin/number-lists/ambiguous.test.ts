@@ -79,7 +79,7 @@ t.test("one unusual id doesn't prevent a column from being detected as the docum
   t.equal((await read(LETTERED, "Invoice,Who / R-1,Smith / R-2,Jones")).numbers, "R-1, R-2", "names are no ids");
 });
 
-t.test("a column isn't chosen as the document column just because it is the only one with UUIDs", async (t) => {
+t.test("a column isn't assumed to hold document references just because no other column contains UUIDs", async (t) => {
   for (const [name, ...ids] of [
     ["invoice_id", "WJKNUQAFIS", "A7KQ2ZP0XM"],
     ["id", "alpha", "beta"],
@@ -113,7 +113,7 @@ t.test("ambiguous dates with two-digit years trigger a prompt that lists every i
   t.equal((await read(LETTERED, dated("99-12-01", "99-12-02"))).numbers, "R-1 1999-12-01, R-2 1999-12-02");
 });
 
-t.test("the import preview points out columns that may contain dates or a second series", async (t) => {
+t.test("the import preview flags columns that may contain dates or numbers from another series", async (t) => {
   for (const cells of [
     ["45658", "45659", "45660"],
     ["1735689600", "1735776000", "1735862400"],

@@ -165,7 +165,7 @@ t.test("the error for a file that isn't a list says what kind of file it is", as
   t.match(await errorMessage(INV, workbook({ List: [["Number"]] }), { sheets: ["Other"] }), /Other.*List/);
 });
 
-t.test("a parsed list reports each series' numbers once, along with its gaps and duplicates", async (t) => {
+t.test("parsing a list reports the distinct numbers, gaps and duplicates in each series", async (t) => {
   const { numbers } = await placed(INV, await readFile(new URL("invoices.csv", SAMPLES)));
   t.match(groupBySeries(numbers, 1), [
     {

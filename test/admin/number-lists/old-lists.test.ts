@@ -67,7 +67,7 @@ t.test("the user picks the sheets when they have numbers in different columns", 
   t.same(summary(await placed(SEQ, customers)), ["1001", "1002"]);
 });
 
-t.test("the header name breaks the tie when several columns could contain the numbers", async (t) => {
+t.test("when several columns could contain the numbers, the column header decides which one is used", async (t) => {
   for (const [list, numbers] of [
     ["Num,Customer,Amount\n1001,Birch,120\n,deposit,75\n1002,Ostra,60", ["1001", "1002"]],
     ["Nr.;Rechnungsnummer\n1;1001\n2;1002", ["1001", "1002"]],
@@ -95,7 +95,7 @@ t.test("the header name breaks the tie when several columns could contain the nu
   t.match(four, { columns: { number: "Invoice no" }, examples: { number: ["17", "18"] } });
 });
 
-t.test("a row with a first and a last number expands to the whole range", async (t) => {
+t.test("a row that gives a start and an end number is expanded to the whole range", async (t) => {
   const books = await placed(SEQ7, "Book,From,To\nA,0000101,0000103\nB,0000151,0000151\nC,160,\n");
   t.same(summary(books), ["0000101", "0000102", "0000103", "0000151", "0000160"]);
   t.same(summary(await placed(INV, "Nr. von;Nr. bis\nINV2025-0009;INV2025-0011")), [
@@ -114,44 +114,44 @@ t.test("a row with a first and a last number expands to the whole range", async 
   t.match(misfits, [{ reason: /INV2025-0001 does not come after/ }, { reason: /INV2026-0002 does not come after/ }]);
 });
 
-t.test("Folio's own exports yield every number, including batched, reserved and reused ones", async (t) => {
-  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
-  const post = (url: string, payload: object = {}) =>
-    call(app, { method: "POST", url: `/api/v1${url}`, payload, headers: ADMIN });
-  await post("/config/INV", { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly", gap_policy: "reuse" });
-  await post("/batch", { prefix: "INV", count: 4 });
-  const { status } = await post("/release", { prefix: "INV", full_number: "INV2026-0002", reason: "typo" });
-  t.equal(status, 200);
-  await post("/reservations", { prefix: "INV", ttl_seconds: 900 });
-  await post("/next", { prefix: "INV", document_ref: "a" });
-  for (const format of ["csv", "ndjson"]) {
-    const exported = await app.inject({ url: `/api/v1/export/INV?format=${format}`, headers: ADMIN });
-    const list = await placed(INV, exported.rawPayload);
-    const numbers = [...new Set(list.numbers.map(({ fullNumber }) => fullNumber))].sort();
-    t.same(
-      numbers,
-      [1, 2, 3, 4, 5].map((counter) => `INV2026-000${counter}`),
-      format,
-    );
-    t.same(list.misfits, []);
-  }
-});
-
 t.test(
-  "in an export of several sequences, rows from other sequences are reported with their sequence's name",
+  "reading a Folio export as a number list returns every number, including batched, reserved and reused ones",
   async (t) => {
-    const record = {
-      time: "2025-02-03T08:00:00.000Z",
-      period: "2025",
-      ranges: [{ first_counter: 1, last_counter: 2 }],
-    };
-    const drawn = { ...record, kind: "drawn", prefix: "INV", first_full_number: "INV2025-0001" };
-    const reserved = { ...record, kind: "reserved", prefix: "CN" };
-    const list = await placed(INV, JSON.stringify([drawn, reserved]));
-    t.same(summary(list), ["INV2025-0001", "INV2025-0002"]);
-    t.match(list.misfits, [{ line: 2, reason: "the row belongs to sequence CN" }]);
+    const { app } = await startTestServer(t, { backend: await domainBackend(t) });
+    const post = (url: string, payload: object = {}) =>
+      call(app, { method: "POST", url: `/api/v1${url}`, payload, headers: ADMIN });
+    await post("/config/INV", { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly", gap_policy: "reuse" });
+    await post("/batch", { prefix: "INV", count: 4 });
+    const { status } = await post("/release", { prefix: "INV", full_number: "INV2026-0002", reason: "typo" });
+    t.equal(status, 200);
+    await post("/reservations", { prefix: "INV", ttl_seconds: 900 });
+    await post("/next", { prefix: "INV", document_ref: "a" });
+    for (const format of ["csv", "ndjson"]) {
+      const exported = await app.inject({ url: `/api/v1/export/INV?format=${format}`, headers: ADMIN });
+      const list = await placed(INV, exported.rawPayload);
+      const numbers = [...new Set(list.numbers.map(({ fullNumber }) => fullNumber))].sort();
+      t.same(
+        numbers,
+        [1, 2, 3, 4, 5].map((counter) => `INV2026-000${counter}`),
+        format,
+      );
+      t.same(list.misfits, []);
+    }
   },
 );
+
+t.test("when reading a multi-sequence export, rows from other sequences are reported by sequence name", async (t) => {
+  const record = {
+    time: "2025-02-03T08:00:00.000Z",
+    period: "2025",
+    ranges: [{ first_counter: 1, last_counter: 2 }],
+  };
+  const drawn = { ...record, kind: "drawn", prefix: "INV", first_full_number: "INV2025-0001" };
+  const reserved = { ...record, kind: "reserved", prefix: "CN" };
+  const list = await placed(INV, JSON.stringify([drawn, reserved]));
+  t.same(summary(list), ["INV2025-0001", "INV2025-0002"]);
+  t.match(list.misfits, [{ line: 2, reason: "the row belongs to sequence CN" }]);
+});
 
 t.test("numbers reformatted by a spreadsheet are accepted if they are unambiguous", async (t) => {
   for (const [text, number] of [

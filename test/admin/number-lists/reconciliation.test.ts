@@ -50,7 +50,7 @@ t.test("numbers are recognized in every format the sequence has used", async (t)
   t.same(summary(held), ["absent INV000002", "absent INV2025-0005", "absent INV2025-0007"]);
 });
 
-t.test("a list of bare counters reconciles across format changes", async (t) => {
+t.test("a list of plain counter values can be reconciled even if the number format has changed", async (t) => {
   const held = await reconciliation([YEARLY, PLAIN], "Counter,Date\n1,2025-01-01\n2,2025-12-31\n4,2025-12-31\n");
   held.issue(issue(PLAIN, 1));
   held.issue(issue(YEARLY, 2, 3));

@@ -92,7 +92,7 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
     t.match(await verifyEdited(text.slice(0, -9)), { code: 4, stderr: /truncated/ });
   });
 
-  await t.test("the auditor's file can serve as the checkpoint for an export", async (t) => {
+  await t.test("an export can be verified against the checkpoint in the auditor's file", async (t) => {
     await script(["export", "INV", path("INV.ndjson")]);
     t.match(await verifyEdited(text, path("INV.ndjson"), "--checkpoint"), { code: 0, stdout: /match the records/ });
     t.match(await verifyEdited(JSON.stringify({ ...file, void: 0 }), path("INV.ndjson"), "--checkpoint"), {
@@ -113,7 +113,7 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
   });
 });
 
-t.test("an unsealed report from an earlier version can still be verified", async (t) => {
+t.test("a report from an earlier version can still be verified against an export", async (t) => {
   const { types } = await person(t);
   const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/admin/verify/unsealed", name));
   const text = readFileSync(String(saved), "utf8");

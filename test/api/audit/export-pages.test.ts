@@ -13,7 +13,7 @@ function invoices(): World {
   return world;
 }
 
-t.test("a node limits concurrent exports and rejects the next one immediately", async (t) => {
+t.test("a node rejects a new export immediately when it is at its concurrent export limit", async (t) => {
   const exports = new RecordExports(await domainBackend(t, invoices()));
   const pages = () => exports.pages({ prefix: "INV" }, {}, ({ lines }) => lines);
   const open = Array.from({ length: 16 }, pages);

@@ -43,20 +43,17 @@ t.test("a summary groups numbers by document month, regardless of when they were
   t.match(await call(app, { url: "/api/v1/summary/NONE" }), { status: 404 });
 });
 
-t.test(
-  "an export by document period includes later changes to its numbers, while `period` selects by record time",
-  async (t) => {
-    const { app } = await invoices(t);
-    const kinds = async (query: string) => {
-      const { body } = await app.inject({ method: "GET", url: `/api/v1/export/INV?${query}` });
-      return body.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line).kind]));
-    };
-    t.same(await kinds("document_period=2026-11"), ["drawn", "voided"]);
-    t.same(await kinds("period=2026-12"), ["drawn", "drawn", "voided", "released"]);
-    const both = await call(app, { url: "/api/v1/export/INV?period=2026&document_period=2026" });
-    t.match(both, { status: 400, body: { errors: [{ field: "document_period" }] } });
-  },
-);
+t.test("filtering an export by document period includes later changes to that period's numbers", async (t) => {
+  const { app } = await invoices(t);
+  const kinds = async (query: string) => {
+    const { body } = await app.inject({ method: "GET", url: `/api/v1/export/INV?${query}` });
+    return body.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line).kind]));
+  };
+  t.same(await kinds("document_period=2026-11"), ["drawn", "voided"]);
+  t.same(await kinds("period=2026-12"), ["drawn", "drawn", "voided", "released"]);
+  const both = await call(app, { url: "/api/v1/export/INV?period=2026&document_period=2026" });
+  t.match(both, { status: 400, body: { errors: [{ field: "document_period" }] } });
+});
 
 t.test("a summary counts every number that is reused after the step changes", async (t) => {
   const world = new World();

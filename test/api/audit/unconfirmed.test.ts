@@ -63,7 +63,7 @@ t.test("numbers that were drawn but never confirmed are listed", async (t) => {
   t.equal(await counted("2020-11"), 6, "a hard close fixes the count");
 });
 
-t.test("a number that was drawn while the clocks ran fast isn't hidden by later ones", async (t) => {
+t.test("an unconfirmed number drawn while the clocks ran fast is still listed after later draws", async (t) => {
   const world = new World();
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.time = Date.UTC(2020, 9, 22);

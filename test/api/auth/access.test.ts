@@ -122,7 +122,7 @@ t.test("requests over the rate limit get a 429 with the standard headers, until 
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200);
 });
 
-t.test("each API key has its own rate limit, as does each address that sends no key", async (t) => {
+t.test("rate limits apply per API key, or per IP address for requests without a key", async (t) => {
   const { limiter } = limiterOf(1);
   const { app } = await startTestServer(t, { limiter, access: new ApiKeys({ clients: ["one", "two"], admins: [] }) });
   const status = async (key: string | undefined, remoteAddress = "192.0.2.1") =>

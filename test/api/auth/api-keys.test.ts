@@ -37,7 +37,7 @@ t.test("empty, nearly matching and oversized API keys are rejected", async (t) =
   }
 });
 
-t.test("a caller keeps its name across key rotations, and its former identities are still recognized", async (t) => {
+t.test("a caller keeps its name and its previous identities when its API key is rotated", async (t) => {
   const bare = new ApiKeys({ clients: ["old"], admins: [] }).authorise("old", "drawer");
   const digest = bare.ok ? bare.principal : "";
   t.match(bare, { earlierPrincipals: ["anonymous"] }, "as it was before there were keys");

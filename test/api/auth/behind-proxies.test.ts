@@ -34,12 +34,15 @@ t.test("X-Forwarded-For is ignored if no proxy is trusted", async (t) => {
   t.equal((await answer("203.0.113.2")).status, 429);
 });
 
-t.test("a same-origin page can draw numbers through a trusted proxy that uses a different host name", async (t) => {
-  const { app } = await startTestServer(t, { proxies });
-  const headers = { host: "10.0.0.7:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
-  t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);
-  t.equal((await call(app, { url: URL, headers, remoteAddress: "203.0.113.1" })).status, 403);
-});
+t.test(
+  "a page can draw numbers through a trusted proxy even if the proxy's host name differs from the node's",
+  async (t) => {
+    const { app } = await startTestServer(t, { proxies });
+    const headers = { host: "10.0.0.7:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
+    t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);
+    t.equal((await call(app, { url: URL, headers, remoteAddress: "203.0.113.1" })).status, 403);
+  },
+);
 
 async function connected(t: Test, app: RestApp): Promise<Socket> {
   const address = app.server.address();

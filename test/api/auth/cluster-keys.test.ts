@@ -31,41 +31,38 @@ t.test("each role can make the calls it is allowed to, and permission errors nam
   t.match((await call(app, { url: "/api/v1/next/SG" })).body, { code: "UNAUTHENTICATED" }, "closed from now on");
 });
 
-t.test(
-  "a retry after an API key is rotated and renamed doesn't draw a second number, and the secret is never stored",
-  async (t) => {
-    const { world, app, asked: request, make } = await startServerWithKeys(t);
-    const first = await make("erp", "drawer");
-    const drawn = (key: string) => {
-      const headers = { "x-api-key": key, "idempotency-key": "order-1" };
-      return call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "SG" } });
-    };
-    t.match(await drawn(first), { status: 200, body: { full_number: "SG000001" } });
-    const rotated = await request("POST", "/keys/erp/rotate", { overlap_seconds: 60 });
-    const second = String(rotated.body["key"]);
-    t.not(second, first);
-    t.match(await request("POST", "/keys/erp", { new_name: "erp-emea" }), {
-      body: { name: "erp-emea", role: "drawer" },
-    });
-    for (const key of [first, second]) t.match(await drawn(key), { body: { full_number: "SG000001" } });
-    world.time += 60_000;
-    t.match(await drawn(first), { status: 401 }, "the time after which the earlier one ends");
-    t.match(await drawn(second), { status: 200 });
-    t.match(
-      (await request("POST", "/keys", { name: "erp", role: "reader" })).body,
-      { code: "CONFLICT" },
-      "whose name it was",
-    );
-    const listed = await request("GET", "/keys");
-    t.match(listed.body["callers"], [{ name: "erp-emea", former_names: ["erp"], role: "drawer", prefixes: [] }]);
-    world.machine.flush();
-    const row = Buffer.from(world.state.get("m1/callers") ?? []).toString("latin1");
-    t.match(row, createHash("sha256").update(second).digest("hex"));
-    for (const text of [row, listed.text]) t.notMatch(text, second);
-  },
-);
+t.test("a retry doesn't draw a second number after its API key is rotated and renamed", async (t) => {
+  const { world, app, asked: request, make } = await startServerWithKeys(t);
+  const first = await make("erp", "drawer");
+  const drawn = (key: string) => {
+    const headers = { "x-api-key": key, "idempotency-key": "order-1" };
+    return call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "SG" } });
+  };
+  t.match(await drawn(first), { status: 200, body: { full_number: "SG000001" } });
+  const rotated = await request("POST", "/keys/erp/rotate", { overlap_seconds: 60 });
+  const second = String(rotated.body["key"]);
+  t.not(second, first);
+  t.match(await request("POST", "/keys/erp", { new_name: "erp-emea" }), {
+    body: { name: "erp-emea", role: "drawer" },
+  });
+  for (const key of [first, second]) t.match(await drawn(key), { body: { full_number: "SG000001" } });
+  world.time += 60_000;
+  t.match(await drawn(first), { status: 401 }, "the time after which the earlier one ends");
+  t.match(await drawn(second), { status: 200 });
+  t.match(
+    (await request("POST", "/keys", { name: "erp", role: "reader" })).body,
+    { code: "CONFLICT" },
+    "whose name it was",
+  );
+  const listed = await request("GET", "/keys");
+  t.match(listed.body["callers"], [{ name: "erp-emea", former_names: ["erp"], role: "drawer", prefixes: [] }]);
+  world.machine.flush();
+  const row = Buffer.from(world.state.get("m1/callers") ?? []).toString("latin1");
+  t.match(row, createHash("sha256").update(second).digest("hex"));
+  for (const text of [row, listed.text]) t.notMatch(text, second);
+});
 
-t.test("no node executes a change whose API key was revoked earlier in the log", async (t) => {
+t.test("a write is rejected on every node if its API key was revoked earlier in the Raft log", async (t) => {
   const { world, app, asked: request, make } = await startServerWithKeys(t);
   const key = await make("erp", "drawer");
   const keyId = keyIdOf(createHash("sha256").update(key).digest("hex"));
@@ -83,27 +80,24 @@ t.test("no node executes a change whose API key was revoked earlier in the log",
   );
 });
 
-t.test(
-  "once API keys are mandatory, they stay mandatory on every node, whatever happens to the keys afterwards",
-  async (t) => {
-    const { world, app, asked: request, make } = await startServerWithKeys(t);
-    const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
-    await make("boss", "administrator");
-    t.equal(await drawn(), 200, "administrators' keys close nothing");
-    t.match(world.apply(draw("SG")), { kind: "drawn" });
-    await make("erp", "drawer");
-    await request("POST", "/keys/erp", { role: "administrator" });
-    t.equal(await drawn(), 401, "after another role");
-    await request("DELETE", "/keys/erp");
-    await make("erp", "administrator");
-    t.equal(await drawn(), 401, "after an end and another beginning");
-    const behind = world.apply(draw("SG"));
-    t.match(behind, { kind: "refused", code: "UNAUTHENTICATED" }, "taken by a node that does not know yet");
-    world.machine.flush();
-    const stored = world.state.get("m1/callers");
-    t.equal(decodeKeyRing(stored).isClosed, true, "after a restart");
-  },
-);
+t.test("once API keys are mandatory, no later key change makes them optional again on any node", async (t) => {
+  const { world, app, asked: request, make } = await startServerWithKeys(t);
+  const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
+  await make("boss", "administrator");
+  t.equal(await drawn(), 200, "administrators' keys close nothing");
+  t.match(world.apply(draw("SG")), { kind: "drawn" });
+  await make("erp", "drawer");
+  await request("POST", "/keys/erp", { role: "administrator" });
+  t.equal(await drawn(), 401, "after another role");
+  await request("DELETE", "/keys/erp");
+  await make("erp", "administrator");
+  t.equal(await drawn(), 401, "after an end and another beginning");
+  const behind = world.apply(draw("SG"));
+  t.match(behind, { kind: "refused", code: "UNAUTHENTICATED" }, "taken by a node that does not know yet");
+  world.machine.flush();
+  const stored = world.state.get("m1/callers");
+  t.equal(decodeKeyRing(stored).isClosed, true, "after a restart");
+});
 
 t.test("callers with no remaining API keys are evicted, oldest first, to make room for new callers", async (t) => {
   const { world, asked: request, make } = await startServerWithKeys(t);
@@ -170,7 +164,7 @@ t.test("an API key restricted to specific sequences can't read other sequences",
 });
 
 t.test(
-  "an API key restricted to the legacy site service's default sequence can read it without passing a prefix",
+  "an API key restricted to the legacy service's default sequence can omit the prefix when reading it",
   async (t) => {
     const { asked: request, make } = await startServerWithKeys(t);
     const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });

@@ -104,21 +104,24 @@ t.test("only unexpired access tokens that the identity provider issued for Folio
   );
 });
 
-t.test("key rotation and provider outages are handled; unknown key ids don't flood the provider", async (t) => {
-  const { state, tokens, refresh } = await provider(t);
-  const renewed = await token({ key: next.privateKey, header: { alg: "ES256", kid: "k1" } });
-  t.match(await tokens.bearer(await token()), { role: "drawer" });
-  for (let attempt = 0; attempt < 20; attempt++) t.match(await tokens.bearer(renewed), { fault: String });
-  t.equal(state.asked, 1, "within half a minute it is asked once");
-  state.keys = publicKeys;
-  state.time += 30_000;
-  t.match(await tokens.bearer(renewed), { role: "drawer" });
-  state.isDown = true;
-  await refresh();
-  t.match(await tokens.bearer(renewed), { role: "drawer" });
-  t.match(await tokens.bearer(await token()), { role: "drawer" });
-  t.equal(state.asked, 3);
-});
+t.test(
+  "token validation survives key rotation and provider outages without flooding the identity provider",
+  async (t) => {
+    const { state, tokens, refresh } = await provider(t);
+    const renewed = await token({ key: next.privateKey, header: { alg: "ES256", kid: "k1" } });
+    t.match(await tokens.bearer(await token()), { role: "drawer" });
+    for (let attempt = 0; attempt < 20; attempt++) t.match(await tokens.bearer(renewed), { fault: String });
+    t.equal(state.asked, 1, "within half a minute it is asked once");
+    state.keys = publicKeys;
+    state.time += 30_000;
+    t.match(await tokens.bearer(renewed), { role: "drawer" });
+    state.isDown = true;
+    await refresh();
+    t.match(await tokens.bearer(renewed), { role: "drawer" });
+    t.match(await tokens.bearer(await token()), { role: "drawer" });
+    t.equal(state.asked, 3);
+  },
+);
 
 t.test(
   "signing keys removed by the identity provider stop working at the next refresh, even after an idle period",
@@ -145,7 +148,7 @@ t.test("requests aren't blocked while cached signing keys are refreshed", async 
   t.notOk(isOver, "the provider has not responded yet");
 });
 
-t.test("signing keys without an id are all tried, and refetched if none matches", async (t) => {
+t.test("when signing keys have no id, each one is tried, and the key set is refetched if none matches", async (t) => {
   const { state, tokens } = await provider(t);
   const nameless = publicKeys.map(({ kid: _kid, ...key }) => key);
   const header = { alg: "ES256", typ: "JWT" };
@@ -168,7 +171,7 @@ t.test("access tokens with a nonce, from older Keycloak versions, are accepted",
   });
 });
 
-t.test("a key set response that never ends is rejected", async (t) => {
+t.test("an endless key set response from the identity provider is rejected", async (t) => {
   const { state, tokens } = await provider(t);
   state.keys = publicKeys.map((key) => ({ ...key, x5c: ["x".repeat(1_000_000)] }));
   t.match(await tokens.bearer(await token()), { fault: /keys could not be fetched/ });
@@ -194,26 +197,29 @@ t.test("REST and gRPC accept bearer tokens, and errors name the missing role", a
   t.match(await responseOf((done) => grpc.client.getNext(request, metadata, done)), { fullNumber: "SG000001" });
 });
 
-t.test("the tenant claim restricts a token, and only administrators may omit it", async (t) => {
-  const { settings } = await provider(t);
-  const tokens = new Tokens({ ...settings, tenantClaim: "org_id" });
-  const access = new ApiKeys({ clients: [], admins: [] }, undefined, tokens);
-  const authorise = async (claims: JWTPayload, role: "drawer" | "administrator" = "drawer") =>
-    access.authorise(undefined, role, await tokens.bearer(await token({ claims })));
-  t.match(await authorise({ org_id: "acme" }), { isRestricted: true, readablePrefixes: ["acme:*"] });
-  t.match(await authorise({ org_id: [42, "b"] }), { readablePrefixes: ["42:*", "b:*"] });
-  for (const tenant of [undefined, null, "", "*", [], "a:b", { id: "a" }, 1.5]) {
-    t.match(await authorise({ org_id: tenant }), {
-      ok: false,
-      refusal: { detail: /org_id claim must be a tenant id/ },
-    });
-  }
-  t.match(await authorise({ roles: "administrator" }, "administrator"), { ok: true, readablePrefixes: undefined });
-  t.match(await authorise({ roles: "administrator", org_id: "acme" }, "administrator"), { ok: false });
+t.test(
+  "a token is restricted to the tenant in its tenant claim, which only administrator tokens may omit",
+  async (t) => {
+    const { settings } = await provider(t);
+    const tokens = new Tokens({ ...settings, tenantClaim: "org_id" });
+    const access = new ApiKeys({ clients: [], admins: [] }, undefined, tokens);
+    const authorise = async (claims: JWTPayload, role: "drawer" | "administrator" = "drawer") =>
+      access.authorise(undefined, role, await tokens.bearer(await token({ claims })));
+    t.match(await authorise({ org_id: "acme" }), { isRestricted: true, readablePrefixes: ["acme:*"] });
+    t.match(await authorise({ org_id: [42, "b"] }), { readablePrefixes: ["42:*", "b:*"] });
+    for (const tenant of [undefined, null, "", "*", [], "a:b", { id: "a" }, 1.5]) {
+      t.match(await authorise({ org_id: tenant }), {
+        ok: false,
+        refusal: { detail: /org_id claim must be a tenant id/ },
+      });
+    }
+    t.match(await authorise({ roles: "administrator" }, "administrator"), { ok: true, readablePrefixes: undefined });
+    t.match(await authorise({ roles: "administrator", org_id: "acme" }, "administrator"), { ok: false });
 
-  const { app } = await startTestServer(t, { access });
-  const headers = { authorization: `Bearer ${await token({ claims: { org_id: "acme" } })}` };
-  t.match(await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "rival:INV" } }), {
-    status: 403,
-  });
-});
+    const { app } = await startTestServer(t, { access });
+    const headers = { authorization: `Bearer ${await token({ claims: { org_id: "acme" } })}` };
+    t.match(await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "rival:INV" } }), {
+      status: 403,
+    });
+  },
+);

@@ -78,7 +78,7 @@ t.test("a restricted key can make every REST call for the sequences it has acces
   }
 });
 
-t.test("overlap errors don't name sequences that the key can't read", async (t) => {
+t.test("an error about overlapping number formats doesn't name sequences that the API key can't read", async (t) => {
   const { asShop } = await restrictedServer(t);
   const definition = { format_template: "ZETA-{SEQ:4}" };
   const { statusCode, body } = await asShop({ method: "POST", url: "/api/v1/config/INV", payload: definition });
@@ -117,12 +117,15 @@ t.test("no REST route leaks another tenant's data to a tenant's key", async (t) 
   t.match((await asked("GET", "/status/rival:INV")).body, { total_generated: 1 }, "nothing was changed");
 });
 
-t.test("a tenant's token can't gain access by putting a prefix in a body that the route ignores", async (t) => {
-  const bearer = async () => ({ principal: "token:ann", role: "operator", tenants: ["acme"] }) as const;
-  const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, { areNeeded: true, bearer });
-  const { app, asked } = await startServerWithKeys(t, { access, demo: { kill: () => undefined } });
-  const headers = { authorization: "Bearer ann" };
-  const payload = { prefix: "acme:INV" };
-  t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic", headers, payload })).status, 403);
-  t.equal((await asked("GET", "/status/INVOICE")).status, 404, "nothing was drawn");
-});
+t.test(
+  "a tenant's token can't bypass authorization by sending a prefix in a request body that the route ignores",
+  async (t) => {
+    const bearer = async () => ({ principal: "token:ann", role: "operator", tenants: ["acme"] }) as const;
+    const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, { areNeeded: true, bearer });
+    const { app, asked } = await startServerWithKeys(t, { access, demo: { kill: () => undefined } });
+    const headers = { authorization: "Bearer ann" };
+    const payload = { prefix: "acme:INV" };
+    t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic", headers, payload })).status, 403);
+    t.equal((await asked("GET", "/status/INVOICE")).status, 404, "nothing was drawn");
+  },
+);

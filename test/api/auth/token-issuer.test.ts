@@ -9,89 +9,92 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const SECRET = "a secret that no other test knows";
 
-t.test("an issued token has its API key's permissions for an hour, or until the key becomes invalid", async (t) => {
-  const world = new World();
-  const held = new ReplicatedKeys(
-    () => world.machine.tables.keyRing(),
-    () => world.time,
-  );
-  let now = Date.now();
-  const keyTokens = new KeyTokens(SECRET, () => now);
-  const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held, keyTokens);
-  const { app } = await startTestServer(t, { backend: await domainBackend(t, world), access, keyTokens });
-  t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "the secret alone closes no door");
-  const made = await call(app, {
-    method: "POST",
-    url: "/api/v1/keys",
-    headers: ADMIN,
-    payload: { name: "erp", role: "drawer", prefixes: ["SG"] },
-  });
-  const key = String(made.body["key"]);
-
-  const form = { "content-type": "application/x-www-form-urlencoded" };
-  const ask = (authorization: string, payload = "grant_type=client_credentials") =>
-    call(app, { method: "POST", url: "/api/v1/token", headers: { ...form, authorization }, payload });
-  const basic = (name: string, password: string) => `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}`;
-  const given = await ask(basic("erp", key));
-  t.match(given, { status: 200, body: { token_type: "Bearer", expires_in: 3600 } });
-  t.match(await ask(basic("erp", "guessed")), { status: 401 });
-  for (const name of ["shop", "anonymous"]) {
-    t.match(await ask(basic(name, key)), {
-      status: 401,
-      body: { detail: /client_id must be the name of the key's owner/ },
-    });
-  }
-  t.match(await ask(basic("", key)), { status: 200 }, "no name, no doubt");
-  // Like oauth4webapi, encode everything except letters and digits.
-  const encoded = key.replaceAll("_", "%5F").replaceAll("-", "%2D");
-  t.match(await ask(basic("%65rp", encoded)), { status: 200 }, "both halves may be encoded as in a form");
-  const inBody = new URLSearchParams({ grant_type: "client_credentials", client_id: "erp", client_secret: key });
-  t.match(await ask("", `${inBody}&scope=all`), { status: 200 }, "credentials may come in the body");
-  inBody.set("client_id", "shop");
-  t.match(await ask("", String(inBody)), { status: 401 });
-  inBody.set("client_secret", "guessed");
-  t.match(await ask("", String(inBody)), { status: 401 });
-  t.match(await ask(basic("ops", "admin-key")), { status: 400 }, "a key of the node's settings");
-
-  const token = String(given.body["access_token"]);
-  const draw = (prefix: string, bearer = token) =>
-    call(app, {
+t.test(
+  "an issued token has its API key's permissions until it expires after an hour or the key becomes invalid",
+  async (t) => {
+    const world = new World();
+    const held = new ReplicatedKeys(
+      () => world.machine.tables.keyRing(),
+      () => world.time,
+    );
+    let now = Date.now();
+    const keyTokens = new KeyTokens(SECRET, () => now);
+    const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held, keyTokens);
+    const { app } = await startTestServer(t, { backend: await domainBackend(t, world), access, keyTokens });
+    t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "the secret alone closes no door");
+    const made = await call(app, {
       method: "POST",
-      url: "/api/v1/next",
-      headers: { authorization: `Bearer ${bearer}` },
-      payload: { prefix },
+      url: "/api/v1/keys",
+      headers: ADMIN,
+      payload: { name: "erp", role: "drawer", prefixes: ["SG"] },
     });
-  t.match(await draw("SG"), { status: 200, body: { counter: 2 } });
-  t.match(await draw("INV"), { status: 403 }, "it is held to what its key is held to");
-  t.match(
-    await ask(`Bearer ${token}`),
-    { status: 401, body: { detail: /can't be exchanged for another token/ } },
-    "it renews itself never",
-  );
-  const [head, body, signature = ""] = token.split(".");
-  t.match(await draw("SG", [head, body, signature.toLowerCase()].join(".")), { status: 401 });
-  const basicDraw = { method: "POST", url: "/api/v1/next", headers: { authorization: basic("erp", key) } } as const;
-  t.match(
-    await call(app, { ...basicDraw, payload: { prefix: "SG" } }),
-    { status: 401 },
-    "passwords are for tokens only",
-  );
+    const key = String(made.body["key"]);
 
-  now += 3_600_000 + 1000;
-  t.match(await draw("SG"), { status: 401, body: { detail: /is invalid/ } });
-  const later = String((await ask(basic("erp", key))).body["access_token"]);
-  t.match(await draw("SG", later), { status: 200 });
-  const renaming = {
-    method: "POST",
-    url: "/api/v1/keys/erp",
-    headers: ADMIN,
-    payload: { new_name: "erp-emea" },
-  } as const;
-  t.match(await call(app, renaming), { status: 200 });
-  for (const name of ["erp", "erp-emea"]) t.match(await ask(basic(name, key)), { status: 200 }, "after another name");
-  await call(app, { method: "DELETE", url: "/api/v1/keys/erp-emea", headers: ADMIN });
-  t.match(await draw("SG", later), { status: 401, body: { detail: /expired or was revoked/ } });
-});
+    const form = { "content-type": "application/x-www-form-urlencoded" };
+    const ask = (authorization: string, payload = "grant_type=client_credentials") =>
+      call(app, { method: "POST", url: "/api/v1/token", headers: { ...form, authorization }, payload });
+    const basic = (name: string, password: string) => `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}`;
+    const given = await ask(basic("erp", key));
+    t.match(given, { status: 200, body: { token_type: "Bearer", expires_in: 3600 } });
+    t.match(await ask(basic("erp", "guessed")), { status: 401 });
+    for (const name of ["shop", "anonymous"]) {
+      t.match(await ask(basic(name, key)), {
+        status: 401,
+        body: { detail: /client_id must be the name of the key's owner/ },
+      });
+    }
+    t.match(await ask(basic("", key)), { status: 200 }, "no name, no doubt");
+    // Like oauth4webapi, encode everything except letters and digits.
+    const encoded = key.replaceAll("_", "%5F").replaceAll("-", "%2D");
+    t.match(await ask(basic("%65rp", encoded)), { status: 200 }, "both halves may be encoded as in a form");
+    const inBody = new URLSearchParams({ grant_type: "client_credentials", client_id: "erp", client_secret: key });
+    t.match(await ask("", `${inBody}&scope=all`), { status: 200 }, "credentials may come in the body");
+    inBody.set("client_id", "shop");
+    t.match(await ask("", String(inBody)), { status: 401 });
+    inBody.set("client_secret", "guessed");
+    t.match(await ask("", String(inBody)), { status: 401 });
+    t.match(await ask(basic("ops", "admin-key")), { status: 400 }, "a key of the node's settings");
+
+    const token = String(given.body["access_token"]);
+    const draw = (prefix: string, bearer = token) =>
+      call(app, {
+        method: "POST",
+        url: "/api/v1/next",
+        headers: { authorization: `Bearer ${bearer}` },
+        payload: { prefix },
+      });
+    t.match(await draw("SG"), { status: 200, body: { counter: 2 } });
+    t.match(await draw("INV"), { status: 403 }, "it is held to what its key is held to");
+    t.match(
+      await ask(`Bearer ${token}`),
+      { status: 401, body: { detail: /can't be exchanged for another token/ } },
+      "it renews itself never",
+    );
+    const [head, body, signature = ""] = token.split(".");
+    t.match(await draw("SG", [head, body, signature.toLowerCase()].join(".")), { status: 401 });
+    const basicDraw = { method: "POST", url: "/api/v1/next", headers: { authorization: basic("erp", key) } } as const;
+    t.match(
+      await call(app, { ...basicDraw, payload: { prefix: "SG" } }),
+      { status: 401 },
+      "passwords are for tokens only",
+    );
+
+    now += 3_600_000 + 1000;
+    t.match(await draw("SG"), { status: 401, body: { detail: /is invalid/ } });
+    const later = String((await ask(basic("erp", key))).body["access_token"]);
+    t.match(await draw("SG", later), { status: 200 });
+    const renaming = {
+      method: "POST",
+      url: "/api/v1/keys/erp",
+      headers: ADMIN,
+      payload: { new_name: "erp-emea" },
+    } as const;
+    t.match(await call(app, renaming), { status: 200 });
+    for (const name of ["erp", "erp-emea"]) t.match(await ask(basic(name, key)), { status: 200 }, "after another name");
+    await call(app, { method: "DELETE", url: "/api/v1/keys/erp-emea", headers: ADMIN });
+    t.match(await draw("SG", later), { status: 401, body: { detail: /expired or was revoked/ } });
+  },
+);
 
 t.test("token errors have both the OAuth fields and the standard error fields", async (t) => {
   const keyTokens = new KeyTokens(SECRET, () => Date.now());

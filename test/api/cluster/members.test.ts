@@ -4,7 +4,7 @@ import { ADMIN, type Answer, call, startTestServer } from "../harness/rest.js";
 
 const members = "/api/v1/cluster/members";
 
-t.test("a node is added by id and address, as a learner unless a voter is requested", async (t) => {
+t.test("adding a node by id and address makes it a learner by default, or a voter on request", async (t) => {
   const { app, administration } = await startTestServer(t);
   const payload = { id: 4, address: "10.0.0.4:7070" };
   const answer = await call(app, { method: "POST", url: members, headers: ADMIN, payload });
@@ -117,7 +117,7 @@ t.test("an invalid membership request is rejected with the field name before it 
   t.same(administration.changes, []);
 });
 
-t.test("the response to adding a node indicates when that node has since been removed", async (t) => {
+t.test("the response to an add-node request says so if the node has already been removed again", async (t) => {
   const { app, administration } = await startTestServer(t);
   administration.outcome = async () => ({ kind: "done", leaderId: undefined, members: [] });
   const payload = { id: 4, address: "[::1]:7070" };

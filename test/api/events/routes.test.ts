@@ -35,7 +35,7 @@ async function eventServer(t: Test) {
   return { app, draw, events, world };
 }
 
-t.test("events are paginated by a single offset, and every page includes the offset to resume from", async (t) => {
+t.test("every page of events includes the offset from which to fetch the next page", async (t) => {
   const { app, draw, events } = await eventServer(t);
   t.same(await events(""), { ids: [], next: "0-0" });
   await draw("A");
@@ -165,7 +165,7 @@ t.test(
 );
 
 t.test(
-  "when the event stream is unavailable, browsers get an SSE retry delay and other clients get a 503",
+  "when the event stream is unavailable, browsers are told when to reconnect and other clients get a 503",
   async (t) => {
     const { app, backend } = await startTestServer(t);
     backend.answer = async () => {

@@ -101,7 +101,7 @@ t.test("cluster-level audit records require an administrator key", async (t) => 
   }
 });
 
-t.test("filters are passed to the journal, and extra fields are returned in the details", async (t) => {
+t.test("event filters are passed to the journal query, and events return their extra fields as details", async (t) => {
   const { folio, world } = await nodesOf(t);
   world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", padding: 3 });
   world.number("S", { scope: { site: "HQ", partition: "", documentType: "" }, documentRef: "order-1" });
@@ -123,7 +123,7 @@ t.test("filters are passed to the journal, and extra fields are returned in the 
   t.match(JSON.parse(configured?.details["change"] ?? ""), { padding_length: 3, scope: "site" });
 });
 
-t.test("an abort signal ends the iteration, even while no events arrive", async (t) => {
+t.test("an abort signal stops the event iterator, even while it is waiting for events", async (t) => {
   const { folio } = await nodesOf(t);
   const ending = new AbortController();
   const events = folio.events({ after: "latest", signal: ending.signal });
@@ -132,7 +132,7 @@ t.test("an abort signal ends the iteration, even while no events arrive", async 
   t.match(await next, { done: true });
 });
 
-t.test("an invalid request ends the iteration with an error that names the field", async (t) => {
+t.test("the event iterator throws an error that names the field when the request is invalid", async (t) => {
   const { folio } = await nodesOf(t);
   for (const [field, options] of Object.entries({
     after: { after: "x" },
@@ -181,7 +181,7 @@ t.test("the gRPC event stream applies backpressure when the client stalls", asyn
   t.ok(pages < 4, `${pages} pages were read`);
 });
 
-t.test("a subscriber that disconnects while a page of events is being read frees its slot immediately", async (t) => {
+t.test("a subscriber's slot is freed immediately if it disconnects during a page read", async (t) => {
   const { backend, client } = await startTestServer(t);
   backend.answer = async () => ({ kind: "export", lines: ["{}"], next: 5, until: 9 });
   const request = ExportRecordsRequest.create({ prefix: "SG" });

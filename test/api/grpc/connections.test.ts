@@ -25,7 +25,7 @@ function isHealthy(t: Test, address: string): Promise<boolean> {
   );
 }
 
-t.test("at the connection limit, the longest-idle connection is evicted, and this is logged once", async (t) => {
+t.test("at the connection limit, the server evicts the connection that has been idle longest", async (t) => {
   const { address, port, log } = await startTestServer(t, { connectionsMax: 2 });
   await takesTwoConnections(t, port);
   t.match(
@@ -127,7 +127,7 @@ t.test("the server listens on every local address of a host name", async (t) => 
 });
 
 t.test(
-  "all addresses of a host name share one connection limit, and those that can't be bound don't count against it",
+  "the connection limit is shared by all the addresses that the server binds for a host name",
   { timeout: 20_000 },
   async (t) => {
     const addresses = ["192.0.2.1", "127.0.0.1", "127.0.0.2"];

@@ -25,7 +25,7 @@ function keyed(key: string): Metadata {
   return metadata;
 }
 
-t.test("a domain rejection maps to a gRPC status, code, message and field", async (t) => {
+t.test("a business rule rejection is returned with its gRPC status, error code, message and field", async (t) => {
   const server = await startTestServer(t);
   const cases: readonly [RefusalCode, status][] = [
     ["VALIDATION_ERROR", status.INVALID_ARGUMENT],
@@ -187,7 +187,7 @@ t.test("without administrator keys, all administrator calls are rejected", async
   t.equal(detailsOf(error).reason, "FORBIDDEN");
 });
 
-t.test("a rate-limited call is told when to retry, and health checks aren't rate limited", async (t) => {
+t.test("a rate-limited call gets a retry delay, and health checks are exempt from rate limiting", async (t) => {
   const limiter = new RateLimiter({ limit: 2, windowMs: 60_000, now: () => 5000 });
   const server = await startTestServer(t, { limiter });
   for (let count = 0; count < 5; count += 1) await responseOf((done) => server.client.health({}, done));
@@ -206,7 +206,7 @@ async function deadlineOf(t: Test, remainingMs: number): Promise<number | undefi
   return backend.proposeOptions[0]?.deadlineMs;
 }
 
-t.test("the client's deadline caps the Raft proposal's deadline, leaving time to send the response", async (t) => {
+t.test("a Raft proposal times out before the client's deadline, leaving time to send the response", async (t) => {
   const { client, backend } = await startTestServer(t);
   await responseOf((done) => client.getNext(draw, done));
   t.same(backend.proposeOptions, [undefined], "no deadline, no opinion");

@@ -96,37 +96,40 @@ t.test("the standard gRPC health service reflects the node's readiness under bot
   t.equal(await healthOf(raw, SERVICE), SERVING);
 });
 
-t.test("draining finishes in-flight calls, rejects new ones, and doesn't wait for watchers", async (t) => {
-  const { client, raw, backend, server } = await startTestServer(t, { drainMs: 60_000 });
-  let finish = (): void => {};
-  const request = new Promise<void>((resolve) => {
-    backend.result = () => {
-      resolve();
-      return new Promise((done) => {
-        finish = () => done(drawn);
-      });
-    };
-  });
-  const watcher = raw.makeServerStreamRequest("/grpc.health.v1.Health/Watch", same, same, text(1, SERVICE));
-  const told: number[] = [];
-  watcher.on("data", (answer: Buffer) => told.push(new BinaryReader(answer.subarray(1)).uint32()));
-  const watchEnded = once(watcher, "end");
-  await once(watcher, "data");
-  const underWay = responseOf<{ counter: bigint }>((done) =>
-    client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done),
-  );
-  await request;
-  const draining = server.drain();
-  await watchEnded;
-  t.same(told, [SERVING, NOT_SERVING]);
-  const late = await errorOf((done) =>
-    raw.makeUnaryRequest("/grpc.health.v1.Health/Check", same, same, text(1, ""), done),
-  );
-  t.equal(late.code, status.UNAVAILABLE);
-  finish();
-  t.equal((await underWay).counter, 1n);
-  await draining;
-});
+t.test(
+  "draining finishes in-flight calls and rejects new ones, without waiting for health watch streams",
+  async (t) => {
+    const { client, raw, backend, server } = await startTestServer(t, { drainMs: 60_000 });
+    let finish = (): void => {};
+    const request = new Promise<void>((resolve) => {
+      backend.result = () => {
+        resolve();
+        return new Promise((done) => {
+          finish = () => done(drawn);
+        });
+      };
+    });
+    const watcher = raw.makeServerStreamRequest("/grpc.health.v1.Health/Watch", same, same, text(1, SERVICE));
+    const told: number[] = [];
+    watcher.on("data", (answer: Buffer) => told.push(new BinaryReader(answer.subarray(1)).uint32()));
+    const watchEnded = once(watcher, "end");
+    await once(watcher, "data");
+    const underWay = responseOf<{ counter: bigint }>((done) =>
+      client.getNext(GetNextRequest.fromPartial({ prefix: "SG" }), done),
+    );
+    await request;
+    const draining = server.drain();
+    await watchEnded;
+    t.same(told, [SERVING, NOT_SERVING]);
+    const late = await errorOf((done) =>
+      raw.makeUnaryRequest("/grpc.health.v1.Health/Check", same, same, text(1, ""), done),
+    );
+    t.equal(late.code, status.UNAVAILABLE);
+    finish();
+    t.equal((await underWay).counter, 1n);
+    await draining;
+  },
+);
 
 t.test("draining times out if a call never finishes", async (t) => {
   const { client, backend, server } = await startTestServer(t, { drainMs: 1 });

@@ -24,7 +24,7 @@ t.test("RPCs are counted by outcome, and logged if request logging is on", async
   ]);
 });
 
-t.test("a denied change is logged with the call and the reason", async (t) => {
+t.test("a write that is denied access is logged with the RPC name and the reason", async (t) => {
   const { client, log } = await startTestServer(t);
   await errorOf((done) => client.resetCounter(ResetCounterRequest.fromPartial({ prefix: "INV" }), done));
   const line = { level: 40, msg: "change refused", role: "operator", caller: "127.0.0.1", method: "ResetCounter" };

@@ -130,7 +130,7 @@ t.test("counters up to 2^53-1 are returned without loss of precision", async (t)
   t.equal(response.fullNumber, "SG9007199254740991");
 });
 
-t.test("ResetCounter moves a counter and returns the old and new values", async (t) => {
+t.test("ResetCounter sets a counter and returns its old and new values", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => ({
     ...resetDone,
@@ -165,7 +165,7 @@ t.test("ResetCounter moves a counter and returns the old and new values", async 
   t.match((backend.commands[0] as Command & { kind: "reset" }).provenance.principal, /^key:/);
 });
 
-t.test("ResetCounter sends no expected version if expected_version is omitted", async (t) => {
+t.test("ResetCounter skips the version check if expected_version is omitted", async (t) => {
   const { client, backend } = await startTestServer(t);
   backend.result = async () => resetDone;
   const request = ResetCounterRequest.fromPartial({ prefix: "SG", newValue: 0n, reason: "r" });

@@ -86,7 +86,7 @@ t.test("a large import is sent in sequential chunks and stops at the first failu
 });
 
 t.test(
-  "documents numbered after an import are checked against the imported dates, not the date the import ran",
+  "after an import, new document dates are validated against the imported dates rather than the time of the import",
   async (t) => {
     for (const level of [3, 4]) {
       const world = new World();
@@ -152,17 +152,20 @@ t.test("the client imports a list of any length and reports errors by list index
   await t.rejects(client.importNumbers("INV", numbers, { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });
 });
 
-t.test("a dry run split across requests doesn't re-validate the previous request's last number", async (t) => {
-  const world = new World();
-  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
-  world.configured("OLD", { template: "{PREFIX}{SEQ}", validUntil: "2025-12-31" });
-  const payload = {
-    numbers: [{ full_number: "OLD2", document_date: "2025-03-01" }],
-    behind: ["OLD1"],
-    dry_run: true,
-    reason: "old",
-  };
-  t.match(await call(app, { method: "POST", url: "/api/v1/import/OLD", headers: ADMIN, payload }), {
-    body: { taken_over: 1 },
-  });
-});
+t.test(
+  "a dry-run import that spans several requests doesn't validate a number from the previous request again",
+  async (t) => {
+    const world = new World();
+    const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+    world.configured("OLD", { template: "{PREFIX}{SEQ}", validUntil: "2025-12-31" });
+    const payload = {
+      numbers: [{ full_number: "OLD2", document_date: "2025-03-01" }],
+      behind: ["OLD1"],
+      dry_run: true,
+      reason: "old",
+    };
+    t.match(await call(app, { method: "POST", url: "/api/v1/import/OLD", headers: ADMIN, payload }), {
+      body: { taken_over: 1 },
+    });
+  },
+);

@@ -17,7 +17,7 @@ async function journallingServer(t: Test) {
   return { app, commands };
 }
 
-t.test("creating and updating a definition is attributed to admin_user", async (t) => {
+t.test("the legacy admin_user field is recorded as the author when a definition is created or updated", async (t) => {
   const { app, commands } = await journallingServer(t);
   const configure = (payload: object) =>
     call(app, { method: "POST", url: "/api/v1/config/SG", headers: ADMIN, payload: { admin_user: "ada", ...payload } });
@@ -32,7 +32,7 @@ t.test("creating and updating a definition is attributed to admin_user", async (
   t.match(commands, [{ provenance: { generatedBy: "ada" } }, { provenance: { generatedBy: "ada" } }]);
 });
 
-t.test("a reset is attributed to admin_user in the journal", async (t) => {
+t.test("the legacy admin_user field is recorded in the journal as the author of a reset", async (t) => {
   const { app, commands } = await journallingServer(t);
   await call(app, { url: "/api/v1/next/SG?client_id=erp&generated_by=bob" });
   const reset = (payload: object) =>

@@ -48,7 +48,7 @@ t.test("the legacy RPCs draw single numbers and batches", async (t) => {
   });
 });
 
-t.test("a counter reset is attributed to admin_user", async (t) => {
+t.test("the legacy admin_user field is recorded as the author of a counter reset", async (t) => {
   const { client, commands } = await olderServer(t);
   await responseOf((done) => client.getNext(wire.GetNextRequest.fromPartial({ prefix: "SG" }), done));
   const request = { prefix: "SG", setTo: 50n, reason: "audit", adminUser: "ada", force: false };
@@ -61,7 +61,7 @@ t.test("a counter reset is attributed to admin_user", async (t) => {
   t.match(await responseOf((done) => client.resetCounter(forced, admin, done)), { newValue: 0n });
 });
 
-t.test("a definition is created on request, and updates change only the given fields", async (t) => {
+t.test("the legacy RPCs can create a definition and update individual fields", async (t) => {
   const { client, commands } = await olderServer(t);
   const update = (change: Partial<wire.UpdateConfigRequest>) => (done: Callback<wire.UpdateConfigResponse>) =>
     client.updateConfig(
@@ -85,7 +85,7 @@ t.test("a definition is created on request, and updates change only the given fi
 });
 
 t.test(
-  "legacy RPC errors use the legacy field names, and the RPCs require the same API keys as the current ones",
+  "the legacy RPCs require the same API keys as the current ones, and use legacy field names in errors",
   async (t) => {
     const { client, commands } = await olderServer(t);
     const config = (change: object) => wire.UpdateConfigRequest.fromPartial({ prefix: "SG", ...change });

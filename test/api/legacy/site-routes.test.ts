@@ -104,7 +104,7 @@ t.test("only the site that holds a number can release it, and a repeated release
 });
 
 t.test(
-  "an idempotency key makes draws and releases safe to retry, even if the site has since redrawn the number",
+  "an idempotency key makes draws and releases safe to retry, even after the site has drawn the same number again",
   async (t) => {
     const { post } = await startServer(t);
     const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
@@ -131,23 +131,26 @@ t.test(
 
 const SUPPRESSED = "siteId=site-2&partitionId=partition-b&invoiceType=suppressed";
 
-t.test("a suppressed number is released automatically after 30 minutes, or after suppressed_seconds", async (t) => {
-  const { world, get } = await startServer(t);
-  t.match((await get(`/next?${SUPPRESSED}`)).body, { success: true, sequenceNumbers: [1] });
-  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [2] });
-  world.time += 30 * 60_000;
-  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [1], gapFilled: true });
-  world.configured("INVOICE", { suppressedSeconds: 60 });
-  t.match((await get(`/next?${SUPPRESSED}`)).body, { sequenceNumbers: [3] });
-  world.time += 59_000;
-  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [4] });
-  world.time += 1000;
-  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [3], gapFilled: true });
-  world.configured("INVOICE", { suppressedSeconds: 0 });
-  t.match((await get(`/next?${SUPPRESSED}`)).body, { sequenceNumbers: [5] });
-  world.time += 366 * DAY_MS;
-  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [6] }, "nobody released it");
-});
+t.test(
+  "a number with the legacy suppressed status is released automatically after suppressed_seconds (30 minutes by default)",
+  async (t) => {
+    const { world, get } = await startServer(t);
+    t.match((await get(`/next?${SUPPRESSED}`)).body, { success: true, sequenceNumbers: [1] });
+    t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [2] });
+    world.time += 30 * 60_000;
+    t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [1], gapFilled: true });
+    world.configured("INVOICE", { suppressedSeconds: 60 });
+    t.match((await get(`/next?${SUPPRESSED}`)).body, { sequenceNumbers: [3] });
+    world.time += 59_000;
+    t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [4] });
+    world.time += 1000;
+    t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [3], gapFilled: true });
+    world.configured("INVOICE", { suppressedSeconds: 0 });
+    t.match((await get(`/next?${SUPPRESSED}`)).body, { sequenceNumbers: [5] });
+    world.time += 366 * DAY_MS;
+    t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [6] }, "nobody released it");
+  },
+);
 
 t.test("legacy routes pick the right counter when a sequence is scoped by site, partition or type", async (t) => {
   const { world, get, post } = await startServer(t);
@@ -181,7 +184,7 @@ t.test("legacy routes pick the right counter when a sequence is scoped by site, 
   }
 });
 
-t.test("a reset of all counters either resets every one or changes none", async (t) => {
+t.test("resetting all counters is atomic", async (t) => {
   const { world, post } = await startServer(t);
   const at = (site: string) => ({ scope: { ...NOWHERE, site } });
   for (const prefix of ["WIDE", "LONG"])
@@ -199,32 +202,29 @@ t.test("a reset of all counters either resets every one or changes none", async 
   t.equal(world.number("LONG", at("LATE")), "LONG-LATE-1");
 });
 
-t.test(
-  "a misspelled field is rejected with an error that names it; other unknown fields are ignored and logged once",
-  async (t) => {
-    const { log, get, post } = await startServer(t);
-    const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
-    const refused = (message: RegExp) => ({ status: 400, body: { status: 400, message } });
-    t.match(await get(`/next?${A}&site=HQ`), refused(/did you mean siteId/));
-    t.match(await get(`/stats?perfix=INV`), refused(/did you mean prefix/));
-    t.match(await post("/next", { ...at, quantity: 3 }), refused(/did you mean count/));
-    t.match(await post("/next", { ...at, document_ref: "invoice-1" }), refused(/POST \/api\/v1\/next/));
-    t.match(await post("/next", { ...at, idempotencyKey: "k" }), refused(/header Idempotency-Key/));
-    t.match(await post("/release", { ...at, number: 1, sequenceNumber: 1, reason: "x" }), refused(/sequenceNumber/));
-    t.match(await post("/reset", { prefix: "INV" }, ADMIN), refused(/in the query/));
-    const older = { requestTime: "2026-12-20T08:00:00", metadata: { any: 1 } };
-    for (const number of [1, 2]) {
-      t.match(await post("/next", { ...at, ...older, colour: "red" }), {
-        status: 200,
-        body: { sequenceNumbers: [number] },
-      });
-    }
-    t.match(
-      log.filter(({ field }) => field !== undefined),
-      [{ field: "colour" }],
-    );
-  },
-);
+t.test("a misspelled field is rejected by name, while other unknown fields are ignored", async (t) => {
+  const { log, get, post } = await startServer(t);
+  const at = { siteId: "site-1", partitionId: "partition-a", invoiceType: "on-cycle" };
+  const refused = (message: RegExp) => ({ status: 400, body: { status: 400, message } });
+  t.match(await get(`/next?${A}&site=HQ`), refused(/did you mean siteId/));
+  t.match(await get(`/stats?perfix=INV`), refused(/did you mean prefix/));
+  t.match(await post("/next", { ...at, quantity: 3 }), refused(/did you mean count/));
+  t.match(await post("/next", { ...at, document_ref: "invoice-1" }), refused(/POST \/api\/v1\/next/));
+  t.match(await post("/next", { ...at, idempotencyKey: "k" }), refused(/header Idempotency-Key/));
+  t.match(await post("/release", { ...at, number: 1, sequenceNumber: 1, reason: "x" }), refused(/sequenceNumber/));
+  t.match(await post("/reset", { prefix: "INV" }, ADMIN), refused(/in the query/));
+  const older = { requestTime: "2026-12-20T08:00:00", metadata: { any: 1 } };
+  for (const number of [1, 2]) {
+    t.match(await post("/next", { ...at, ...older, colour: "red" }), {
+      status: 200,
+      body: { sequenceNumbers: [number] },
+    });
+  }
+  t.match(
+    log.filter(({ field }) => field !== undefined),
+    [{ field: "colour" }],
+  );
+});
 
 t.test("a request id is not an idempotency key: reusing it draws new numbers", async (t) => {
   const { post } = await startServer(t);

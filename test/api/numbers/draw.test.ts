@@ -116,7 +116,7 @@ t.test("a batch response lists up to 10,000 numbers individually and returns ran
   t.match(ranges.body, { count: 1_000_000, first_counter: 10_001, last_counter: 1_010_000 });
 });
 
-t.test("a batch of several ranges is expanded using the definition's step, in the order drawn", async (t) => {
+t.test("a batch that spans several ranges lists its numbers in draw order, using the sequence's step", async (t) => {
   const { app, backend } = await startTestServer(t);
   const ranges = [
     { first: 10, last: 30 },

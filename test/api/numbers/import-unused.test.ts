@@ -22,7 +22,7 @@ async function imported(t: Test, profile: string) {
 }
 
 t.test(
-  "with the Brazil profile, gaps in an imported list get a declaration deadline based on the list's dates",
+  "with the Brazil country profile, the deadline for declaring gaps in an imported list is based on the list's dates",
   async (t) => {
     const { post, gaps } = await imported(t, "brazil");
     t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
@@ -43,9 +43,12 @@ t.test("country profiles other than Brazil don't require unused numbers to be de
   t.equal((await post("/void", { prefix: "NFE", counter: 253, reason: "cancelled" })).status, 404);
 });
 
-t.test("a gap isn't released if the request's counter and full number disagree", async (t) => {
-  const { post, gaps } = await imported(t, "brazil");
-  const named = { prefix: "NFE", counter: 253, full_number: "1/252", reason: "cancelled" };
-  t.match(await post("/void", named), { status: 400, body: { errors: [{ field: "counter" }] } });
-  t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
-});
+t.test(
+  "a request to void a skipped number is rejected if its counter value and formatted number don't match",
+  async (t) => {
+    const { post, gaps } = await imported(t, "brazil");
+    const named = { prefix: "NFE", counter: 253, full_number: "1/252", reason: "cancelled" };
+    t.match(await post("/void", named), { status: 400, body: { errors: [{ field: "counter" }] } });
+    t.same(await gaps(), ["1-249 skipped", "252-253 skipped 2026-10-10"]);
+  },
+);

@@ -13,7 +13,7 @@ import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 t.test(
-  "a number range that is running out is reported in the response, the audit trail, the log and a metric",
+  "when a sequence is running out of numbers, the response, audit trail, log and metrics all report it",
   async (t) => {
     const world = new World();
     const lines: string[] = [];

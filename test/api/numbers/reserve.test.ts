@@ -18,7 +18,7 @@ async function billing(t: Test, level = 6) {
 }
 
 t.test(
-  "at feature level 6 and above, a retry still returns a reserved number that was confirmed by counter value",
+  "at feature level 6 and above, retrying a reservation returns the same number after it was confirmed by counter value",
   async (t) => {
     for (const [level, retry] of [
       [5, { sequenceNumbers: [2], replayed: false }],
@@ -33,21 +33,24 @@ t.test(
   },
 );
 
-t.test("an idempotency key never replays reserved numbers that expired or were released", async (t) => {
-  const { world, hold } = await billing(t);
-  await hold("expires in part", 2);
-  await hold("released in part", 2);
-  await hold("expires");
-  world.apply(confirm({ prefix, counter: 1 }));
-  world.apply(release({ prefix, counter: 4 }));
-  t.match(await hold("released in part", 2), { success: false, error: /BILL000004 ended/ });
-  world.time += HELD_MS;
-  t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ });
-  t.match(await hold("expires"), { sequenceNumbers: [2], replayed: false });
-  t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ }, "2 has a new owner");
-});
+t.test(
+  "a retry with the same idempotency key never returns reserved numbers that have expired or been released",
+  async (t) => {
+    const { world, hold } = await billing(t);
+    await hold("expires in part", 2);
+    await hold("released in part", 2);
+    await hold("expires");
+    world.apply(confirm({ prefix, counter: 1 }));
+    world.apply(release({ prefix, counter: 4 }));
+    t.match(await hold("released in part", 2), { success: false, error: /BILL000004 ended/ });
+    world.time += HELD_MS;
+    t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ });
+    t.match(await hold("expires"), { sequenceNumbers: [2], replayed: false });
+    t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ }, "2 has a new owner");
+  },
+);
 
-t.test("a retry gets its reserved number even if suppressed_seconds changed in between", async (t) => {
+t.test("retrying a reservation returns the same number even if suppressed_seconds has changed", async (t) => {
   const { world, hold } = await billing(t);
   for (const [place, suppressedSeconds] of [601, 0, 600].entries()) {
     await hold(`bill-${place}`);

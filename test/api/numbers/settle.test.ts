@@ -66,7 +66,7 @@ t.test("a repeated release with a message_id doesn't affect a number that has si
 });
 
 t.test(
-  "releasing a reissued number requires its message_id, and the site, if given, must match the number's site",
+  "releasing a reissued number requires the matching message_id and, if a site is given, the matching site",
   async (t) => {
     const { post } = await startServer(t);
     await post("/config/INV", { gap_policy: "reuse" });
@@ -91,7 +91,7 @@ t.test(
   },
 );
 
-t.test("every gap records who caused it, when and why, and who held the number", async (t) => {
+t.test("every gap records its author, time and reason, and the number's previous holder", async (t) => {
   const { world, get, post } = await startServer(t);
   for (let order = 1; order <= 4; order++) await post("/next", { prefix: "INV", document_ref: `order-${order}` });
   await post("/release", { prefix: "INV", counter: 2, reason: "cancelled", generated_by: "maria" });
@@ -212,44 +212,49 @@ t.test("errors for invalid confirm, release and void requests name the offending
   }
 });
 
-t.test("gRPC, the client and the CLI finalize numbers the same way as REST", async (t) => {
-  const { backend, app } = await startServer(t);
-  const { address } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
-  t.teardown(() => client.close());
-  const { reservationId, fullNumbers } = await client.reserve("INV", { ttlSeconds: 60, count: 2 });
-  t.same(fullNumbers, ["INV000001", "INV000002"]);
-  const one = await client.confirm(reservationId, { counter: 2, documentRef: "order-1" });
-  t.match(one, { state: "confirmed", fullNumber: "INV000002", counter: 2, count: 1, replayed: false });
-  t.match(await client.release(reservationId), { state: "released", fullNumbers: ["INV000001"] });
-  t.match(await client.void({ prefix: "INV", fullNumber: "INV000002" }, { reason: "spoilt" }), { state: "void" });
-  await t.rejects(client.release({ prefix: "INV", counter: 2 }, { reason: "x" }), { code: "CONFLICT" });
-  await t.rejects(client.release({ prefix: "INV", counter: 2 }), { code: "VALIDATION_ERROR", field: "reason" });
-  const ticket = await client.reserve("INV", { ttlSeconds: 60, binding: "late" });
-  t.match(ticket, { fullNumber: undefined, counter: undefined, binding: "late" });
-  t.match(await client.confirm(ticket.reservationId), { fullNumber: "INV000003" });
+t.test(
+  "confirming, releasing and voiding numbers work the same over gRPC, the client and the CLI as over REST",
+  async (t) => {
+    const { backend, app } = await startServer(t);
+    const { address } = await startGrpcTestServer(t, { backend });
+    const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
+    t.teardown(() => client.close());
+    const { reservationId, fullNumbers } = await client.reserve("INV", { ttlSeconds: 60, count: 2 });
+    t.same(fullNumbers, ["INV000001", "INV000002"]);
+    const one = await client.confirm(reservationId, { counter: 2, documentRef: "order-1" });
+    t.match(one, { state: "confirmed", fullNumber: "INV000002", counter: 2, count: 1, replayed: false });
+    t.match(await client.release(reservationId), { state: "released", fullNumbers: ["INV000001"] });
+    t.match(await client.void({ prefix: "INV", fullNumber: "INV000002" }, { reason: "spoilt" }), { state: "void" });
+    await t.rejects(client.release({ prefix: "INV", counter: 2 }, { reason: "x" }), { code: "CONFLICT" });
+    await t.rejects(client.release({ prefix: "INV", counter: 2 }), { code: "VALIDATION_ERROR", field: "reason" });
+    const ticket = await client.reserve("INV", { ttlSeconds: 60, binding: "late" });
+    t.match(ticket, { fullNumber: undefined, counter: undefined, binding: "late" });
+    t.match(await client.confirm(ticket.reservationId), { fullNumber: "INV000003" });
 
-  t.match(await client.gaps("INV", { state: "void" }), { gaps: [{ firstFullNumber: "INV000002", reason: "spoilt" }] });
-  t.match(await client.validate("INV"), { valid: true, series: [{ firstCounter: 1, lastCounter: 3, void: 1 }] });
-  t.match(await client.status("INV"), { released: 1, reserved: 0 });
-  t.match(await client.updateConfig("INV", { gapPolicy: "reuse" }), { gapPolicy: "reuse" });
+    t.match(await client.gaps("INV", { state: "void" }), {
+      gaps: [{ firstFullNumber: "INV000002", reason: "spoilt" }],
+    });
+    t.match(await client.validate("INV"), { valid: true, series: [{ firstCounter: 1, lastCounter: 3, void: 1 }] });
+    t.match(await client.status("INV"), { released: 1, reserved: 0 });
+    t.match(await client.updateConfig("INV", { gapPolicy: "reuse" }), { gapPolicy: "reuse" });
 
-  const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
-  const ran = async (line: string) => {
-    const { code, stdout, stderr } = await folio(`${line} ${server}`);
-    t.equal(code, 0, stderr);
-    return JSON.parse(stdout) as Record<string, unknown>;
-  };
-  const reserved = await ran("reserve INV --ttl 60");
-  t.match(reserved, { full_number: "INV000004" });
-  t.match(await ran(`confirm ${reserved["reservation_id"]}`), { state: "confirmed" });
-  t.match(await ran("void INV INV000004 --reason spoilt"), { state: "void", full_number: "INV000004" });
-  t.match(await ran("gaps INV --state void"), { gaps: [{ first_counter: 2 }, { first_counter: 4 }] });
-  t.match(await ran("validate"), { valid: true });
-  t.match(await ran("config set INV --gap-policy keep --api-key admin-key"), { gap_policy: "keep" });
-  await ran("next INV");
-  t.match(await ran("release INV --counter 5 --reason cancelled"), { state: "released", full_number: "INV000005" });
-});
+    const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
+    const ran = async (line: string) => {
+      const { code, stdout, stderr } = await folio(`${line} ${server}`);
+      t.equal(code, 0, stderr);
+      return JSON.parse(stdout) as Record<string, unknown>;
+    };
+    const reserved = await ran("reserve INV --ttl 60");
+    t.match(reserved, { full_number: "INV000004" });
+    t.match(await ran(`confirm ${reserved["reservation_id"]}`), { state: "confirmed" });
+    t.match(await ran("void INV INV000004 --reason spoilt"), { state: "void", full_number: "INV000004" });
+    t.match(await ran("gaps INV --state void"), { gaps: [{ first_counter: 2 }, { first_counter: 4 }] });
+    t.match(await ran("validate"), { valid: true });
+    t.match(await ran("config set INV --gap-policy keep --api-key admin-key"), { gap_policy: "keep" });
+    await ran("next INV");
+    t.match(await ran("release INV --counter 5 --reason cancelled"), { state: "released", full_number: "INV000005" });
+  },
+);
 
 t.test("with the Brazil profile, the list of unused numbers shows the deadline for declaring them", async (t) => {
   const { get, post } = await startServer(t);

@@ -54,7 +54,7 @@ t.test("status is linearizable by default, and names the node that served it", a
 });
 
 t.test(
-  "the status of an exhausted sequence with no draws returns null for the next number and last draw time",
+  "an exhausted sequence that was never drawn from reports null for its next number and last draw time",
   async (t) => {
     const { app, backend } = await startTestServer(t);
     backend.answer = async () => ({
@@ -288,7 +288,7 @@ t.test("sequences can be searched by the start of their prefix", async (t) => {
   t.equal((await call(app, { url: "/api/v1/sequences?starts_with=%20%2F" })).status, 400);
 });
 
-t.test("long journal reads are notified when the caller disconnects", async (t) => {
+t.test("a long-running journal read is signalled to abort when the caller disconnects", async (t) => {
   const { app, backend } = await startTestServer(t);
   const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   let leave = () => {};

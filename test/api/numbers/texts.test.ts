@@ -31,7 +31,7 @@ async function start(t: Test, wrap = (backend: Backend) => backend) {
 
 for (const level of [8, 9]) {
   t.test(
-    `feature level ${level}: a number from before a forced reset isn't confused with a newer one that has its counter`,
+    `feature level ${level}: numbers issued before and after a forced reset stay distinct even if they share a counter value`,
     async (t) => {
       const { world, post, next, define, settle, restart, stateOf, correct } = await start(t);
       world.level = level;
@@ -54,68 +54,62 @@ for (const level of [8, 9]) {
   );
 }
 
-t.test(
-  "voiding a number can't affect a different number if a forced reset happens between the lookup and the command",
-  async (t) => {
-    const { next, define, settle, stateOf } = await start(t, (backend) => ({
-      ...backend,
-      propose: async (command) => {
-        if (command.kind === "void") {
-          await backend.propose(reset("INV", 0, { force: true }));
-          await backend.propose(draw("INV"));
-        }
-        return backend.propose(command);
-      },
-    }));
-    await define("A-{SEQ:4}");
-    await next();
-    t.equal((await settle("void", { full_number: "A-0001" })).status, 409);
-    t.equal(await stateOf("A-0001"), "issued");
-  },
-);
+t.test("a void request that races with a forced reset never voids the wrong number", async (t) => {
+  const { next, define, settle, stateOf } = await start(t, (backend) => ({
+    ...backend,
+    propose: async (command) => {
+      if (command.kind === "void") {
+        await backend.propose(reset("INV", 0, { force: true }));
+        await backend.propose(draw("INV"));
+      }
+      return backend.propose(command);
+    },
+  }));
+  await define("A-{SEQ:4}");
+  await next();
+  t.equal((await settle("void", { full_number: "A-0001" })).status, 409);
+  t.equal(await stateOf("A-0001"), "issued");
+});
 
-t.test(
-  "after a format change, the counter can be reset to start at 1 without force, and existing documents keep their numbers",
-  async (t) => {
-    const { world, get, post, next, define, settle, restart, stateOf, correct } = await start(t);
-    await define("OLD-{SEQ:4}", { gap_policy: "reuse" });
-    await next({ document_ref: "october", document_date: "2026-10-05" });
-    await next({ document_ref: "a" });
-    await next({ document_ref: "b" });
-    await next();
-    const reservation = (await post("/reservations", { prefix: "INV", ttl_seconds: 60 })).body["reservation_id"];
-    await settle("release", { full_number: "OLD-0004" });
-    await post("/periods/INV/close", { period: "2026-10", mode: "hard", reason: "audited" });
-    t.equal((await restart()).status, 409, "not in the old format");
-    await define("NEW-{SEQ:4}");
-    t.match((await restart()).body, { message: /a new series begins/ });
-    await world.restart();
-    t.same([await next({ document_ref: "c" }), await next(), await next()], ["NEW-0001", "NEW-0002", "NEW-0003"]);
-    t.equal(await next({ document_ref: "a" }), "OLD-0002");
-    t.match((await post(`/reservations/${reservation}/confirm`, {})).body, { full_number: "OLD-0005" });
+t.test("after a format change, the counter can be restarted at 1 without force", async (t) => {
+  const { world, get, post, next, define, settle, restart, stateOf, correct } = await start(t);
+  await define("OLD-{SEQ:4}", { gap_policy: "reuse" });
+  await next({ document_ref: "october", document_date: "2026-10-05" });
+  await next({ document_ref: "a" });
+  await next({ document_ref: "b" });
+  await next();
+  const reservation = (await post("/reservations", { prefix: "INV", ttl_seconds: 60 })).body["reservation_id"];
+  await settle("release", { full_number: "OLD-0004" });
+  await post("/periods/INV/close", { period: "2026-10", mode: "hard", reason: "audited" });
+  t.equal((await restart()).status, 409, "not in the old format");
+  await define("NEW-{SEQ:4}");
+  t.match((await restart()).body, { message: /a new series begins/ });
+  await world.restart();
+  t.same([await next({ document_ref: "c" }), await next(), await next()], ["NEW-0001", "NEW-0002", "NEW-0003"]);
+  t.equal(await next({ document_ref: "a" }), "OLD-0002");
+  t.match((await post(`/reservations/${reservation}/confirm`, {})).body, { full_number: "OLD-0005" });
 
-    t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /permanently closed/ } });
-    t.match(await settle("void", { counter: 3 }), { status: 409, body: { detail: /OLD-0003 or NEW-0003/ } });
-    t.equal((await settle("void", { full_number: "OLD-0003", counter: 2 })).status, 400);
-    t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);
-    t.match((await correct("OLD-0002", "2026-11-02")).body, { changed: true });
-    t.same([await stateOf("OLD-0003"), await stateOf("NEW-0003")], ["void", "issued"]);
-    t.equal(await next({ document_ref: "b" }), "NEW-0004", "the document of a void number draws again");
-    await settle("void", { full_number: "NEW-0002" });
+  t.match(await settle("void", { full_number: "OLD-0001" }), { status: 409, body: { detail: /permanently closed/ } });
+  t.match(await settle("void", { counter: 3 }), { status: 409, body: { detail: /OLD-0003 or NEW-0003/ } });
+  t.equal((await settle("void", { full_number: "OLD-0003", counter: 2 })).status, 400);
+  t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);
+  t.match((await correct("OLD-0002", "2026-11-02")).body, { changed: true });
+  t.same([await stateOf("OLD-0003"), await stateOf("NEW-0003")], ["void", "issued"]);
+  t.equal(await next({ document_ref: "b" }), "NEW-0004", "the document of a void number draws again");
+  await settle("void", { full_number: "NEW-0002" });
 
-    const gaps: string[] = [];
-    for (let after: unknown = ""; after !== null; ) {
-      const { body } = await get(`/gaps/INV?limit=1${after && `&after=${after}`}`);
-      for (const gap of Object(body["gaps"])) gaps.push(`${gap.epoch} ${gap.first_full_number} ${gap.state}`);
-      after = body["next"];
-    }
-    t.same(gaps, ["0 OLD-0003 void", "0 OLD-0004 released", "1 NEW-0002 void"]);
-    t.match((await get("/validate?limit=1")).body, { valid: true, series: [{ void: 1, confirmed: 1 }, { issued: 3 }] });
-    t.equal((await restart()).status, 409, "the new format is in use now");
-    await define("OLD-{SEQ:4}");
-    t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
-  },
-);
+  const gaps: string[] = [];
+  for (let after: unknown = ""; after !== null; ) {
+    const { body } = await get(`/gaps/INV?limit=1${after && `&after=${after}`}`);
+    for (const gap of Object(body["gaps"])) gaps.push(`${gap.epoch} ${gap.first_full_number} ${gap.state}`);
+    after = body["next"];
+  }
+  t.same(gaps, ["0 OLD-0003 void", "0 OLD-0004 released", "1 NEW-0002 void"]);
+  t.match((await get("/validate?limit=1")).body, { valid: true, series: [{ void: 1, confirmed: 1 }, { issued: 3 }] });
+  t.equal((await restart()).status, 409, "the new format is in use now");
+  await define("OLD-{SEQ:4}");
+  t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
+});
 
 for (const level of [8, 9]) {
   t.test(
@@ -141,25 +135,22 @@ for (const level of [8, 9]) {
   );
 }
 
-t.test(
-  "after a format change, each site restarts its series independently, even with a country profile or after an upgrade",
-  async (t) => {
-    const { world, next, define, restart } = await start(t);
-    world.level = 8;
-    await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
-    for (const site of ["A", "B", "C"]) await next({ site });
-    world.level = 9;
-    await define("{SITE}-NEW{SEQ:3}");
-    t.equal(await next({ site: "C" }), "C-NEW002");
-    for (const site of ["A", "B"]) {
-      await restart({ site });
-      t.equal(await next({ site }), `${site}-NEW001`);
-    }
-    t.equal((await restart({ site: "C" })).status, 409);
-  },
-);
+t.test("after a format change, each site can restart its numbering independently", async (t) => {
+  const { world, next, define, restart } = await start(t);
+  world.level = 8;
+  await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
+  for (const site of ["A", "B", "C"]) await next({ site });
+  world.level = 9;
+  await define("{SITE}-NEW{SEQ:3}");
+  t.equal(await next({ site: "C" }), "C-NEW002");
+  for (const site of ["A", "B"]) {
+    await restart({ site });
+    t.equal(await next({ site }), `${site}-NEW001`);
+  }
+  t.equal((await restart({ site: "C" })).status, 409);
+});
 
-t.test("an import never mistakes a number for another one with the same counter", async (t) => {
+t.test("an import distinguishes between different numbers that share a counter value", async (t) => {
   const { next, define, importing } = await start(t);
   await define("{PREFIX}{YYYY}-{SEQ:4}");
   const [old, current] = [{ full_number: "INV2025-0001" }, { full_number: "INV2026-0001" }];
@@ -174,19 +165,16 @@ t.test("an import never mistakes a number for another one with the same counter"
   t.equal(await next(), "INV2026-0002");
 });
 
-t.test(
-  "an import conflict explains whether two numbers differ by site or by format, and ignores differences in padding",
-  async (t) => {
-    const { define, importing } = await start(t);
-    await define("{SITE}-{SEQ:2}");
-    await importing([{ full_number: "A-01" }]);
-    t.match(await importing([{ full_number: "B-01" }]), { status: 409, body: { detail: /set a scope/ } });
-    await define("{SITE}-{SEQ:3}");
-    t.match((await importing([{ full_number: "A-001" }])).body, { repeated: 1 });
-    await define("NEW{SEQ:2}");
-    t.match(await importing([{ full_number: "NEW01" }]), { status: 409, body: { detail: /reset the counter/ } });
-  },
-);
+t.test("an import conflict error says whether the two numbers differ in site or in format", async (t) => {
+  const { define, importing } = await start(t);
+  await define("{SITE}-{SEQ:2}");
+  await importing([{ full_number: "A-01" }]);
+  t.match(await importing([{ full_number: "B-01" }]), { status: 409, body: { detail: /set a scope/ } });
+  await define("{SITE}-{SEQ:3}");
+  t.match((await importing([{ full_number: "A-001" }])).body, { repeated: 1 });
+  await define("NEW{SEQ:2}");
+  t.match(await importing([{ full_number: "NEW01" }]), { status: 409, body: { detail: /reset the counter/ } });
+});
 
 t.test(
   "a new definition is checked for overlap with every format that other sequences have issued numbers in",
@@ -228,7 +216,7 @@ t.test("concurrent definitions are rejected only if they overlap", async (t) => 
   t.same(new Set((await Promise.all(others)).map(({ status }) => status)), new Set([200]));
 });
 
-t.test("overlapping sequences are reported until the overlap is explicitly allowed, whatever caused it", async (t) => {
+t.test("sequences that can produce the same number are reported until the overlap is explicitly allowed", async (t) => {
   const { world, get, post, next, define } = await start(t);
   const overlaps = async () =>
     Object((await get("/overlaps")).body["overlaps"]).map((one: object) => Object(one).prefixes.join());
@@ -247,22 +235,25 @@ t.test("overlapping sequences are reported until the overlap is explicitly allow
   t.same(await overlaps(), ["INV,OLD"]);
 });
 
-t.test("a mistyped date blocks a chronological sequence only until it is corrected or voided", async (t) => {
-  const { world, post, next, define, settle, correct } = await start(t);
-  await define("F-{SEQ:2}", { profile: "france", chronological: true });
-  const statusOn = async (document_date: string) => (await post("/next", { prefix: "INV", document_date })).status;
-  for (const document_date of ["2026-11-10", "2027-10-01", "2027-10-02"]) await next({ document_date });
-  await correct("F-03", "2026-11-19");
-  t.equal(await statusOn("2026-11-20"), 409, "F-02 is still ahead");
-  await world.restart();
-  await correct("F-02", "2026-11-18");
-  t.same([await statusOn("2026-11-18"), await statusOn("2026-11-19")], [409, 200]);
-  t.equal(await next({ document_date: "2027-10-01" }), "F-05");
-  await settle("void", { full_number: "F-05" });
-  t.equal(await next(), "F-06");
-  await settle("void", { full_number: "F-06" });
-  t.equal(await statusOn("2026-11-19"), 409, "a void number of today still counts");
-});
+t.test(
+  "a sequence that enforces date order accepts draws again once a mistyped date is corrected or its number is voided",
+  async (t) => {
+    const { world, post, next, define, settle, correct } = await start(t);
+    await define("F-{SEQ:2}", { profile: "france", chronological: true });
+    const statusOn = async (document_date: string) => (await post("/next", { prefix: "INV", document_date })).status;
+    for (const document_date of ["2026-11-10", "2027-10-01", "2027-10-02"]) await next({ document_date });
+    await correct("F-03", "2026-11-19");
+    t.equal(await statusOn("2026-11-20"), 409, "F-02 is still ahead");
+    await world.restart();
+    await correct("F-02", "2026-11-18");
+    t.same([await statusOn("2026-11-18"), await statusOn("2026-11-19")], [409, 200]);
+    t.equal(await next({ document_date: "2027-10-01" }), "F-05");
+    await settle("void", { full_number: "F-05" });
+    t.equal(await next(), "F-06");
+    await settle("void", { full_number: "F-06" });
+    t.equal(await statusOn("2026-11-19"), 409, "a void number of today still counts");
+  },
+);
 
 t.test("a date that was mistyped before a cluster upgrade can still be corrected", async (t) => {
   const { world, next, define, correct } = await start(t);
@@ -319,21 +310,24 @@ t.test(
   },
 );
 
-t.test("a report shows the reset's reason for skipped numbers, even next to an imported number", async (t) => {
-  const { get, next, define, restart, importing } = await start(t);
-  await define("N{SEQ}");
-  await restart({ new_value: 5 });
-  await next();
-  await importing([{ full_number: "N2", document_date: "2026-10-05" }]);
-  await importing([{ full_number: "N4", document_date: "2026-09-05" }]);
-  t.same((await get("/periods/INV/report?period=2026-11")).body["jumps"], []);
-  await importing([{ full_number: "N5", document_date: "2026-10-06" }]);
-  const { body } = await get("/periods/INV/report?period=2026-10");
-  t.same(body["jumps"], []);
-  t.match(body["other_periods"], [{ first_counter: 3, state: "skipped" }]);
-});
+t.test(
+  "a report attributes skipped numbers to the reset that skipped them, even if they are adjacent to an imported number",
+  async (t) => {
+    const { get, next, define, restart, importing } = await start(t);
+    await define("N{SEQ}");
+    await restart({ new_value: 5 });
+    await next();
+    await importing([{ full_number: "N2", document_date: "2026-10-05" }]);
+    await importing([{ full_number: "N4", document_date: "2026-09-05" }]);
+    t.same((await get("/periods/INV/report?period=2026-11")).body["jumps"], []);
+    await importing([{ full_number: "N5", document_date: "2026-10-06" }]);
+    const { body } = await get("/periods/INV/report?period=2026-10");
+    t.same(body["jumps"], []);
+    t.match(body["other_periods"], [{ first_counter: 3, state: "skipped" }]);
+  },
+);
 
-t.test("a report attributes only real counter jumps to a settings change, not the spacing between steps", async (t) => {
+t.test("a report doesn't mistake the normal step between numbers for a jump caused by a settings change", async (t) => {
   const { get, next, define, restart } = await start(t);
   await define("N{SEQ}", { step: 10 });
   await next();
@@ -366,7 +360,7 @@ for (const { step, imported, skipped } of [
 }
 
 t.test(
-  "increasing the step doesn't bring back a gap that was removed by resetting the counter to a lower value",
+  "a gap that was removed by resetting the counter backwards doesn't reappear when the step is increased",
   async (t) => {
     const { get, next, define, restart } = await start(t);
     await define("N{SEQ}");
@@ -392,7 +386,7 @@ t.test("lowering the `start` setting creates no gaps below the current counter",
   t.match((await get("/periods/INV/report?period=2026-11")).body, { skipped: 10 });
 });
 
-t.test("a report finds no jump before an import with a small step into a gap with a large one", async (t) => {
+t.test("a report shows no counter jump when a number is imported into a gap after the step was reduced", async (t) => {
   const { get, define, importing } = await start(t);
   const add = (full_number: string) => importing([{ full_number, document_date: "2026-11-05" }]);
   await define("N{SEQ}", { start: 50, step: 10 });
@@ -493,24 +487,21 @@ t.test("the gap list, the period report and the summary agree", async (t) => {
   t.match((await get("/summary/B")).body, { months: [{ first_counter: 1, last_counter: 3, total: 3, reserved: 1 }] });
 });
 
-t.test(
-  "a month's export includes the draw of a document redated into that month, and closing reports the effective close mode",
-  async (t) => {
-    const { app, get, post, next, correct } = await start(t);
-    for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });
-    await correct("INV000003", "2026-10-30");
-    const { body: lines } = await app.inject({ url: "/api/v1/export/INV?document_period=2026-10", headers: ADMIN });
-    t.same(
-      lines
-        .trim()
-        .split("\n")
-        .map((line) => JSON.parse(line))
-        .map((record) => `${record.kind} ${record.first_full_number}`),
-      ["drawn INV000002", "drawn INV000003", "dateCorrected INV000003"],
-    );
-    const close = (mode: string) => post("/periods/INV/close", { period: "2026-10", mode, reason: "done" });
-    await close("hard");
-    t.match((await close("soft")).body, { mode: "hard" });
-    t.match((await get("/periods/INV/report?period=2026-11")).body, { previous_open_month: "2026-09" });
-  },
-);
+t.test("a month's export includes a document whose date was corrected to fall in that month", async (t) => {
+  const { app, get, post, next, correct } = await start(t);
+  for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });
+  await correct("INV000003", "2026-10-30");
+  const { body: lines } = await app.inject({ url: "/api/v1/export/INV?document_period=2026-10", headers: ADMIN });
+  t.same(
+    lines
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line))
+      .map((record) => `${record.kind} ${record.first_full_number}`),
+    ["drawn INV000002", "drawn INV000003", "dateCorrected INV000003"],
+  );
+  const close = (mode: string) => post("/periods/INV/close", { period: "2026-10", mode, reason: "done" });
+  await close("hard");
+  t.match((await close("soft")).body, { mode: "hard" });
+  t.match((await get("/periods/INV/report?period=2026-11")).body, { previous_open_month: "2026-09" });
+});

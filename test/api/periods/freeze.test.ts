@@ -87,24 +87,27 @@ t.test("before feature level 7, a hard close blocks only draws", async (t) => {
   t.match(old.apply(closePeriod("A", "2026-11-30", "open")), { detail: /^A is closed for good/ });
 });
 
-t.test("the report of a soft-closed period lists every later change, including changes to its gaps", async (t) => {
-  const { world, post, report, on, yearly } = await books(t);
-  on(11, 20);
-  yearly("S");
-  world.apply(draw("S", { documentRef: "order-1" }));
-  world.reset("S", 4);
-  world.apply(draw("S"));
-  on(12, 2);
-  world.apply({ kind: "explain", prefix: "S", documentRef: "order-1", reason: "printed twice", provenance: NOBODY });
-  world.entry([closePeriod("S", "2020-11", "soft"), takeOver("S", 3, { count: 2 })]);
-  await post("/void", { prefix: "S", full_number: "S2020-5", reason: "wrong" });
-  const found = await report("S");
-  t.same(said(found.after_close), ["S2020-3 to S2020-4 imported", "S2020-5 voided"]);
-  t.same(said(found.changes).at(-1), "explanation for order-1");
-  t.same(said((await report("S", "2020-12")).changes), []);
-});
+t.test(
+  "the report for a soft-closed period lists every change made after closing, including changes to gaps",
+  async (t) => {
+    const { world, post, report, on, yearly } = await books(t);
+    on(11, 20);
+    yearly("S");
+    world.apply(draw("S", { documentRef: "order-1" }));
+    world.reset("S", 4);
+    world.apply(draw("S"));
+    on(12, 2);
+    world.apply({ kind: "explain", prefix: "S", documentRef: "order-1", reason: "printed twice", provenance: NOBODY });
+    world.entry([closePeriod("S", "2020-11", "soft"), takeOver("S", 3, { count: 2 })]);
+    await post("/void", { prefix: "S", full_number: "S2020-5", reason: "wrong" });
+    const found = await report("S");
+    t.same(said(found.after_close), ["S2020-3 to S2020-4 imported", "S2020-5 voided"]);
+    t.same(said(found.changes).at(-1), "explanation for order-1");
+    t.same(said((await report("S", "2020-12")).changes), []);
+  },
+);
 
-t.test("a hard close applies only to dates up to the day the period was closed", async (t) => {
+t.test("hard-closing a period that hasn't ended yet only locks dates up to the day of closing", async (t) => {
   const { world, post, report, on, yearly } = await books(t);
   on(12, 25);
   yearly("T");
@@ -135,33 +138,36 @@ t.test("a closed fiscal year keeps its dates when the fiscal year settings chang
   t.has(await report("F", "2021"), { first_day: "2021-01-01", mode: "open" });
 });
 
-t.test("the report explains a counter jump after a scope change, and gaps that belong to other months", async (t) => {
-  const { world, report, on, yearly } = await books(t);
-  on(11, 20);
-  world.configured("J", { template: "{TYPE}-{SEQ:4}", scope: "document_type" });
-  const invoice = draw("J", { scope: { ...NOWHERE, documentType: "A" } });
-  world.apply(invoice);
-  world.configured("J", { scope: "global" });
-  world.entry([invoice, invoice, invoice]);
-  world.configured("J", { scope: "document_type" });
-  world.apply(invoice);
-  t.match((await report("J")).jumps, [
-    { first_full_number: "A-0002", last_full_number: "A-0004", reason: /other settings/ },
-  ]);
-  yearly("K");
-  world.apply(draw("K"));
-  on(12, 2);
-  world.reset("K", 50);
-  t.has(await report("K", "2020-12"), {
-    gaps: [{ first_full_number: "K2020-2", count: 49 }],
-    previous_open_month: "2020-11",
-  });
-  world.apply(draw("K", { documentDate: "2020-11-30" }));
-  t.has(await report("K"), {
-    skipped: 0,
-    other_periods: [{ count: 49, state: "skipped", first_date: "2020-12-02" }],
-  });
-});
+t.test(
+  "a period report explains counter jumps caused by a scope change, and gaps that belong to other months",
+  async (t) => {
+    const { world, report, on, yearly } = await books(t);
+    on(11, 20);
+    world.configured("J", { template: "{TYPE}-{SEQ:4}", scope: "document_type" });
+    const invoice = draw("J", { scope: { ...NOWHERE, documentType: "A" } });
+    world.apply(invoice);
+    world.configured("J", { scope: "global" });
+    world.entry([invoice, invoice, invoice]);
+    world.configured("J", { scope: "document_type" });
+    world.apply(invoice);
+    t.match((await report("J")).jumps, [
+      { first_full_number: "A-0002", last_full_number: "A-0004", reason: /other settings/ },
+    ]);
+    yearly("K");
+    world.apply(draw("K"));
+    on(12, 2);
+    world.reset("K", 50);
+    t.has(await report("K", "2020-12"), {
+      gaps: [{ first_full_number: "K2020-2", count: 49 }],
+      previous_open_month: "2020-11",
+    });
+    world.apply(draw("K", { documentDate: "2020-11-30" }));
+    t.has(await report("K"), {
+      skipped: 0,
+      other_periods: [{ count: 49, state: "skipped", first_date: "2020-12-02" }],
+    });
+  },
+);
 
 t.test("a document date can be corrected via REST, the client and the CLI", async (t) => {
   const { world, backend, app, post, report, on, yearly } = await books(t);

@@ -17,7 +17,7 @@ t.test("numbers from a closed month are not reused", async (t) => {
   };
 
   await t.test(
-    "at feature level 6 and above, a closed month's numbers aren't reused, even if they predate that level",
+    "at feature level 6 and above, a closed month's numbers aren't reused, even if they were drawn before the upgrade",
     async (t) => {
       world.level = 5;
       begin("OLD");
@@ -33,7 +33,7 @@ t.test("numbers from a closed month are not reused", async (t) => {
   );
 
   await t.test(
-    "numbers released before or after their period is closed aren't reused, and the release response explains why",
+    "a released number from a closed period isn't reused, whether it was released before or after closing",
     async (t) => {
       begin("INV");
       await giveBack("INV", 1);
@@ -91,7 +91,7 @@ t.test("before feature level 6, the date in a release command doesn't affect sto
   t.same(await rows({ date: "1969-12-31" }), await rows({}));
 });
 
-t.test("a closed month's released numbers are evicted from a full reuse pool", (t) => {
+t.test("when the pool of reusable numbers is full, numbers from closed months are evicted", (t) => {
   const world = new World();
   world.configured("INV", { gapPolicy: "reuse" });
   world.apply(batch("INV", 2 * POOL_RANGES_MAX, OCTOBER));

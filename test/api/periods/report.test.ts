@@ -94,7 +94,7 @@ t.test("a period report is complete and consistent", async (t) => {
     },
   );
 
-  await t.test("a report has a line for each counter, and ends at its checkpoint while draws continue", async (t) => {
+  await t.test("a report has one line per counter and excludes draws made after its checkpoint", async (t) => {
     world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", step: 10, start: 10 });
     const at = (site: string) => batch("S", 2, { ...november, scope: { ...NOWHERE, site } });
     world.entry([at("a"), at("b")]);
@@ -105,7 +105,7 @@ t.test("a period report is complete and consistent", async (t) => {
   });
 
   await t.test(
-    "a report still counts every skipped number when an imported number falls inside a gap but off the step",
+    "a report counts skipped numbers correctly when a gap contains an imported number that isn't aligned to the step",
     async (t) => {
       world.configured("T", { template: "T-{SEQ}", step: 10 });
       world.apply(takeOver("T", 31, november));
@@ -137,7 +137,7 @@ t.test("a period report is complete and consistent", async (t) => {
 });
 
 t.test(
-  "a monthly report reads only that month's records, and skips over the middle of consecutive draws",
+  "a monthly report reads only that month's journal records, skipping the middle of long runs of draws",
   async (t) => {
     const world = new World();
     t.teardown(() => world.state.close());

@@ -268,7 +268,7 @@ t.test("an undecodable or overlong URL returns a 400 that doesn't echo the URL",
   }
 });
 
-t.test("sending a header value as a request field returns an error that names the header to use", async (t) => {
+t.test("sending an HTTP header as a request field returns an error that names the header to use instead", async (t) => {
   const { app, backend } = await startTestServer(t);
   const cases = [
     [post(NEXT, { prefix: "SG", idempotency_key: "k-1" }), /header Idempotency-Key/],

@@ -8,7 +8,7 @@ import { call, startTestServer } from "../harness/rest.js";
 
 const NEXT = { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } } as const;
 
-t.test("every domain rejection maps to its HTTP status", async (t) => {
+t.test("every business rule rejection maps to the correct HTTP status", async (t) => {
   const { app, backend } = await startTestServer(t);
   const statuses: Readonly<Record<RefusalCode, number>> = {
     VALIDATION_ERROR: 400,

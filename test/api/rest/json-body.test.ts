@@ -5,7 +5,7 @@ import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 const NEXT = "/api/v1/next";
 
-t.test("a duplicate JSON field is rejected with an error that names it, however the key is written", async (t) => {
+t.test("a duplicate JSON key is rejected by name, even if it is written with different escapes", async (t) => {
   const { app, backend } = await startTestServer(t);
   const bodies: readonly (readonly [string, string])[] = [
     ['{"prefix":"SG","prefix":"INV"}', "prefix"],

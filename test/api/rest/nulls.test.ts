@@ -85,14 +85,17 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
   }
 });
 
-t.test("null is rejected for required fields and doesn't hide a misspelled field", async (t) => {
-  const { app, backend } = await startTestServer(t);
-  const missing = await call(app, postText("/api/v1/next", '{"prefix":null,"document_ref":null}'));
-  t.match(missing.body, { detail: /^prefix is missing; it must be / });
-  const misspelt = await call(app, postText("/api/v1/next", '{"prefix":"SG","document_rf":null}'));
-  t.match(misspelt.body, { detail: /^document_rf is not a field of this request/ });
-  t.same(backend.commands, []);
-});
+t.test(
+  "null is rejected for required fields, and a misspelled field is rejected even if its value is null",
+  async (t) => {
+    const { app, backend } = await startTestServer(t);
+    const missing = await call(app, postText("/api/v1/next", '{"prefix":null,"document_ref":null}'));
+    t.match(missing.body, { detail: /^prefix is missing; it must be / });
+    const misspelt = await call(app, postText("/api/v1/next", '{"prefix":"SG","document_rf":null}'));
+    t.match(misspelt.body, { detail: /^document_rf is not a field of this request/ });
+    t.same(backend.commands, []);
+  },
+);
 
 t.test("the error for a wrong type names the expected type", async (t) => {
   const { app } = await startTestServer(t);

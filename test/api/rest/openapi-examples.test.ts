@@ -108,7 +108,7 @@ async function drawSome(app: RestApp): Promise<void> {
   await call(app, postText("/api/v1/sequence/next", JSON.stringify(site)));
 }
 
-t.test("the examples that Swagger UI sends with Try it out work", async (t) => {
+t.test('the example requests behind Swagger UI\'s "Try it out" button succeed', async (t) => {
   let world = await domainBackend(t);
   const backend: Backend = {
     propose: (command) => world.propose(command),

@@ -42,7 +42,7 @@ t.test("the OpenAPI document is valid for client generators", async (t) => {
   t.match(await faultsOf(seeded), [/^operation-operationId /], "a fault is found");
 });
 
-t.test("every response can be serialized, though its schema is compiled only on first use", async (t) => {
+t.test("every response can be serialized with its lazily compiled schema", async (t) => {
   const { paths } = await documentAt(t, "folio.internal:8080");
   let written = 0;
   for (const [path, methods] of Object.entries(paths)) {
@@ -118,7 +118,7 @@ t.test("the OpenAPI document avoids constructs that break code generators", asyn
   );
 });
 
-t.test("the OpenAPI document includes the contract's limits", async (t) => {
+t.test("the OpenAPI document includes the API's validation limits", async (t) => {
   const { app } = await startTestServer(t);
   const { text } = await call(app, { url: "/openapi.json" });
   t.match(text, /"maximum":1000000,/);

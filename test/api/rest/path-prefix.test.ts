@@ -8,7 +8,7 @@ const POSTS: readonly (readonly [string, object])[] = [
   ["/api/v1/config/SG", { step: 2 }],
 ];
 
-t.test("a prefix in the path may be repeated in the body or in a draw's query", async (t) => {
+t.test("a request may repeat the prefix from its path in the body, or in the query string of a draw", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   for (const [url, fields] of POSTS) {
     const payload = { prefix: "SG", ...fields };

@@ -86,7 +86,7 @@ t.test("a duplicate Idempotency-Key header is invalid", async (t) => {
   t.match(backend.commands, [{ idempotencyKey: "a, b" }]);
 });
 
-t.test("header, request and socket timeouts are set, and are in the right order", async (t) => {
+t.test("the header, request and socket timeouts are set and consistent with each other", async (t) => {
   const { app } = await startTestServer(t);
   const { headersTimeout, requestTimeout, timeout } = app.server;
   t.ok(headersTimeout > 0 && headersTimeout < requestTimeout, "Node swaps the two where headers may take longer");

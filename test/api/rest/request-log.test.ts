@@ -137,20 +137,23 @@ t.test(
   },
 );
 
-t.test("a flood of denials is counted rather than logged, and doesn't hide denials for another role", async (t) => {
-  const lines: { readonly role?: string; readonly left_out?: number }[] = [];
-  const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
-  // A timer can fire before the clock shows that its time is up.
-  const now = performance.now();
-  t.capture(performance, "now", () => now);
-  const log = new DenialLog(logger, 100);
-  const refused = { caller: "10.0.0.9", request_id: "r", method: "POST", code: "FORBIDDEN", detail: "why" };
-  for (let call = 0; call < 1000; call++) log.refused({ ...refused, role: "drawer" });
-  log.refused({ ...refused, role: "administrator" });
-  t.equal(lines.length, 21);
-  t.equal(lines.at(-1)?.role, "administrator");
-  while (lines.length === 21) await pause(10);
-  t.match(lines.at(-1), { role: "drawer", left_out: 980 });
-  log.refused({ ...refused, role: "drawer" });
-  t.equal(lines.length, 23, "lines again, once the time is over");
-});
+t.test(
+  "a flood of access denials is counted instead of logged, without suppressing log lines for other roles",
+  async (t) => {
+    const lines: { readonly role?: string; readonly left_out?: number }[] = [];
+    const logger = pino({ level: "warn" }, { write: (line) => lines.push(JSON.parse(line)) });
+    // A timer can fire before the clock shows that its time is up.
+    const now = performance.now();
+    t.capture(performance, "now", () => now);
+    const log = new DenialLog(logger, 100);
+    const refused = { caller: "10.0.0.9", request_id: "r", method: "POST", code: "FORBIDDEN", detail: "why" };
+    for (let call = 0; call < 1000; call++) log.refused({ ...refused, role: "drawer" });
+    log.refused({ ...refused, role: "administrator" });
+    t.equal(lines.length, 21);
+    t.equal(lines.at(-1)?.role, "administrator");
+    while (lines.length === 21) await pause(10);
+    t.match(lines.at(-1), { role: "drawer", left_out: 980 });
+    log.refused({ ...refused, role: "drawer" });
+    t.equal(lines.length, 23, "lines again, once the time is over");
+  },
+);

@@ -37,7 +37,7 @@ t.test(
 );
 
 t.test(
-  "a request pipelined behind a response that closes the connection isn't executed",
+  "a pipelined request isn't executed if the previous response closes the connection",
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);

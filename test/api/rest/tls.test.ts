@@ -53,7 +53,7 @@ t.test("clients that trust the CA can draw over TLS; plaintext clients get an er
   t.match(await answer.text(), /https:\/\//);
 });
 
-t.test("Kubernetes and image health probes, which skip certificate checks, pass with or without TLS", async (t) => {
+t.test("the Kubernetes and Docker health probes pass with or without TLS", async (t) => {
   const { port } = await listening(t);
   for (const path of ["/livez", "/ready"]) {
     const request = get({ port, path, rejectUnauthorized: false, agent: false });

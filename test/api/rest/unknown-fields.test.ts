@@ -39,13 +39,16 @@ t.test("a misspelled field is rejected with an error that names it", async (t) =
   ]);
 });
 
-t.test("unknown fields that aren't likely typos are accepted, as are fields sent back unchanged", async (t) => {
-  t.same(refusals({ id: 4, colour: "red", sage: 1, updates: [{ note: "a" }, { note: "b" }] }), {
-    messages: [],
-    passed: ["colour", "sage", "updates[].note"],
-  });
-  t.same(refusals("text"), { messages: [], passed: [] });
-});
+t.test(
+  "unknown fields are accepted unless they look like typos, and so are unchanged fields copied from a response",
+  async (t) => {
+    t.same(refusals({ id: 4, colour: "red", sage: 1, updates: [{ note: "a" }, { note: "b" }] }), {
+      messages: [],
+      passed: ["colour", "sage", "updates[].note"],
+    });
+    t.same(refusals("text"), { messages: [], passed: [] });
+  },
+);
 
 t.test("both the number of unknown fields and the number of errors about them are limited", async (t) => {
   const many = Object.fromEntries(Array.from({ length: 5000 }, (_, place) => [`field${place}`, 1]));

@@ -13,7 +13,7 @@ function sums({ sequences }: Activity): Record<string, number> {
   return Object.fromEntries(sequences.map((one) => [one.prefix, one.drawn_by_hour.reduce((sum, each) => sum + each)]));
 }
 
-t.test("draws before and after the first activity query are each counted once", async (t) => {
+t.test("activity statistics count each draw once, whether it happened before or after the first query", async (t) => {
   const world = new World();
   const backend = await domainBackend(t, world);
   world.time = Date.now();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 
-t.test("a reset takes new_value or set_to, in the body or with the prefix in the path", async (t) => {
+t.test("a reset accepts new_value or its alias set_to, with the prefix in either the body or the path", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = async () => ({
     kind: "reset",
@@ -95,26 +95,29 @@ t.test("a definition is returned with the documented field names, with its versi
   });
 });
 
-t.test("a definition update sends only the given settings, plus the time zone's offset transitions", async (t) => {
-  const { app, backend } = await startTestServer(t);
-  backend.result = async () => ({ kind: "configured", definition, created: false });
-  const payload = {
-    format_template: "{PREFIX}/{SEQ:4}",
-    reset_rule: "daily",
-    time_zone: "europe/berlin",
-    is_active: false,
-  };
-  const { status, headers } = await call(app, { method: "POST", url: "/api/v1/config/SG", headers: ADMIN, payload });
-  t.equal(status, 200);
-  t.equal(headers["etag"], '"7"');
-  const [command] = backend.commands;
-  if (command?.kind !== "configure") throw new Error("a configure command was proposed");
-  t.same(Object.keys(command.change).sort(), ["isActive", "resetRule", "template", "timeZone", "zoneTransitions"]);
-  t.equal(command.change.timeZone, "Europe/Berlin");
-  t.same(command.change.zoneTransitions?.[0], { from: 0, offsetSeconds: 3600 });
-  t.notOk("expectedVersion" in command);
-  t.equal(command.ifAbsent, false);
-});
+t.test(
+  "a definition update sends the backend only the specified settings and the time zone's UTC offset changes",
+  async (t) => {
+    const { app, backend } = await startTestServer(t);
+    backend.result = async () => ({ kind: "configured", definition, created: false });
+    const payload = {
+      format_template: "{PREFIX}/{SEQ:4}",
+      reset_rule: "daily",
+      time_zone: "europe/berlin",
+      is_active: false,
+    };
+    const { status, headers } = await call(app, { method: "POST", url: "/api/v1/config/SG", headers: ADMIN, payload });
+    t.equal(status, 200);
+    t.equal(headers["etag"], '"7"');
+    const [command] = backend.commands;
+    if (command?.kind !== "configure") throw new Error("a configure command was proposed");
+    t.same(Object.keys(command.change).sort(), ["isActive", "resetRule", "template", "timeZone", "zoneTransitions"]);
+    t.equal(command.change.timeZone, "Europe/Berlin");
+    t.same(command.change.zoneTransitions?.[0], { from: 0, offsetSeconds: 3600 });
+    t.notOk("expectedVersion" in command);
+    t.equal(command.ifAbsent, false);
+  },
+);
 
 t.test("If-Match becomes the expected version, and a mismatch returns 412", async (t) => {
   const { app, backend } = await startTestServer(t);
@@ -138,7 +141,7 @@ t.test("If-Match becomes the expected version, and a mismatch returns 412", asyn
   t.match(backend.commands, [{ expectedVersion: 7 }, { expectedVersion: 7 }]);
 });
 
-t.test("a domain rejection uses the protocol's field names", async (t) => {
+t.test("a business rule rejection uses the API's field names", async (t) => {
   const { app, backend } = await startTestServer(t);
   const names = {
     template: "format_template",

@@ -62,32 +62,35 @@ t.test("gRPC, the client and the command line delete sequences the same way as R
   t.match(JSON.parse(stdout), { version: 2, issued: 0 });
 });
 
-t.test("a re-created sequence starts over, with the next version and the next epoch", async (t) => {
-  const world = new World();
-  const yearly = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", start: 500 } as const;
-  world.configured("INV", yearly);
-  const first = world.drawn(draw("INV", { documentRef: "order-1" }));
-  world.reset("INV", 700);
-  world.drawn(draw("INV"));
-  t.match(world.apply(deletion("INV", { force: true })), { kind: "deleted", version: 1, issued: 2 });
-  await world.restart();
-  t.match(world.drawn(draw("INV", { documentRef: "order-1" })), { messageId: first.messageId, replayed: true });
+t.test(
+  "a sequence that is deleted and re-created restarts its numbering, with its version and epoch incremented",
+  async (t) => {
+    const world = new World();
+    const yearly = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", start: 500 } as const;
+    world.configured("INV", yearly);
+    const first = world.drawn(draw("INV", { documentRef: "order-1" }));
+    world.reset("INV", 700);
+    world.drawn(draw("INV"));
+    t.match(world.apply(deletion("INV", { force: true })), { kind: "deleted", version: 1, issued: 2 });
+    await world.restart();
+    t.match(world.drawn(draw("INV", { documentRef: "order-1" })), { messageId: first.messageId, replayed: true });
 
-  // The new sequence isn't bound to the deleted one's template.
-  const again = world.apply(configure("INV", { ...yearly, template: "{PREFIX}{YYYY}{SEQ:4}", start: 1 }));
-  t.match(again, { kind: "configured", created: true, definition: { version: 2 } });
-  const later = world.drawn(draw("INV"));
-  t.same(fullNumbers(later), ["INV20260001"]);
-  t.equal(later.epoch, 1);
-  await world.restart();
-  t.match(world.drawn(draw("INV")), { epoch: 1, ranges: [{ first: 2 }], definition: { version: 2 } });
-  t.same(world.refused(configure("INV", {}, { expectedVersion: 1 })).code, "PRECONDITION_FAILED");
+    // The new sequence isn't bound to the deleted one's template.
+    const again = world.apply(configure("INV", { ...yearly, template: "{PREFIX}{YYYY}{SEQ:4}", start: 1 }));
+    t.match(again, { kind: "configured", created: true, definition: { version: 2 } });
+    const later = world.drawn(draw("INV"));
+    t.same(fullNumbers(later), ["INV20260001"]);
+    t.equal(later.epoch, 1);
+    await world.restart();
+    t.match(world.drawn(draw("INV")), { epoch: 1, ranges: [{ first: 2 }], definition: { version: 2 } });
+    t.same(world.refused(configure("INV", {}, { expectedVersion: 1 })).code, "PRECONDITION_FAILED");
 
-  world.apply(deletion("INV", { force: true }));
-  t.match(world.drawn(draw("INV")), { created: true, definition: { version: 3, template: "" } }, "by a draw, too");
-  world.apply(deletion("INV", { force: true }));
-  t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
-});
+    world.apply(deletion("INV", { force: true }));
+    t.match(world.drawn(draw("INV")), { created: true, definition: { version: 3, template: "" } }, "by a draw, too");
+    world.apply(deletion("INV", { force: true }));
+    t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
+  },
+);
 
 t.test("deleting a sequence is rejected until every cluster member supports the feature", async (t) => {
   const world = new World();
@@ -99,7 +102,7 @@ t.test("deleting a sequence is rejected until every cluster member supports the 
 });
 
 t.test(
-  "after a sequence is deleted, a repeated draw for a document replays its number unless that number was voided",
+  "after a sequence is deleted, drawing again for the same document returns its original number unless it was voided",
   async (t) => {
     const world = new World();
     for (const documentRef of ["kept", "voided"]) world.number("D", { documentRef });

@@ -16,7 +16,7 @@ async function startServer(t: Test) {
 }
 
 t.test(
-  "a definition that overlaps another sequence is rejected with an example number, unless the overlap is accepted",
+  "a definition that could produce the same numbers as another sequence is rejected unless the overlap is allowed",
   async (t) => {
     const { define, draw } = await startServer(t);
     t.equal((await define("C1", { format_template: "1{SEQ:8}" })).status, 200);
@@ -36,15 +36,18 @@ t.test(
   },
 );
 
-t.test("the overlap check ignores counters that outgrow their width, and never rejects a draw", async (t) => {
-  const { define, draw } = await startServer(t);
-  t.equal((await define("INV", {})).status, 200);
-  t.equal((await define("INV2", {})).status, 200, "INV writes INV2000001 only after two million numbers");
-  t.equal((await define("A", { format_template: "A{SEQ}" })).status, 200);
-  t.match(await define("A1", { format_template: "A1{SEQ}" }), { status: 409 }, "A's eleventh is A1's first");
-  t.equal((await define("X", { format_template: "SG{SEQ:6}" })).status, 200);
-  t.equal(await draw("SG"), "SG000001");
-});
+t.test(
+  "the check for overlapping formats ignores counters that exceed their padded width, and never blocks a draw",
+  async (t) => {
+    const { define, draw } = await startServer(t);
+    t.equal((await define("INV", {})).status, 200);
+    t.equal((await define("INV2", {})).status, 200, "INV writes INV2000001 only after two million numbers");
+    t.equal((await define("A", { format_template: "A{SEQ}" })).status, 200);
+    t.match(await define("A1", { format_template: "A1{SEQ}" }), { status: 409 }, "A's eleventh is A1's first");
+    t.equal((await define("X", { format_template: "SG{SEQ:6}" })).status, 200);
+    t.equal(await draw("SG"), "SG000001");
+  },
+);
 
 t.test("definitions created over gRPC are checked for overlaps", async (t) => {
   const { backend, define } = await startServer(t);

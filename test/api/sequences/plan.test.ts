@@ -4,7 +4,7 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const PLAN = { method: "POST", url: "/api/v1/sequences/plan", headers: ADMIN } as const;
 
-t.test("a plan validates its definitions in order and changes nothing", async (t) => {
+t.test("a plan (dry run) validates sequence definitions in order and changes nothing", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const sequences = [{ prefix: "A", time_zone: "Europe/Berlin" }, { prefix: "A", start: 5 }, { prefix: "A" }];
   for (const _ of ["first", "again"]) {
@@ -22,7 +22,7 @@ t.test("a plan validates its definitions in order and changes nothing", async (t
 });
 
 t.test(
-  "a plan reports overlaps both with existing definitions and with definitions that come earlier in the plan",
+  "a plan reports number formats that overlap with existing sequences or with earlier entries in the same plan",
   async (t) => {
     const { app } = await startTestServer(t, { backend: await domainBackend(t) });
     const configure = { method: "POST", headers: ADMIN, url: "/api/v1/config/C1" } as const;

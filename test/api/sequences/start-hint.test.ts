@@ -7,7 +7,7 @@ import { responseOf, startTestServer as startGrpcTestServer } from "../harness/g
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 t.test(
-  "changing `start` on a sequence that is in use reports the next number and explains how to jump to the new start",
+  "changing `start` on a sequence that is already in use returns a hint on how to skip ahead to the new value",
   async (t) => {
     const backend = await domainBackend(t, new World());
     const { app } = await startTestServer(t, { backend });

@@ -64,7 +64,7 @@ t.test("each tenant gets its own copy of the shared definition and counts from 1
   t.match(await asked("POST", `/reservations/${id}/confirm`, {}), { status: 200 });
 });
 
-t.test("without AUTO_CREATE, a draw only creates copies of per_tenant definitions", async (t) => {
+t.test("without AUTO_CREATE, a draw creates a tenant's sequence only if a per_tenant definition exists", async (t) => {
   const world = new World();
   const settings = { autoCreate: false, idempotencyRetentionMs: 60_000, idempotencyKeysMax: 10 };
   world.apply({ kind: "seedSettings", provenance: NOBODY, ...settings, timeZone: "", zoneTransitions: [] });
@@ -74,7 +74,7 @@ t.test("without AUTO_CREATE, a draw only creates copies of per_tenant definition
 });
 
 t.test(
-  "a tenant's draw isn't auto-created with the default format if the name matches a non-tenant definition or differs only in case",
+  "a tenant's sequence isn't auto-created if its name matches a non-tenant definition or differs from a definition only in case",
   async (t) => {
     const { next, world } = await withTenants(t);
     world.configured("CRN", { template: "C-{SEQ:4}" });
@@ -127,7 +127,7 @@ t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
 });
 
 t.test(
-  "a per_tenant format is checked for overlaps with the sequences of tenants that haven't used it yet",
+  "a per_tenant format is checked for overlaps with a tenant's sequences even before that tenant first uses it",
   async (t) => {
     const { asked, next } = await withTenants(t);
     const define = (prefix: string, template: string, more: object = { per_tenant: true }) =>
@@ -251,7 +251,7 @@ function outcomes({ stdout }: { readonly stdout: string }): string[] {
 }
 
 t.test(
-  "`config set` with a pattern previews its changes, continues after a failure, and skips sequences already updated",
+  "`config set` with a prefix pattern previews its changes, continues after a failure, and is safe to rerun",
   async (t) => {
     const { script, types, next, asked } = await withTenants(t);
     await next("acme:INV");

@@ -36,14 +36,14 @@ t.test("transitions are exact to the second", async (t) => {
   ]);
 });
 
-t.test("the two time zone transitions that are closest together since 1970 are both detected", async (t) => {
+t.test("the two closest consecutive UTC offset changes since 1970 are both detected", async (t) => {
   const noronha = expandZone("America/Noronha").zoneTransitions.filter(
     ({ from }) => from > Date.UTC(2000, 9, 1) && from < Date.UTC(2000, 10, 1),
   );
   t.equal(noronha.length, 2);
 });
 
-t.test("transition tables are ascending and agree with Intl on both sides of every change", async (t) => {
+t.test("time zone transitions are sorted, and the offsets before and after each one match Intl", async (t) => {
   for (const zone of [
     "America/New_York",
     "Africa/Casablanca",

@@ -4,51 +4,48 @@ import t from "tap";
 import { batch, draw, voided } from "../../sequence/world.js";
 import { person } from "../harness/terminal-user.js";
 
-t.test(
-  "a bookkeeper reviews November, closes it, and saves a report that an export can be verified against",
-  async (t) => {
-    const { world, types, script, asked } = await person(t);
-    world.apply(batch("INV", 3));
-    world.apply(voided("INV", 2, { period: "2026", reason: "wrong\n\u001b[2Jaddress" }));
-    const folder = t.testdir();
-    const close = ["close", "INV", "2026-11", "--generated-by", "maria", "--folder", folder];
+t.test("a bookkeeper can review and close a month, then save a report for verifying exports", async (t) => {
+  const { world, types, script, asked } = await person(t);
+  world.apply(batch("INV", 3));
+  world.apply(voided("INV", 2, { period: "2026", reason: "wrong\n\u001b[2Jaddress" }));
+  const folder = t.testdir();
+  const close = ["close", "INV", "2026-11", "--generated-by", "maria", "--folder", folder];
 
-    t.match(await types(close, "\n"), {
-      code: 2,
-      stdout: /INV, November 2026.*3 +2 in use, 1 void.*INV2026-0002 +void .*wrong\?\?\[2Jaddress/s,
-      stderr: /Close November 2026 of INV\? \[y\/N\].*nothing was closed/,
-    });
-    t.match(await types(close, ""), { code: 2 }, "Ctrl-D is a no");
-    t.match(await script(close), { code: 2, stderr: /--yes/ });
-    t.match(await script([...close, "--yes", "--folder", join(folder, "none")]), {
-      code: 2,
-      stderr: /folder .* does not exist/,
-    });
-    t.match(await script([...close, "--yes", "--api-key", "wrong"]), { code: 5 });
-    t.same([readdirSync(folder), (await asked("GET", "/periods/INV")).body["closings"]], [[], []]);
+  t.match(await types(close, "\n"), {
+    code: 2,
+    stdout: /INV, November 2026.*3 +2 in use, 1 void.*INV2026-0002 +void .*wrong\?\?\[2Jaddress/s,
+    stderr: /Close November 2026 of INV\? \[y\/N\].*nothing was closed/,
+  });
+  t.match(await types(close, ""), { code: 2 }, "Ctrl-D is a no");
+  t.match(await script(close), { code: 2, stderr: /--yes/ });
+  t.match(await script([...close, "--yes", "--folder", join(folder, "none")]), {
+    code: 2,
+    stderr: /folder .* does not exist/,
+  });
+  t.match(await script([...close, "--yes", "--api-key", "wrong"]), { code: 5 });
+  t.same([readdirSync(folder), (await asked("GET", "/periods/INV")).body["closings"]], [[], []]);
 
-    t.match(await types(close, "y\n"), { code: 0, stderr: /is closed\.\nSaved the report/ });
-    t.match(world.refused(draw("INV")), { detail: /is closed/ });
-    const saved = (name: string) => readFileSync(join(folder, name), "utf8");
-    const first = saved("INV-2026-11.txt");
-    t.match(
-      first,
-      /As of .*by maria \(unnamed login \w{8}\): period-end closing.*since it was closed\n {2}None.*signature/s,
-    );
+  t.match(await types(close, "y\n"), { code: 0, stderr: /is closed\.\nSaved the report/ });
+  t.match(world.refused(draw("INV")), { detail: /is closed/ });
+  const saved = (name: string) => readFileSync(join(folder, name), "utf8");
+  const first = saved("INV-2026-11.txt");
+  t.match(
+    first,
+    /As of .*by maria \(unnamed login \w{8}\): period-end closing.*since it was closed\n {2}None.*signature/s,
+  );
 
-    t.notMatch(first, /\b(key|record|link|anonymous)/i, "a bookkeeper needs none of these words");
+  t.notMatch(first, /\b(key|record|link|anonymous)/i, "a bookkeeper needs none of these words");
 
-    world.apply(voided("INV", 3, { period: "2026" }));
-    const exported = join(folder, "INV.ndjson");
-    await script(["export", "INV", exported]);
-    const verified = await script(["verify", exported, "--checkpoint", join(folder, "INV-2026-11.json")]);
-    t.match(JSON.parse(verified.stdout), { valid: true, proven_to_record: 4, beginning_proven: true });
-    t.match((await types("report INV 11/2026")).stdout, /since it was closed.*INV2026-0003 voided/s);
-    t.match((await script("report INV 2026-11 -o csv")).stdout, /INV2026-0003,1,void/);
+  world.apply(voided("INV", 3, { period: "2026" }));
+  const exported = join(folder, "INV.ndjson");
+  await script(["export", "INV", exported]);
+  const verified = await script(["verify", exported, "--checkpoint", join(folder, "INV-2026-11.json")]);
+  t.match(JSON.parse(verified.stdout), { valid: true, proven_to_record: 4, beginning_proven: true });
+  t.match((await types("report INV 11/2026")).stdout, /since it was closed.*INV2026-0003 voided/s);
+  t.match((await script("report INV 2026-11 -o csv")).stdout, /INV2026-0003,1,void/);
 
-    world.time = Date.UTC(2026, 11, 2);
-    t.match(JSON.parse((await script([...close, "--hard", "--yes"])).stdout), { mode: "hard" });
-    t.equal(saved("INV-2026-11.txt"), first, "the first report stays");
-    t.match(saved("INV-2026-11_2.txt"), /closed permanently.*folio verify INV-2026-11_2.json/s);
-  },
-);
+  world.time = Date.UTC(2026, 11, 2);
+  t.match(JSON.parse((await script([...close, "--hard", "--yes"])).stdout), { mode: "hard" });
+  t.equal(saved("INV-2026-11.txt"), first, "the first report stays");
+  t.match(saved("INV-2026-11_2.txt"), /closed permanently.*folio verify INV-2026-11_2.json/s);
+});

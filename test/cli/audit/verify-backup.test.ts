@@ -4,7 +4,7 @@ import t from "tap";
 import { folio } from "../harness/command-line.js";
 import { draw, soloNode } from "../harness/single-node.js";
 
-t.test("a node signs the checkpoints that its backup and exports are verified against", async (t) => {
+t.test("a node's backups and exports can be verified against its signed checkpoints", async (t) => {
   const folder = t.testdir();
   const dataDir = join(folder, "data");
   const { node, restPort } = await soloNode(dataDir, 1, "operators-own");

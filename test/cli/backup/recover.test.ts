@@ -43,7 +43,7 @@ t.test(
 );
 
 t.test(
-  "if `folio recover` is killed partway, no node starts on the data, and a rerun still applies the original safety distance",
+  "an interrupted `folio recover` blocks node startup until it is rerun, and the rerun skips at least as many numbers",
   async (t) => {
     const dataDir = join(t.testdir(), "node-1");
     await leave(dataDir, { SG: 4 });
@@ -73,7 +73,7 @@ t.test(
 );
 
 t.test(
-  "the next steps printed by `folio recover` keep the old voters in PEERS, so the node can detect if they are still running",
+  "`folio recover` tells the operator to keep the old voters in PEERS, so the node can detect any that are still running",
   (t) => {
     const others = [
       { id: 3, address: "c:7" },
@@ -116,22 +116,25 @@ t.test("recover rejects an empty folder and another node's folder", async (t) =>
   t.match(foreign.stderr, /belongs to node 1, not to node 2/);
 });
 
-t.test("recover rejects a removed node before prompting, and names the nodes that can be recovered", async (t) => {
-  const dataDir = join(t.testdir(), "node-1");
-  await leave(dataDir, { SG: 1 });
-  await loseMembership(dataDir);
-  const place = ["--data-dir", dataDir, "--node-id", "1"];
-  for (const more of [[], ["--address", "127.0.0.1:7070"]]) {
-    const { code, stderr } = await folio(["recover", "--new-cluster", ...place, ...more]);
-    t.equal(code, 4);
-    t.match(
-      stderr,
-      /it was removed, or its id now belongs to another data directory\. Recover a member \(2, 3\), or restore a backup/,
-    );
-    t.notMatch(stderr, "--yes");
-    t.notMatch(stderr, "--address");
-  }
-});
+t.test(
+  "recover refuses to run on a node that was removed from the cluster, and lists the nodes it can run on",
+  async (t) => {
+    const dataDir = join(t.testdir(), "node-1");
+    await leave(dataDir, { SG: 1 });
+    await loseMembership(dataDir);
+    const place = ["--data-dir", dataDir, "--node-id", "1"];
+    for (const more of [[], ["--address", "127.0.0.1:7070"]]) {
+      const { code, stderr } = await folio(["recover", "--new-cluster", ...place, ...more]);
+      t.equal(code, 4);
+      t.match(
+        stderr,
+        /it was removed, or its id now belongs to another data directory\. Recover a member \(2, 3\), or restore a backup/,
+      );
+      t.notMatch(stderr, "--yes");
+      t.notMatch(stderr, "--address");
+    }
+  },
+);
 
 /** The last entry of its log is a configuration without it. */
 async function loseMembership(dataDir: string): Promise<void> {

@@ -35,19 +35,22 @@ async function stepsOf(place: LostMember, members: readonly Member[]): Promise<s
   return rejoinSteps(place, await requireLost(place, callsTo(members)));
 }
 
-t.test("repair explains how a voter rejoins with JOIN, or manually if it keeps PEERS", async (t) => {
-  const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
-  const steps = await stepsOf(place, [voter, lost]);
-  t.match(
-    steps,
-    /JOIN instead of PEERS.*as before\); it becomes a voter automatically:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 DATA_DIR=/,
-  );
-  t.match(
-    steps,
-    /PEERS has to stay .*start it unchanged.*:\n {2}FOLIO_API_KEY=KEY folio members add 4 10\.0\.0\.4:7070 --voter/s,
-  );
-  t.notMatch(steps, "VOTER=false");
-});
+t.test(
+  "repair prints instructions for rejoining as a voter, either automatically with JOIN or manually with `members add`",
+  async (t) => {
+    const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
+    const steps = await stepsOf(place, [voter, lost]);
+    t.match(
+      steps,
+      /JOIN instead of PEERS.*as before\); it becomes a voter automatically:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 DATA_DIR=/,
+    );
+    t.match(
+      steps,
+      /PEERS has to stay .*start it unchanged.*:\n {2}FOLIO_API_KEY=KEY folio members add 4 10\.0\.0\.4:7070 --voter/s,
+    );
+    t.notMatch(steps, "VOTER=false");
+  },
+);
 
 t.test("a repaired learner remains a learner", async (t) => {
   const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
@@ -66,7 +69,7 @@ t.test("a repaired learner remains a learner", async (t) => {
   );
 });
 
-t.test("repair says that the role is unknown if the node was already removed", async (t) => {
+t.test("repair reports the node's role as unknown if the node was already removed from the cluster", async (t) => {
   const place = { nodeId: 4, dataDir: t.testdir(), join: [OTHER] };
   mkdirSync(`${place.dataDir}/set-aside-earlier`);
   const steps = await stepsOf(place, [voter]);

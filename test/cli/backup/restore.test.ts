@@ -39,52 +39,41 @@ t.test("restore creates the first node of a new cluster, which continues from wh
   t.same(readdirSync(dataDir), ["state-1"], "without its log it hands out nothing, and keeps what it has");
 });
 
+t.test("restore advances every counter by a safety margin, and prints that margin and the next steps", async (t) => {
+  const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
+  const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
+  const { code, stdout, stderr } = await folio(["restore", file, ...place, "--safety-distance", "100", "-o", "table"]);
+  t.equal(code, 0, stderr);
+  t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
+  t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
+  t.match(stdout, "JOIN=127.0.0.1:7070");
+  t.match(stdout, /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
+  t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo regain access, start the node with ADMIN_API_KEYS=KEY/);
+  const { node } = await soloNode(dataDir);
+  t.same(await draw(node, "SG", 1), [106]);
+  await node.stop(1000);
+});
+
 t.test(
-  "restore advances every series by a safety distance, and prints the distance along with the next steps",
+  "after a restore, importing the caller's own list of numbers recovers those drawn since the backup",
   async (t) => {
-    const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
+    const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
     const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
-    const { code, stdout, stderr } = await folio([
-      "restore",
-      file,
-      ...place,
-      "--safety-distance",
-      "100",
-      "-o",
-      "table",
-    ]);
-    t.equal(code, 0, stderr);
-    t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
-    t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
-    t.match(stdout, "JOIN=127.0.0.1:7070");
-    t.match(
-      stdout,
-      /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/,
-    );
-    t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo regain access, start the node with ADMIN_API_KEYS=KEY/);
-    const { node } = await soloNode(dataDir);
-    t.same(await draw(node, "SG", 1), [106]);
-    await node.stop(1000);
+    await folio(["restore", file, ...place, "--safety-distance", "10"]);
+    const { node, restPort } = await soloNode(dataDir, 1, "admin-key");
+    t.teardown(() => node.stop(1000));
+    const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
+    const [list, records] = [join(folder, "erp.csv"), join(folder, "SG.ndjson")];
+    writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,b14");
+    t.equal((await folio("next SG --document-ref b14 --plain", env)).stdout, "SG000014\n");
+    const imported = await folio(["import", "SG", list, "--write", "--reason", "restore"], env);
+    t.match(JSON.parse(imported.stdout), { taken_over: 2, repeated: 4 });
+    t.equal((await folio("next SG --document-ref b5 --plain", env)).stdout, "SG000005\n");
+    t.match(JSON.parse((await folio("gaps SG", env)).stdout), { gaps: [{ first_counter: 6, last_counter: 13 }] });
+    await folio(["export", "SG", records], env);
+    t.match(await folio(["verify", records]), { code: 0 });
   },
 );
-
-t.test("importing the client's full list recovers the numbers drawn after the backup", async (t) => {
-  const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
-  const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
-  await folio(["restore", file, ...place, "--safety-distance", "10"]);
-  const { node, restPort } = await soloNode(dataDir, 1, "admin-key");
-  t.teardown(() => node.stop(1000));
-  const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
-  const [list, records] = [join(folder, "erp.csv"), join(folder, "SG.ndjson")];
-  writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,b14");
-  t.equal((await folio("next SG --document-ref b14 --plain", env)).stdout, "SG000014\n");
-  const imported = await folio(["import", "SG", list, "--write", "--reason", "restore"], env);
-  t.match(JSON.parse(imported.stdout), { taken_over: 2, repeated: 4 });
-  t.equal((await folio("next SG --document-ref b5 --plain", env)).stdout, "SG000005\n");
-  t.match(JSON.parse((await folio("gaps SG", env)).stdout), { gaps: [{ first_counter: 6, last_counter: 13 }] });
-  await folio(["export", "SG", records], env);
-  t.match(await folio(["verify", records]), { code: 0 });
-});
 
 t.test("restore rejects a non-empty folder and leaves it unchanged", async (t) => {
   const { file, folder } = await backupOf(t, { SG: 1 });

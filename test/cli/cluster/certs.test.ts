@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { folio } from "../harness/command-line.js";
 
-t.test("folio certs creates the CA once, and node and host certificates on each run", async (t) => {
+t.test("folio certs reuses its CA across runs and issues new node and host certificates each time", async (t) => {
   const folder = join(t.testdir(), "certs");
   const line = `certs ${folder} --peers 1=10.0.0.1:7070,7=[::7]:7070 --hosts folio.example --days 30`;
   const first = await folio(line);

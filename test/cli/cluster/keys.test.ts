@@ -3,7 +3,7 @@ import t from "tap";
 import { folio, restNode } from "../harness/command-line.js";
 import { folioProcess } from "../harness/subprocess.js";
 
-t.test("folio keys prints a new key so that a script can capture it, and updates its client", async (t) => {
+t.test("folio keys prints only the new key to stdout, and can update an existing key", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async (command) => {
     t.equal(command.kind, "changeKey");

@@ -47,7 +47,7 @@ t.test("doctor finds no faults in a healthy cluster", async (t) => {
   t.same(diagnose([look(well), look({ ...well, node_id: 2 }, { address: "10.0.0.2:8080" })], NOW), []);
 });
 
-t.test("doctor reports each problem once, with a remedy", async (t) => {
+t.test("doctor reports each problem without duplicates and suggests a fix", async (t) => {
   const faults: readonly (readonly [NodeReport | readonly NodeReport[], RegExp])[] = [
     [
       look({ ...well, healthy: false, nodes: [member(1), member(2)] }),
@@ -105,7 +105,7 @@ t.test("doctor reports each problem once, with a remedy", async (t) => {
   }
 });
 
-t.test("every runbook section that a finding refers to exists", async (t) => {
+t.test("every doctor finding links to a runbook section that exists", async (t) => {
   const runbook = readFileSync("docs/operations/alerts.md", "utf8");
   const named = readFileSync("src/admin/doctor/diagnose.ts", "utf8").matchAll(/alert(?:: | = )"(\w+)"/g);
   const alerts = [...named].map(([, alert]) => alert);
@@ -141,15 +141,18 @@ t.test("doctor prints one line for each open security issue", (t) => {
   t.end();
 });
 
-t.test("a node that is down is reported once, whether its peers or the caller can't reach it", async (t) => {
-  const silent = look(undefined, { address: "10.0.0.3:8080", failure: "connect ECONNREFUSED" });
-  const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
-  t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): is unreachable from the other nodes"]);
-  t.same(problems([look(well), silent]), ["10.0.0.3:8080: status request failed: connect ECONNREFUSED"]);
-  t.same(problems([look(well), { ...silent, isDiscovered: true }]), [], "it may be out of the caller's reach alone");
-});
+t.test(
+  "doctor reports a single finding for a node that is down, whether it is unreachable from its peers or from the CLI",
+  async (t) => {
+    const silent = look(undefined, { address: "10.0.0.3:8080", failure: "connect ECONNREFUSED" });
+    const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
+    t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): is unreachable from the other nodes"]);
+    t.same(problems([look(well), silent]), ["10.0.0.3:8080: status request failed: connect ECONNREFUSED"]);
+    t.same(problems([look(well), { ...silent, isDiscovered: true }]), [], "it may be out of the caller's reach alone");
+  },
+);
 
-t.test("metric samples are parsed with any text in their labels", async (t) => {
+t.test("metric samples are parsed correctly even if their labels contain special characters", async (t) => {
   const text = '# HELP a b\na{x="1, \\"}",y="z"} 2\na 3\nab 4\n';
   t.same(parseSamples(text, "a"), [
     { labels: { x: '1, \\"}', y: "z" }, value: 2 },

@@ -24,23 +24,30 @@ Birch,b@example.com,2 Oak St,3000,AU,@72,,14/03/2026,13/04/2026,,80.0000,D1,Desk
 t.test("exports from accounting programs are either imported correctly or trigger a prompt", async (t) => {
   const { file, run, define, imported, voided } = await listDesk(t);
 
-  await t.test("imports an Odoo export: newest first, unnumbered drafts, and one row per invoice line", async (t) => {
-    await define("INV", "{PREFIX}/{YYYY}/{SEQ:5}", { reset_rule: "yearly" });
-    const due = new Date("2026-04-30");
-    const rows = [
-      ["Number", "Partner", "Invoice/Bill Date", "Due Date", "Payment Reference", "Invoice lines/Label", "Status"],
-      ["/", "Wren", "", due, "", "Lamp", "Draft"],
-      ["RINV/2026/00001", "Wren", new Date("2026-03-05"), due, "", "Lamp", "Posted"],
-      ["INV/2026/00002", "Birch", new Date("2026-03-04"), due, "INV/2026/00002", "Desk", "Cancelled"],
-      ["INV/2026/00001", "Wren", new Date("2026-03-02"), due, "INV/2026/00001", "Lamp", "Posted"],
-      ["", "", "", "", "", "Bulb", ""],
-    ];
-    const list = file(workbook({ Sheet1: rows }), "account.move.xlsx");
-    t.match(await run("import", "INV", list), { code: 2, stdout: /--void Status=Cancelled/, stderr: /--skip-others/ });
-    await run("import", "INV", list, "--skip-others", "--void", "Status=Cancelled", ...WRITE);
-    t.same(await imported("INV"), ["INV/2026/00001 2026-03-02", "INV/2026/00002 2026-03-04"]);
-    t.same(await voided("INV"), ["INV/2026/00002"]);
-  });
+  await t.test(
+    "imports an Odoo export that is sorted newest first and has unnumbered drafts and one row per invoice line",
+    async (t) => {
+      await define("INV", "{PREFIX}/{YYYY}/{SEQ:5}", { reset_rule: "yearly" });
+      const due = new Date("2026-04-30");
+      const rows = [
+        ["Number", "Partner", "Invoice/Bill Date", "Due Date", "Payment Reference", "Invoice lines/Label", "Status"],
+        ["/", "Wren", "", due, "", "Lamp", "Draft"],
+        ["RINV/2026/00001", "Wren", new Date("2026-03-05"), due, "", "Lamp", "Posted"],
+        ["INV/2026/00002", "Birch", new Date("2026-03-04"), due, "INV/2026/00002", "Desk", "Cancelled"],
+        ["INV/2026/00001", "Wren", new Date("2026-03-02"), due, "INV/2026/00001", "Lamp", "Posted"],
+        ["", "", "", "", "", "Bulb", ""],
+      ];
+      const list = file(workbook({ Sheet1: rows }), "account.move.xlsx");
+      t.match(await run("import", "INV", list), {
+        code: 2,
+        stdout: /--void Status=Cancelled/,
+        stderr: /--skip-others/,
+      });
+      await run("import", "INV", list, "--skip-others", "--void", "Status=Cancelled", ...WRITE);
+      t.same(await imported("INV"), ["INV/2026/00001 2026-03-02", "INV/2026/00002 2026-03-04"]);
+      t.same(await voided("INV"), ["INV/2026/00002"]);
+    },
+  );
 
   await t.test("imports an ERPNext export with row numbers, a naming series and an amended invoice", async (t) => {
     await define("SINV", "ACC-{PREFIX}-{YYYY}-{SEQ:5}", { reset_rule: "yearly" });
@@ -53,9 +60,11 @@ t.test("exports from accounting programs are either imported correctly or trigge
     t.same(await imported("SINV"), ["ACC-SINV-2026-00001 2026-01-13", "ACC-SINV-2026-00002 2026-02-02"]);
   });
 
-  await t.test("imports a QuickBooks report with title rows, and numbered checks and estimates", async (t) => {
-    await define("QB", "{SEQ}");
-    const list = file(`Wren Lighting,,,,,,
+  await t.test(
+    "imports a QuickBooks report that has title rows and also lists numbered checks and estimates",
+    async (t) => {
+      await define("QB", "{SEQ}");
+      const list = file(`Wren Lighting,,,,,,
 Transaction List by Date,,,,,,
 "January 1 - March 31, 2026",,,,,,
 
@@ -67,19 +76,20 @@ Transaction List by Date,,,,,,
 TOTAL,,,,,,"$2,650.00"
 
 "Wednesday, Apr 01, 2026 09:12:44 AM GMT-7",,,,,,`);
-    t.match(await run("import", "QB", list, ...WRITE), { code: 2, stderr: /--only "Transaction Type=Invoice"/ });
-    await run(
-      "import",
-      "QB",
-      list,
-      "--only",
-      "Transaction Type=Invoice",
-      "--only",
-      "Transaction Type=Credit Memo",
-      ...WRITE,
-    );
-    t.same(await imported("QB"), ["1001 2026-01-05", "1002 2026-02-03"]);
-  });
+      t.match(await run("import", "QB", list, ...WRITE), { code: 2, stderr: /--only "Transaction Type=Invoice"/ });
+      await run(
+        "import",
+        "QB",
+        list,
+        "--only",
+        "Transaction Type=Invoice",
+        "--only",
+        "Transaction Type=Credit Memo",
+        ...WRITE,
+      );
+      t.same(await imported("QB"), ["1001 2026-01-05", "1002 2026-02-03"]);
+    },
+  );
 
   await t.test("imports a Stripe export with UTC times, a draft and a void invoice", async (t) => {
     await define("WREN", "{PREFIX}-{SEQ:4}", { time_zone: "America/Los_Angeles" });

@@ -35,7 +35,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
     t.same(await imported("L"), ["7 6000"]);
   });
 
-  await t.test("the preview shows the column chosen for each role, and the other candidates", async (t) => {
+  await t.test("the import preview shows which column was chosen for each field, and the alternatives", async (t) => {
     await define("P", DASHED);
     const { stdout } = await run(
       "import",
@@ -82,7 +82,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
   });
 
   await t.test(
-    "after a restore, an import includes document references, and prompts if the document column is ambiguous",
+    "an import after a restore keeps document references, and prompts if their column is ambiguous",
     async (t) => {
       await define("BAK", DASHED);
       world.number("BAK", { documentRef: "b1" });

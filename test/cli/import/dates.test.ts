@@ -40,23 +40,26 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     t.match((await run("reconcile", "INV", march, "--period", "2025-03")).stdout, /2 missing from the list/);
   });
 
-  await t.test("date checks cover undated numbers, ranges, and Folio's own draws and reservations", async (t) => {
-    await define("R", "{PREFIX}-{SEQ}");
-    await run("import", "R", file("From,To\nR-1,R-2"), ...WRITE);
-    await run("import", "R", file("From,To,Date\nR-1,R-2,2026-03-02"), ...WRITE);
-    t.equal((await corrections("R")).length, 2);
-    await run("next", "R", "--document-date", "2026-11-30");
-    const id = /R~[\d-]+/.exec(
-      (await run("reserve", "R", "--ttl", "900", "--document-date", "2026-11-30")).stdout,
-    )?.[0];
-    t.match(await run("confirm", String(id)), { code: 0 });
-    const { stdout } = await run(
-      "reconcile",
-      "R",
-      file("No,Date\nR-1,2026-03-02\nR-2,2026-03-02\nR-3,2026-12-02\nR-4,2026-11-30"),
-    );
-    t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 issued: 1 with a different date\.\n$/s);
-  });
+  await t.test(
+    "date validation handles undated numbers, ranges, and numbers that Folio drew or reserved",
+    async (t) => {
+      await define("R", "{PREFIX}-{SEQ}");
+      await run("import", "R", file("From,To\nR-1,R-2"), ...WRITE);
+      await run("import", "R", file("From,To,Date\nR-1,R-2,2026-03-02"), ...WRITE);
+      t.equal((await corrections("R")).length, 2);
+      await run("next", "R", "--document-date", "2026-11-30");
+      const id = /R~[\d-]+/.exec(
+        (await run("reserve", "R", "--ttl", "900", "--document-date", "2026-11-30")).stdout,
+      )?.[0];
+      t.match(await run("confirm", String(id)), { code: 0 });
+      const { stdout } = await run(
+        "reconcile",
+        "R",
+        file("No,Date\nR-1,2026-03-02\nR-2,2026-03-02\nR-3,2026-12-02\nR-4,2026-11-30"),
+      );
+      t.match(stdout, /R-3.*2026-12-02 in the list, 2026-11-30 in Folio.*4 issued: 1 with a different date\.\n$/s);
+    },
+  );
 
   await t.test("a re-import leaves dates in a closed month unchanged and corrects the others", async (t) => {
     await define("C", "{PREFIX}-{SEQ}");

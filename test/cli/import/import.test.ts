@@ -27,44 +27,47 @@ async function oldSystem(t: Test) {
 
 const WRITE = ["--write", "--reason", "from the old system"];
 
-t.test("a list is previewed, then imported, and each period continues from it", async (t) => {
-  const { app, takeOver, next, env } = await oldSystem(t);
-  const rows = ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0002;B", "INV2025-0004;", "INV2024-0017;C", ";sum"];
-  const shown = await takeOver(rows, "-o", "table");
-  t.equal(shown.code, 0, shown.stderr);
-  t.match(shown.stdout, /^numbers: column Invoice no\. \(INV2025-0001, INV2025-0002, INV2025-0004\)\n/);
-  t.match(shown.stdout, /^documents: column Order \(A, B, C\)$/m);
-  t.match(shown.stdout, /^dates: no column$/m);
-  t.match(
-    shown.stdout,
-    /^no dates: all numbers are assigned to December 2024, December 2025\n.*returns its imported number\. Pass --no-documents/m,
-  );
-  t.match(shown.stdout, /^1 number of 2024: INV2024-0017 to INV2024-0017\n3 numbers of 2025, 1 twice, 1 missing: /m);
-  t.match(shown.stdout, /Nothing was written: --write imports 4 numbers\.\n$/);
-  t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
+t.test(
+  "import previews a list before importing it, and numbering in each period continues after the imported numbers",
+  async (t) => {
+    const { app, takeOver, next, env } = await oldSystem(t);
+    const rows = ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0002;B", "INV2025-0004;", "INV2024-0017;C", ";sum"];
+    const shown = await takeOver(rows, "-o", "table");
+    t.equal(shown.code, 0, shown.stderr);
+    t.match(shown.stdout, /^numbers: column Invoice no\. \(INV2025-0001, INV2025-0002, INV2025-0004\)\n/);
+    t.match(shown.stdout, /^documents: column Order \(A, B, C\)$/m);
+    t.match(shown.stdout, /^dates: no column$/m);
+    t.match(
+      shown.stdout,
+      /^no dates: all numbers are assigned to December 2024, December 2025\n.*returns its imported number\. Pass --no-documents/m,
+    );
+    t.match(shown.stdout, /^1 number of 2024: INV2024-0017 to INV2024-0017\n3 numbers of 2025, 1 twice, 1 missing: /m);
+    t.match(shown.stdout, /Nothing was written: --write imports 4 numbers\.\n$/);
+    t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
 
-  t.match(await takeOver(rows, ...WRITE, "--close", "soft", "-o", "table"), {
-    code: 0,
-    stdout: /4 numbers were imported\. Closed: 2024, 2025\.\n$/,
-  });
-  t.match(JSON.parse((await takeOver(rows, ...WRITE, "-o", "json")).stdout), {
-    written: true,
-    taken_over: 0,
-    repeated: 4,
-  });
-  t.equal(await next("2025-12-31"), "INV2025-0005");
-  t.equal(await next("2024-12-31"), "INV2024-0018");
-  const { records } = (await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body;
-  t.match(records, [
-    { full_number: undefined, first_full_number: "INV2024-0017", document_ref: "C", reason: "from the old system" },
-    { first_full_number: "INV2025-0001", document_ref: "A", principal: /./ },
-    { first_full_number: "INV2025-0002", document_ref: "B" },
-    { first_full_number: "INV2025-0004", skipped: { first_counter: 3, last_counter: 3 } },
-  ]);
-  const reconciled = await folio(["reconcile", "INV", join(t.testdirName, "old.csv"), "-o", "json"], env);
-  const absent = ["INV2025-0005", "INV2024-0018"].map((number) => ({ kind: "absent", first_full_number: number }));
-  t.match(JSON.parse(reconciled.stdout).findings, absent);
-});
+    t.match(await takeOver(rows, ...WRITE, "--close", "soft", "-o", "table"), {
+      code: 0,
+      stdout: /4 numbers were imported\. Closed: 2024, 2025\.\n$/,
+    });
+    t.match(JSON.parse((await takeOver(rows, ...WRITE, "-o", "json")).stdout), {
+      written: true,
+      taken_over: 0,
+      repeated: 4,
+    });
+    t.equal(await next("2025-12-31"), "INV2025-0005");
+    t.equal(await next("2024-12-31"), "INV2024-0018");
+    const { records } = (await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body;
+    t.match(records, [
+      { full_number: undefined, first_full_number: "INV2024-0017", document_ref: "C", reason: "from the old system" },
+      { first_full_number: "INV2025-0001", document_ref: "A", principal: /./ },
+      { first_full_number: "INV2025-0002", document_ref: "B" },
+      { first_full_number: "INV2025-0004", skipped: { first_counter: 3, last_counter: 3 } },
+    ]);
+    const reconciled = await folio(["reconcile", "INV", join(t.testdirName, "old.csv"), "-o", "json"], env);
+    const absent = ["INV2025-0005", "INV2024-0018"].map((number) => ({ kind: "absent", first_full_number: number }));
+    t.match(JSON.parse(reconciled.stdout).findings, absent);
+  },
+);
 
 t.test("a list that can't be imported is rejected with the reason, and nothing is written", async (t) => {
   const { app, takeOver } = await oldSystem(t);

@@ -8,42 +8,36 @@ t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await listDesk(t);
   const DASHED = "{PREFIX}-{SEQ}";
 
-  await t.test(
-    "when numbers are plain digits, a column named Order or ID isn't preferred over one with an unrecognized name",
-    async (t) => {
-      await define("BARE", "{SEQ}");
-      const names = [
-        "Inv. No.",
-        "Folio",
-        "Inv #",
-        "Invoice/Bill no.",
-        "VAT invoice no",
-        "Billing Document",
-        "Nota fiscal",
-        "Számlaszám",
-        "Re-Nr.",
-        "Fatt. n.",
-        "\xc8\xedslo",
-        "counter",
-      ];
-      const unasked: string[] = [];
-      for (const [place, name] of names.entries()) {
-        const rival = ["Order No.", "Pedido", "ID", "No."][place % 4];
-        const list = file(
-          Buffer.from(`${name},${rival},Total\n1041,880,5\n1042,881,5\n1043,882,5\n1044,883,5`, "latin1"),
-        );
-        const { stderr } = await run(place % 3 === 0 ? "reconcile" : "import", "BARE", list);
-        if (!stderr.includes(`${name} (1041, 1042, 1043) and ${rival} (880, 881, 882)`)) unasked.push(name);
-      }
-      t.same(unasked, []);
-      t.match(
-        (await run("import", "BARE", file("Invoice no.,Order\nR-7,880"))).stderr,
-        /Invoice no\. \(R-7\) and Order/,
+  await t.test("column detection doesn't prefer a numeric column just because it is named Order or ID", async (t) => {
+    await define("BARE", "{SEQ}");
+    const names = [
+      "Inv. No.",
+      "Folio",
+      "Inv #",
+      "Invoice/Bill no.",
+      "VAT invoice no",
+      "Billing Document",
+      "Nota fiscal",
+      "Számlaszám",
+      "Re-Nr.",
+      "Fatt. n.",
+      "\xc8\xedslo",
+      "counter",
+    ];
+    const unasked: string[] = [];
+    for (const [place, name] of names.entries()) {
+      const rival = ["Order No.", "Pedido", "ID", "No."][place % 4];
+      const list = file(
+        Buffer.from(`${name},${rival},Total\n1041,880,5\n1042,881,5\n1043,882,5\n1044,883,5`, "latin1"),
       );
-      await run("import", "BARE", file("Inv. No.,Order No.\n1041,880"), "--number-column", "Inv. No.", ...WRITE);
-      t.same(await imported("BARE"), ["1041 880"]);
-    },
-  );
+      const { stderr } = await run(place % 3 === 0 ? "reconcile" : "import", "BARE", list);
+      if (!stderr.includes(`${name} (1041, 1042, 1043) and ${rival} (880, 881, 882)`)) unasked.push(name);
+    }
+    t.same(unasked, []);
+    t.match((await run("import", "BARE", file("Invoice no.,Order\nR-7,880"))).stderr, /Invoice no\. \(R-7\) and Order/);
+    await run("import", "BARE", file("Inv. No.,Order No.\n1041,880"), "--number-column", "Inv. No.", ...WRITE);
+    t.same(await imported("BARE"), ["1041 880"]);
+  });
 
   await t.test("a series column selects which rows are imported", async (t) => {
     await define("A", DASHED);
@@ -77,7 +71,7 @@ t.test("importing messy spreadsheets", async (t) => {
     t.same(await imported("YEAR"), ["007-2025 2025-12-31"]);
   });
 
-  await t.test("rows above a second header are kept, and rows below it use its columns", async (t) => {
+  await t.test("when a sheet has a second header row, each section is read using its own header", async (t) => {
     await define("CAT", "{PREFIX}-{SEQ:3}");
     const list = "Number,Date\nCAT-001,2026-01-05\nCAT-002,2026-01-06\nNumber,Date,Customer\nCAT-003,2026-02-07,Wren";
     await run("import", "CAT", file(`${list}\nCustomer,Date,Invoice no.\nWren,2026-03-08,CAT-004`), ...WRITE);

@@ -2,7 +2,7 @@ import t from "tap";
 import { batch, configure, confirm, release, reserve, reset, voided } from "../../sequence/world.js";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
-t.test("a list with two full numbers for one counter is rejected, and full numbers are never rewritten", async (t) => {
+t.test("import rejects a list that has two different formatted numbers for the same counter value", async (t) => {
   const { file, run, define, imported } = await listDesk(t);
   await define("INV", "{PREFIX}{YYYY}-{SEQ:4}");
   const conflict = { code: 4, stderr: /same counter.*reset_rule/ };
@@ -39,7 +39,7 @@ async function findings({ file, runPlain }: Awaited<ReturnType<typeof listDesk>>
   return found.map((finding) => `${finding["kind"]} ${finding["first_full_number"]}`);
 }
 
-t.test("reconcile finds missing numbers that were issued under another reset rule", async (t) => {
+t.test("reconcile finds missing numbers that were issued before the sequence's reset rule changed", async (t) => {
   const desk = await listDesk(t);
   await desk.define("INV", "I{YYYY}-{SEQ}");
   desk.world.apply(batch("INV", 3));
@@ -47,7 +47,7 @@ t.test("reconcile finds missing numbers that were issued under another reset rul
   t.same(await findings(desk, "Invoice\nI2026-1\nI2026-3"), ["absent I2026-2"]);
 });
 
-t.test("reconcile doesn't let one bare counter stand for the numbers of two series", async (t) => {
+t.test("reconcile doesn't match a single plain counter value to numbers in two different series", async (t) => {
   const desk = await listDesk(t);
   const { world } = desk;
   await desk.define("INV", "OLD-{SEQ}");
@@ -59,33 +59,39 @@ t.test("reconcile doesn't let one bare counter stand for the numbers of two seri
   t.same(await findings(desk, "Counter\n1\n2"), ["ambiguous NEW-1"]);
 });
 
-t.test("reconcile knows that a reused counter has left its first text and document", async (t) => {
-  const desk = await listDesk(t);
-  const { world } = desk;
-  world.configured("INV", { template: "OLD-{SEQ}", gapPolicy: "reuse" });
-  for (const documentRef of ["a", "b"]) world.number("INV", { documentRef });
-  world.apply(release({ prefix: "INV", counter: 1 }));
-  t.equal(world.number("INV", { documentRef: "c" }), "OLD-1");
-  world.apply(release({ prefix: "INV", counter: 2 }));
-  world.configured("INV", { template: "NEW-{SEQ}" });
-  t.equal(world.number("INV", { documentRef: "d" }), "NEW-2");
-  world.configured("INV", { gapPolicy: "keep" });
-  t.same(await findings(desk, "Invoice,document_ref\nOLD-1,c\nNEW-2,d"), []);
-  t.same(await findings(desk, "Invoice,document_ref\nOLD-1,a\nOLD-2,b\nNEW-2,d"), ["ended OLD-2", "document OLD-1"]);
-});
+t.test(
+  "reconcile reports a list that still has the old formatted number or document for a reused counter value",
+  async (t) => {
+    const desk = await listDesk(t);
+    const { world } = desk;
+    world.configured("INV", { template: "OLD-{SEQ}", gapPolicy: "reuse" });
+    for (const documentRef of ["a", "b"]) world.number("INV", { documentRef });
+    world.apply(release({ prefix: "INV", counter: 1 }));
+    t.equal(world.number("INV", { documentRef: "c" }), "OLD-1");
+    world.apply(release({ prefix: "INV", counter: 2 }));
+    world.configured("INV", { template: "NEW-{SEQ}" });
+    t.equal(world.number("INV", { documentRef: "d" }), "NEW-2");
+    world.configured("INV", { gapPolicy: "keep" });
+    t.same(await findings(desk, "Invoice,document_ref\nOLD-1,c\nNEW-2,d"), []);
+    t.same(await findings(desk, "Invoice,document_ref\nOLD-1,a\nOLD-2,b\nNEW-2,d"), ["ended OLD-2", "document OLD-1"]);
+  },
+);
 
-t.test("Folio's own export is read with the step and format that each record had", async (t) => {
-  const desk = await listDesk(t);
-  const { world } = desk;
-  world.configured("INV", { template: "OLD-{SEQ}", step: 10 });
-  world.apply(batch("INV", 3));
-  world.apply(reserve("INV", 60_000, { count: 2 }));
-  world.apply(confirm({ prefix: "INV", reservation: `${world.index}-0` }));
-  world.configured("INV", { template: "NEW-{SEQ}", step: 1 });
-  world.apply(batch("INV", 2));
-  const { stdout } = await desk.runPlain("export", "INV", "-o", "csv");
-  t.same(await findings(desk, stdout), []);
-});
+t.test(
+  "a Folio export reconciles cleanly even if the sequence's step and format changed between records",
+  async (t) => {
+    const desk = await listDesk(t);
+    const { world } = desk;
+    world.configured("INV", { template: "OLD-{SEQ}", step: 10 });
+    world.apply(batch("INV", 3));
+    world.apply(reserve("INV", 60_000, { count: 2 }));
+    world.apply(confirm({ prefix: "INV", reservation: `${world.index}-0` }));
+    world.configured("INV", { template: "NEW-{SEQ}", step: 1 });
+    world.apply(batch("INV", 2));
+    const { stdout } = await desk.runPlain("export", "INV", "-o", "csv");
+    t.same(await findings(desk, stdout), []);
+  },
+);
 
 t.test("correct-date prompts at a terminal if the date looks wrong, and only warns in a script", async (t) => {
   const { world, run, type, define, records } = await listDesk(t);
@@ -99,7 +105,7 @@ t.test("correct-date prompts at a terminal if the date looks wrong, and only war
   t.match(await run(...correct("2026-04-01")), { code: 0, stdout: /now dated 2026-04-01.*Warning: .*202604-01/s });
 });
 
-t.test("doctor reports an overlap caused by a draw until the overlap is explicitly allowed", async (t) => {
+t.test("doctor reports when a draw makes two sequences overlap, until the overlap is explicitly allowed", async (t) => {
   const { world, run, define } = await listDesk(t);
   await define("OLD", "INV{SEQ:6}");
   world.number("INV");

@@ -21,7 +21,7 @@ t.test("a wide table drops empty columns first, then truncates long values and k
   t.end();
 });
 
-t.test("if numbers would be truncated, the last columns are dropped and listed instead", (t) => {
+t.test("a table that is too wide drops its last columns and lists their names rather than truncating numbers", (t) => {
   t.same(fitted([24, 10, 24, 24], 80), { widths: { 0: 24, 1: 10, 2: 24 }, leftOut: [3] });
   t.same(fitted([50, 10], 20), { widths: { 0: 16 }, leftOut: [1] });
   t.end();

@@ -22,7 +22,7 @@ t.test("output is condensed on a terminal and complete in a pipe", async (t) => 
   t.match(await types(["keys", "list", "--api-key", ""]), { code: 5, stderr: /set FOLIO_API_KEY/ });
 });
 
-t.test("a likely mistyped prefix requires confirmation in a terminal, and doctor suggests a safe fix", async (t) => {
+t.test("a prefix that looks like a typo requires confirmation in a terminal", async (t) => {
   const { types, script, asked } = await person(t);
   for (const line of ["next INVV", "batch IVN 2", "reserve INB --ttl 60", "next inv"]) {
     t.match(await types(line, "\n"), { code: 2, stdout: /^$/, stderr: /Did you mean INV\?.*nothing was drawn/s }, line);
@@ -63,23 +63,20 @@ t.test(
   },
 );
 
-t.test(
-  "creating the first API key warns that unauthenticated calls will be rejected, and asks for confirmation in a terminal",
-  async (t) => {
-    const { types, script, world, asked } = await person(t);
-    world.time = Math.max(world.time, Date.now());
-    const keyless = async () => (await asked("POST", "/next", { prefix: "INV" }, "")).status;
-    await Promise.all([keyless(), keyless(), script("next INV")]);
-    t.notMatch((await types("keys make boss --role administrator")).stderr, /had no API key/);
-    for (const line of ["keys make till", "keys change boss --role operator"]) {
-      t.match(await types(line, "n\n"), { code: 2, stderr: /2 draws had no API key in the last 24 hours/ }, line);
-    }
-    t.equal(await keyless(), 200);
-    const made = await script("keys make till");
-    t.match(made, { code: 0, stderr: /3 draws had no API key/ });
-    t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /requests without an API key are rejected/ });
-    t.equal(await keyless(), 401);
-    t.match(await types("keys make shop"), { code: 0, stderr: /^API key for shop/ });
-    t.equal((await asked("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);
-  },
-);
+t.test("creating the first API key warns that unauthenticated calls will be rejected from then on", async (t) => {
+  const { types, script, world, asked } = await person(t);
+  world.time = Math.max(world.time, Date.now());
+  const keyless = async () => (await asked("POST", "/next", { prefix: "INV" }, "")).status;
+  await Promise.all([keyless(), keyless(), script("next INV")]);
+  t.notMatch((await types("keys make boss --role administrator")).stderr, /had no API key/);
+  for (const line of ["keys make till", "keys change boss --role operator"]) {
+    t.match(await types(line, "n\n"), { code: 2, stderr: /2 draws had no API key in the last 24 hours/ }, line);
+  }
+  t.equal(await keyless(), 200);
+  const made = await script("keys make till");
+  t.match(made, { code: 0, stderr: /3 draws had no API key/ });
+  t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /requests without an API key are rejected/ });
+  t.equal(await keyless(), 401);
+  t.match(await types("keys make shop"), { code: 0, stderr: /^API key for shop/ });
+  t.equal((await asked("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);
+});

@@ -10,7 +10,7 @@ function adapted(written: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 t.test(
-  "a setting applies with or without the FOLIO_ prefix, and an empty value never overrides the other form",
+  "a setting can be given with or without the FOLIO_ prefix, and an empty variable doesn't override the other spelling",
   async (t) => {
     const env = adapted({
       FOLIO_TIME_ZONE: "Europe/Berlin",

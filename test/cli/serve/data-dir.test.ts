@@ -10,7 +10,7 @@ function withData(t: Test, ...names: readonly string[]): (name: string) => strin
   return (name) => `${root}/${name}`;
 }
 
-t.test("a node keeps using the folder created from a malformed DATA_DIR, even after the setting is fixed", (t) => {
+t.test("a node keeps its existing data folder after a malformed DATA_DIR value is corrected", (t) => {
   for (const former of ["d\r", "d ", 'd"']) {
     const at = withData(t, former);
     t.equal(findDataDir(at("d"), at(former)), at(former));

@@ -44,7 +44,7 @@ t.test("the chart renders with a wildcard host and with a restore from one file"
 });
 
 t.test(
-  "the chart applies a five-node count, settings and a custom name to every resource that needs them",
+  "the chart applies a custom voter list, settings and release name consistently across its resources",
   { skip },
   (t) => {
     const settings = {
@@ -85,19 +85,23 @@ const podsOf = (resources: readonly Resource[]) =>
     spec?.template === undefined || kind === "Job" ? [] : [{ kind, spec, pod: spec.template }],
   );
 
-t.test("a changed setting restarts every node, and upgrades keep the learner count", { skip }, (t) => {
-  const checksums = (values: object) =>
-    podsOf(render({ learners: 5, ...values })).map(({ pod }) => pod.metadata.annotations?.["checksum/config"] ?? "");
-  const [before, same, other] = [true, true, false].map((optional) =>
-    checksums({ tls: true, settings: { TLS_OPTIONAL: optional } }),
-  );
-  t.equal(before?.length, 2);
-  t.same(same, before);
-  for (const [place, checksum] of (other ?? []).entries()) t.not(checksum, before?.[place]);
-  const [learners] = podsOf(render({ learners: 5 })).filter(({ kind }) => kind === "Deployment");
-  t.equal(learners?.spec.replicas, undefined, "that is the autoscaler's");
-  t.end();
-});
+t.test(
+  "changing a setting restarts every pod, and a Helm upgrade doesn't reset the number of learners",
+  { skip },
+  (t) => {
+    const checksums = (values: object) =>
+      podsOf(render({ learners: 5, ...values })).map(({ pod }) => pod.metadata.annotations?.["checksum/config"] ?? "");
+    const [before, same, other] = [true, true, false].map((optional) =>
+      checksums({ tls: true, settings: { TLS_OPTIONAL: optional } }),
+    );
+    t.equal(before?.length, 2);
+    t.same(same, before);
+    for (const [place, checksum] of (other ?? []).entries()) t.not(checksum, before?.[place]);
+    const [learners] = podsOf(render({ learners: 5 })).filter(({ kind }) => kind === "Deployment");
+    t.equal(learners?.spec.replicas, undefined, "that is the autoscaler's");
+    t.end();
+  },
+);
 
 t.test("changing the replica count doesn't restart existing nodes", { skip }, async (t) => {
   const [three, ...others] = [3, 1, 5, 7].map((replicas) => podsOf(render({ replicas })).map(({ pod }) => pod));
@@ -128,43 +132,47 @@ t.test("health probes use the same protocol as the port they check", { skip }, (
   t.end();
 });
 
-t.test("with TLS, a node sees only its own key, and picks up a renewed one without a restart", { skip }, async (t) => {
-  const [voter, learner] = podsOf(render({ tls: true, learners: 2 }).toReversed()).toSorted((one, other) =>
-    other.kind.localeCompare(one.kind),
-  );
-  const [node, helper] = voter?.pod.spec.containers ?? [];
-  for (const container of [node, learner?.pod.spec.containers[0]]) {
-    t.equal(container?.env.find(({ name }) => name === "PEER_TLS_DIR")?.value, "/tls");
-    t.same(
-      container?.volumeMounts.map(({ name }) => name),
-      ["data", "tmp", "tls"],
+t.test(
+  "with TLS, each node can read only its own private key and picks up renewals without a restart",
+  { skip },
+  async (t) => {
+    const [voter, learner] = podsOf(render({ tls: true, learners: 2 }).toReversed()).toSorted((one, other) =>
+      other.kind.localeCompare(one.kind),
     );
-  }
-  t.match(learner?.pod.spec.volumes?.at(-1), { name: "tls", secret: { secretName: "folio-node-auto" } });
+    const [node, helper] = voter?.pod.spec.containers ?? [];
+    for (const container of [node, learner?.pod.spec.containers[0]]) {
+      t.equal(container?.env.find(({ name }) => name === "PEER_TLS_DIR")?.value, "/tls");
+      t.same(
+        container?.volumeMounts.map(({ name }) => name),
+        ["data", "tmp", "tls"],
+      );
+    }
+    t.match(learner?.pod.spec.volumes?.at(-1), { name: "tls", secret: { secretName: "folio-node-auto" } });
 
-  const folder = mkdtempSync(join(tmpdir(), "folio-certificates-"));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  for (const id of [1, 2, 3]) {
-    mkdirSync(join(folder, `certificates/node-${id}`), { recursive: true });
-    writeFileSync(join(folder, `certificates/node-${id}/tls.key`), `key ${id}`);
-  }
-  mkdirSync(join(folder, "tls"));
-  /** The container's script, with local folders and shorter waits. */
-  const script = (container: Container | undefined) =>
-    (container?.command?.at(-1) ?? "").replace("20", "0.1").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`);
-  const env = { ...process.env, NODE_ID: "2" };
-  const [first] = voter?.pod.spec.initContainers ?? [];
-  t.equal(spawnSync("sh", ["-c", script(first)], { env }).status, 0);
-  t.same(readdirSync(join(folder, "tls")), ["tls.key"]);
-  t.equal(read(folder, "tls/tls.key"), "key 2");
+    const folder = mkdtempSync(join(tmpdir(), "folio-certificates-"));
+    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+    for (const id of [1, 2, 3]) {
+      mkdirSync(join(folder, `certificates/node-${id}`), { recursive: true });
+      writeFileSync(join(folder, `certificates/node-${id}/tls.key`), `key ${id}`);
+    }
+    mkdirSync(join(folder, "tls"));
+    /** The container's script, with local folders and shorter waits. */
+    const script = (container: Container | undefined) =>
+      (container?.command?.at(-1) ?? "").replace("20", "0.1").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`);
+    const env = { ...process.env, NODE_ID: "2" };
+    const [first] = voter?.pod.spec.initContainers ?? [];
+    t.equal(spawnSync("sh", ["-c", script(first)], { env }).status, 0);
+    t.same(readdirSync(join(folder, "tls")), ["tls.key"]);
+    t.equal(read(folder, "tls/tls.key"), "key 2");
 
-  const running = spawn("sh", ["-c", script(helper)], { env, stdio: "inherit" });
-  const ended = once(running, "exit");
-  t.teardown(() => running.kill("SIGKILL"));
-  await until(async () => {
-    writeFileSync(join(folder, "certificates/node-2/tls.key"), "renewed");
-    return read(folder, "tls/tls.key") === "renewed";
-  });
-  running.kill("SIGTERM");
-  t.same(await ended, [0, null], "it keeps no pod from ending");
-});
+    const running = spawn("sh", ["-c", script(helper)], { env, stdio: "inherit" });
+    const ended = once(running, "exit");
+    t.teardown(() => running.kill("SIGKILL"));
+    await until(async () => {
+      writeFileSync(join(folder, "certificates/node-2/tls.key"), "renewed");
+      return read(folder, "tls/tls.key") === "renewed";
+    });
+    running.kill("SIGTERM");
+    t.same(await ended, [0, null], "it keeps no pod from ending");
+  },
+);

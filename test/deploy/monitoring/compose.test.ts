@@ -21,25 +21,28 @@ const compose = read("docker-compose.yml") as {
 };
 const monitoring = Object.entries(compose.services).filter(([, { profiles }]) => profiles?.includes("monitoring"));
 
-t.test("mounted files exist, images are pinned, and ports are free and on loopback", async (t) => {
-  t.equal(monitoring.length, 4);
-  // Stores have their own environment, with other addresses for the nodes.
-  const beside = Object.values(compose.services).filter(({ profiles }) => !profiles?.includes("stores"));
-  const published = beside.flatMap(({ ports = [] }) =>
-    ports.map((port) => port.replace(/\$\{\w+:-(\d+)\}/, "$1").split(":")[1]),
-  );
-  t.equal(new Set(published).size, published.length);
-  for (const [name, { image, ports = [], volumes = [] }] of monitoring) {
-    t.match(image, /:v?\d+\.\d+\.\d+$/, name);
-    for (const port of ports) t.match(port, /^127\.0\.0\.1:/, name);
-    for (const [source = ""] of volumes.map((volume) => volume.split(":"))) {
-      t.ok(
-        source.startsWith(".") ? existsSync(join(root, source)) : source.startsWith("/") || source in compose.volumes,
-        source,
-      );
+t.test(
+  "the monitoring Compose file mounts existing files, pins its images, and binds unused loopback ports",
+  async (t) => {
+    t.equal(monitoring.length, 4);
+    // Stores have their own environment, with other addresses for the nodes.
+    const beside = Object.values(compose.services).filter(({ profiles }) => !profiles?.includes("stores"));
+    const published = beside.flatMap(({ ports = [] }) =>
+      ports.map((port) => port.replace(/\$\{\w+:-(\d+)\}/, "$1").split(":")[1]),
+    );
+    t.equal(new Set(published).size, published.length);
+    for (const [name, { image, ports = [], volumes = [] }] of monitoring) {
+      t.match(image, /:v?\d+\.\d+\.\d+$/, name);
+      for (const port of ports) t.match(port, /^127\.0\.0\.1:/, name);
+      for (const [source = ""] of volumes.map((volume) => volume.split(":"))) {
+        t.ok(
+          source.startsWith(".") ? existsSync(join(root, source)) : source.startsWith("/") || source in compose.volumes,
+          source,
+        );
+      }
     }
-  }
-});
+  },
+);
 
 t.test("Prometheus scrapes the initial members, and dashboards use data sources that Grafana has", async (t) => {
   const prometheus = read("cluster/monitoring/prometheus.yml") as {

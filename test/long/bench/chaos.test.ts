@@ -41,7 +41,7 @@ async function chaos(t: Test, line: string) {
   return { code, output, calls, page: read("page"), report: JSON.parse(read("json") || "{}") as ChaosReport };
 }
 
-t.test("injected leader faults take effect, and every kind of call stays correct", async (t) => {
+t.test("the chaos harness injects leader faults, and all call types still return correct results", async (t) => {
   const { code, output, calls, report } = await chaos(t, "--seconds 19 --faults partition,slow-disk,clock,member");
   t.equal(code, 0, output);
   const { faults, leaders, checked } = report.systems[0] as ChaosReport["systems"][number];
@@ -65,12 +65,16 @@ t.test("an injected stale read makes a chaos run fail", async (t) => {
 });
 
 const skip = !isInstalled("etcd") && process.env["FOLIO_TEST_ALL"] === undefined && "etcd is not installed";
-t.test("the chaos harness injects the same fault into etcd with both timeout settings", { skip }, async (t) => {
-  const { code, output, report } = await chaos(t, "--seconds 1 --faults partition --against etcd");
-  t.equal(code, 0, output);
-  t.same(
-    report.systems.map(({ description }) => /election timeout (\d+)/.exec(description)?.[1]),
-    ["300", "1000", "300"],
-  );
-  for (const { leaders } of report.systems) t.ok(new Set(leaders.map(({ node }) => node)).size > 1);
-});
+t.test(
+  "the chaos harness injects the same fault into etcd under each of its two timeout configurations",
+  { skip },
+  async (t) => {
+    const { code, output, report } = await chaos(t, "--seconds 1 --faults partition --against etcd");
+    t.equal(code, 0, output);
+    t.same(
+      report.systems.map(({ description }) => /election timeout (\d+)/.exec(description)?.[1]),
+      ["300", "1000", "300"],
+    );
+    for (const { leaders } of report.systems) t.ok(new Set(leaders.map(({ node }) => node)).size > 1);
+  },
+);

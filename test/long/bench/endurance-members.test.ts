@@ -6,7 +6,7 @@ import { twoFailures } from "../../../bench/endurance/two-failures.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
-t.test("a cluster grows to five nodes and shrinks to three under load, removing the active leader", (t) =>
+t.test("a cluster under load grows to five nodes, then shrinks to three by removing nodes including the leader", (t) =>
   endures(t, growth, { clients: 3, rounds: 1 }, { run: InProcessNode.start }),
 );
 
@@ -14,9 +14,8 @@ t.test("two of five nodes are killed under load: no call fails", (t) =>
   endures(t, twoFailures, { clients: 3, count: 1 }),
 );
 
-t.test(
-  "when stores sell one product while nodes are killed, units sold plus units remaining equal units delivered",
-  (t) => endures(t, stores, { count: 1, rounds: 1 }),
+t.test("inventory totals stay consistent when several stores sell the same product while nodes are killed", (t) =>
+  endures(t, stores, { count: 1, rounds: 1 }),
 );
 
 t.test("orders placed and cancelled while a node is killed end up with consistent numbers and stock", (t) =>

@@ -153,7 +153,7 @@ t.test("backup reports a non-Folio server or a missing folder in one sentence", 
 });
 
 t.test(
-  "two concurrent backups to the same file don't interleave: the last one to finish replaces the whole file",
+  "when two backups write to the same file concurrently, the last one to finish wins and the file stays intact",
   async (t) => {
     const { folder, original, administration, env, file } = await backedUp(t);
     const other = join(folder, "other");
@@ -234,7 +234,7 @@ t.test("problems with the target file are reported before the node is contacted"
   t.equal(asked, 0);
 });
 
-t.test("scheduled backups run until stopped, and old ones are kept while new ones fail", async (t) => {
+t.test("scheduled backups run until stopped, and old backups aren't pruned while new ones are failing", async (t) => {
   const { folder: above, env, administration } = await backedUp(t);
   const folder = join(above, "backups");
   mkdirSync(folder);

@@ -108,19 +108,22 @@ t.test("a refused connection is reported as not executed", async (t) => {
   t.match(outcome.stderr, /127\.0\.0\.1:\d+ did not answer: ECONNREFUSED/);
 });
 
-t.test("with no server listening, a command suggests --server, and only waits if --deadline is set", async (t) => {
-  const server = await closedPort(t);
-  let hasEnded = false;
-  const waiting = folioProcess(["members", "--deadline", "60000"], { FOLIO_SERVER: server }).finally(() => {
-    hasEnded = true;
-  });
-  const { code, stderr } = await folio("members", { FOLIO_SERVER: server });
-  t.equal(code, 6);
-  t.match(stderr, /did not answer: ECONNREFUSED; set the nodes' addresses with --server or FOLIO_SERVER/);
-  t.notOk(hasEnded);
-  await restNode(t, Number(new URL(server).port));
-  t.equal((await waiting).code, 0);
-});
+t.test(
+  "with no server listening, a command fails immediately unless --deadline is set, and suggests --server",
+  async (t) => {
+    const server = await closedPort(t);
+    let hasEnded = false;
+    const waiting = folioProcess(["members", "--deadline", "60000"], { FOLIO_SERVER: server }).finally(() => {
+      hasEnded = true;
+    });
+    const { code, stderr } = await folio("members", { FOLIO_SERVER: server });
+    t.equal(code, 6);
+    t.match(stderr, /did not answer: ECONNREFUSED; set the nodes' addresses with --server or FOLIO_SERVER/);
+    t.notOk(hasEnded);
+    await restNode(t, Number(new URL(server).port));
+    t.equal((await waiting).code, 0);
+  },
+);
 
 t.test("a command succeeds if at least one of several servers is reachable", async (t) => {
   const { url } = await restNode(t);
@@ -239,17 +242,14 @@ t.test("the CLI exits with code 0 on EPIPE", async (t) => {
   }
 });
 
-t.test(
-  "a node's environment variables can be loaded from a file, and invalid values in it are reported normally",
-  async (t) => {
-    const file = join(t.testdir({ ".env": "# of one node\nPORT=9000\nGRPC_PORT=x\n" }), ".env");
-    const wrong = await folioProcess(["node", "--env", file]);
-    t.equal(wrong.code, 2);
-    t.match(wrong.stderr, /GRPC_PORT is "x"/);
-    const own = await folioProcess(["node", "--env", file], { GRPC_PORT: "y" });
-    t.match(own.stderr, /GRPC_PORT is "y"/, "the environment comes first");
-    const missing = await folioProcess(["node", "--env", `${file}.old`]);
-    t.equal(missing.code, 2);
-    t.match(missing.stderr, /\.env\.old" cannot be read: ENOENT/);
-  },
-);
+t.test("a node can load its environment variables from a file, and reports invalid values in that file", async (t) => {
+  const file = join(t.testdir({ ".env": "# of one node\nPORT=9000\nGRPC_PORT=x\n" }), ".env");
+  const wrong = await folioProcess(["node", "--env", file]);
+  t.equal(wrong.code, 2);
+  t.match(wrong.stderr, /GRPC_PORT is "x"/);
+  const own = await folioProcess(["node", "--env", file], { GRPC_PORT: "y" });
+  t.match(own.stderr, /GRPC_PORT is "y"/, "the environment comes first");
+  const missing = await folioProcess(["node", "--env", `${file}.old`]);
+  t.equal(missing.code, 2);
+  t.match(missing.stderr, /\.env\.old" cannot be read: ENOENT/);
+});

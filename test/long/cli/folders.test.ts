@@ -84,13 +84,16 @@ t.test(
   },
 );
 
-t.test("when repair moves data aside, it moves the markers for an unfinished restore or recovery last", async (t) => {
-  const names = ["log", "recovering", "claim", "restoring", "state", "state-1"];
-  t.same(asideOrder(names), ["claim", "state", "state-1", "log", "recovering", "restoring"]);
-  const folder = t.testdir({ recovering: "", log: {}, state: {} });
-  const aside = await setAside(folder, new Date(0));
-  t.same(readdirSync(folder), [basename(aside ?? "")]);
-});
+t.test(
+  "when repair moves data aside, the marker files of an unfinished restore or recovery are moved last",
+  async (t) => {
+    const names = ["log", "recovering", "claim", "restoring", "state", "state-1"];
+    t.same(asideOrder(names), ["claim", "state", "state-1", "log", "recovering", "restoring"]);
+    const folder = t.testdir({ recovering: "", log: {}, state: {} });
+    const aside = await setAside(folder, new Date(0));
+    t.same(readdirSync(folder), [basename(aside ?? "")]);
+  },
+);
 
 /** Imitates the root of a volume, with a lost+found that the node's user can't read. */
 async function volume(t: Test, names: readonly string[]): Promise<string> {

@@ -61,7 +61,7 @@ t.test("the built node serves Swagger UI's static files", async (t) => {
 
 // The kernel raises most of these at the very instruction that failed, such as a read of a mapped table that the disk cannot
 // give. Where a listener takes them, the instruction runs again, for ever.
-t.test("a node dies on fatal signals and on signals that it doesn't handle", async (t) => {
+t.test("a node terminates on fatal or unhandled signals", async (t) => {
   const { stdout } = await folio("node --help");
   for (const signal of ["SIGBUS", "SIGSEGV", "SIGILL", "SIGUSR2"] as const) {
     const node = await listening(t);
@@ -83,24 +83,27 @@ t.test("the signals listed in the help shut a node down cleanly", async (t) => {
   }
 });
 
-t.test("DATA_DIR from a file with CRLF line endings resolves to the same folder after the file is fixed", async (t) => {
-  const folder = t.testdir();
-  const ended = async (env: NodeJS.ProcessEnv) => {
-    const node = await listening(t, { PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}`, ...env });
-    node.signal("SIGTERM");
-    await node.exited;
-    return node.lastLines().join("\n");
-  };
-  const { peer } = (await freePorts(1, HOST))(1);
-  await ended({ DATA_DIR: `"${folder}/d"\r` });
-  t.strictSame(readdirSync(folder), ["d"]);
-  renameSync(join(folder, "d"), join(folder, "d\r"));
-  t.match(await ended({ DATA_DIR: `${folder}/d` }), "stop the node and rename the folder");
-  t.strictSame(readdirSync(folder), ["d\r"], "what an earlier version made is gone on with");
-});
+t.test(
+  "a node uses the same DATA_DIR before and after its env file is converted from CRLF to LF line endings",
+  async (t) => {
+    const folder = t.testdir();
+    const ended = async (env: NodeJS.ProcessEnv) => {
+      const node = await listening(t, { PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}`, ...env });
+      node.signal("SIGTERM");
+      await node.exited;
+      return node.lastLines().join("\n");
+    };
+    const { peer } = (await freePorts(1, HOST))(1);
+    await ended({ DATA_DIR: `"${folder}/d"\r` });
+    t.strictSame(readdirSync(folder), ["d"]);
+    renameSync(join(folder, "d"), join(folder, "d\r"));
+    t.match(await ended({ DATA_DIR: `${folder}/d` }), "stop the node and rename the folder");
+    t.strictSame(readdirSync(folder), ["d\r"], "what an earlier version made is gone on with");
+  },
+);
 
 t.test(
-  "at startup, a node reports which calls require an API key and which variables look misspelled, without printing values",
+  "at startup, a node reports which calls require an API key and warns about misspelled environment variables",
   async (t) => {
     const open = await listening(t, { API_KEY: "secret" });
     const needs = async (node: NodeProcess, sentence: string) => {

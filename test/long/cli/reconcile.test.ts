@@ -51,35 +51,32 @@ t.test("reconcile accepts a list that matches the issued numbers, and reports ea
   t.match(table.stdout, /8 numbers in the list, 8 issued: 1 issued for a different document\.\n$/);
 });
 
-t.test(
-  "reconcile expects a reserved number in the list only once it is confirmed, and never if it was abandoned",
-  async (t) => {
-    const { app } = await startTestServer(t, { backend: await domainBackend(t) });
-    const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
-    const done = async (line: string) => {
-      const { code, stdout, stderr } = await folio(line, env);
-      t.equal(code, 0, stderr);
-      return stdout;
-    };
-    const reservation = JSON.parse(await done("reserve INV --ttl 900 -o json")).reservation_id;
-    await done(`confirm ${reservation} --document-ref order-1`);
-    await done("reserve INV --ttl 900");
-    await done("batch INV 3");
-    await done("void INV --counter 3 --reason spoilt");
-    await done("void INV --counter 4 --reason spoilt");
-    const file = join(t.testdir(), "erp.csv");
-    await writeFile(file, "Invoice no.\r\nINV000001\r\nINV000004\r\n");
-    const { stdout, stderr } = await folio(["reconcile", "INV", file, "-o", "json"], env);
-    t.match(
-      JSON.parse(stdout).findings,
-      [
-        { kind: "absent", first_full_number: "INV000005", count: 1 },
-        { kind: "ended", first_full_number: "INV000004", reason: "spoilt", lines: [3] },
-      ],
-      stderr,
-    );
-  },
-);
+t.test("reconcile expects a reserved number to appear in the list only after it is confirmed", async (t) => {
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
+  const done = async (line: string) => {
+    const { code, stdout, stderr } = await folio(line, env);
+    t.equal(code, 0, stderr);
+    return stdout;
+  };
+  const reservation = JSON.parse(await done("reserve INV --ttl 900 -o json")).reservation_id;
+  await done(`confirm ${reservation} --document-ref order-1`);
+  await done("reserve INV --ttl 900");
+  await done("batch INV 3");
+  await done("void INV --counter 3 --reason spoilt");
+  await done("void INV --counter 4 --reason spoilt");
+  const file = join(t.testdir(), "erp.csv");
+  await writeFile(file, "Invoice no.\r\nINV000001\r\nINV000004\r\n");
+  const { stdout, stderr } = await folio(["reconcile", "INV", file, "-o", "json"], env);
+  t.match(
+    JSON.parse(stdout).findings,
+    [
+      { kind: "absent", first_full_number: "INV000005", count: 1 },
+      { kind: "ended", first_full_number: "INV000004", reason: "spoilt", lines: [3] },
+    ],
+    stderr,
+  );
+});
 
 t.test("reconcile reports no false differences for a list with extra or missing details", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });

@@ -57,22 +57,26 @@ async function printed(columns: number, parameters: string): Promise<readonly st
   return stdout.split("\r\n");
 }
 
-t.test("lists fit the terminal, as a table or as text lines on a narrow one", { skip }, async (t) => {
-  const { backend, url } = await restNode(t);
-  const named = { ...definition, template: "{PREFIX}/a rather long name of the whole department/{SEQ:6}" };
-  backend.answer = async () => ({ kind: "definitions", definitions: [named], next: undefined });
-  const table = await printed(90, `config list --server ${url}`);
-  t.match(table[3], /^│ SG +│ \{PREFIX\}\/a rather.*… │/);
-  t.match(table.at(-2), /^Not shown: .*VERSION/);
-  t.ok(Math.max(...table.slice(0, -2).map((line) => line.length)) <= 90, table.join("\n"));
+t.test(
+  "lists are printed as a table that fits the terminal, or as plain lines if the terminal is too narrow",
+  { skip },
+  async (t) => {
+    const { backend, url } = await restNode(t);
+    const named = { ...definition, template: "{PREFIX}/a rather long name of the whole department/{SEQ:6}" };
+    backend.answer = async () => ({ kind: "definitions", definitions: [named], next: undefined });
+    const table = await printed(90, `config list --server ${url}`);
+    t.match(table[3], /^│ SG +│ \{PREFIX\}\/a rather.*… │/);
+    t.match(table.at(-2), /^Not shown: .*VERSION/);
+    t.ok(Math.max(...table.slice(0, -2).map((line) => line.length)) <= 90, table.join("\n"));
 
-  const lines = await printed(60, `config list --server ${url}`);
-  t.equal(lines[0], "SG");
-  t.match(lines.join("\n"), /version \d/, "nothing is left out");
-  t.notMatch(lines.join("\n"), /[│…]/);
-  const isShort = (line: string) => line.length <= 60 || line.includes(named.template);
-  t.ok(lines.every(isShort), lines.join("\n"));
-});
+    const lines = await printed(60, `config list --server ${url}`);
+    t.equal(lines[0], "SG");
+    t.match(lines.join("\n"), /version \d/, "nothing is left out");
+    t.notMatch(lines.join("\n"), /[│…]/);
+    const isShort = (line: string) => line.length <= 60 || line.includes(named.template);
+    t.ok(lines.every(isShort), lines.join("\n"));
+  },
+);
 
 t.test("a node keeps serving and can be stopped while Ctrl-S blocks its terminal", { skip }, async (t) => {
   const { terminal, origin, signal } = await nodeInTerminal(t);

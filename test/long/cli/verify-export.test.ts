@@ -63,7 +63,7 @@ t.test("an export is complete and accounts for every number, whatever the sequen
   t.ok(long > 20, "there was something to check");
 });
 
-t.test("an export of a time range contains a subset of the records and can be verified on its own", async () => {
+t.test("an export limited to a time range can be verified without the remaining records", async () => {
   const property = fc.asyncProperty(entries, fc.nat(100), fc.nat(100), async (history, begin, length) => {
     const world = worldOf(history);
     const start = world.time - history.reduce((sum, { waitMs }) => sum + waitMs, 0);
@@ -81,7 +81,7 @@ t.test("an export of a time range contains a subset of the records and can be ve
   await fc.assert(property, { numRuns: 60 });
 });
 
-t.test("a checkpoint detects every change to an export", async (t) => {
+t.test("verifying an export against a checkpoint detects any modification", async (t) => {
   const found = new Set<string>();
   const change = fc.tuple(fc.constantFrom("alter", "remove", "insert", "swap"), fc.nat(), fc.nat());
   const changes = fc.array(change, { minLength: 10, maxLength: 10 });
@@ -144,7 +144,7 @@ function linkedAnew(lines: readonly string[]): string[] {
   });
 }
 
-t.test("verify detects every edit to the portion of an export that the verification covers", async (t) => {
+t.test("verify detects any edit within the verified portion of an export", async (t) => {
   const [isOld, isNew] = [(line: string) => line.startsWith('{"record":0,'), (line: string) => !isOld(line)];
   const seen = { found: 0, beyond: 0, old: 0 };
   const some = fc.array(arbitraryEntry, { maxLength: 10, size: "max" });

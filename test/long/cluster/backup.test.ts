@@ -22,56 +22,59 @@ async function clusterOf(t: Test, dataDir: string, ports: Awaited<ReturnType<typ
   return cluster;
 }
 
-t.test("a backup taken under load and restored elsewhere continues after every number it contains", async (t) => {
-  const cluster = await inProcessCluster(t);
-  const folder = await mkdtemp(join(tmpdir(), "folio-backup-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  const file = join(folder, "folio.backup");
-  const load = startClientLoad(
-    "SG",
-    cluster.ids.map((id) => cluster.grpc(id)),
-  );
-  await until(() => load.drawn > 60);
-  const drawnBefore = load.attempts.reduce((largest, { counter = 0 }) => Math.max(largest, counter), 0);
-  const servers = cluster.ids.map((id) => cluster.rest(id)).join(",");
-  const taken = await folio(["backup", file, "--server", servers, "--api-key", ADMIN_KEY]);
-  t.equal(taken.code, 0, taken.stderr);
-  const drawnDuring = load.drawn;
-  await until(() => load.drawn > drawnDuring + 20);
-  await load.stop();
-  t.same(errorsOf(load.attempts), [], "draws went on");
-  t.same(faultsOf(load.attempts, 1), []);
-  const drawnAfter = load.attempts.reduce((largest, { counter = 0 }) => Math.max(largest, counter), 0);
-  await cluster.stop();
+t.test(
+  "a cluster restored from a backup taken under load never reissues a number contained in the backup",
+  async (t) => {
+    const cluster = await inProcessCluster(t);
+    const folder = await mkdtemp(join(tmpdir(), "folio-backup-"));
+    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const file = join(folder, "folio.backup");
+    const load = startClientLoad(
+      "SG",
+      cluster.ids.map((id) => cluster.grpc(id)),
+    );
+    await until(() => load.drawn > 60);
+    const drawnBefore = load.attempts.reduce((largest, { counter = 0 }) => Math.max(largest, counter), 0);
+    const servers = cluster.ids.map((id) => cluster.rest(id)).join(",");
+    const taken = await folio(["backup", file, "--server", servers, "--api-key", ADMIN_KEY]);
+    t.equal(taken.code, 0, taken.stderr);
+    const drawnDuring = load.drawn;
+    await until(() => load.drawn > drawnDuring + 20);
+    await load.stop();
+    t.same(errorsOf(load.attempts), [], "draws went on");
+    t.same(faultsOf(load.attempts, 1), []);
+    const drawnAfter = load.attempts.reduce((largest, { counter = 0 }) => Math.max(largest, counter), 0);
+    await cluster.stop();
 
-  const ports = await freePorts(2, HOST);
-  const address = `${HOST}:${ports(1).peer}`;
-  const restore = (dataDir: string, ...more: string[]) =>
-    folio(["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", address, ...more]);
-  const exact = await restore(join(folder, "exact", "node-1"));
-  t.equal(exact.code, 0, exact.stderr);
-  const restored = await clusterOf(t, join(folder, "exact"), ports);
-  const { current_counter: reached } = await statusOf(restored, 1, "SG");
-  t.ok(reached >= drawnBefore, "what was drawn before the backup is in it");
-  t.ok(reached < drawnAfter, "what was drawn after it is not");
-  t.equal(await restored.addNode(), 2, "others join the restored cluster");
-  const again = startLoad(restored, { prefix: "SG", clients: 4, nodes: [1, 2], draws: 20 });
-  await again.ended;
-  t.same(errorsOf(again.attempts), []);
-  t.same(faultsOf(again.attempts, reached + 1), []);
-  await restored.stop();
+    const ports = await freePorts(2, HOST);
+    const address = `${HOST}:${ports(1).peer}`;
+    const restore = (dataDir: string, ...more: string[]) =>
+      folio(["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", address, ...more]);
+    const exact = await restore(join(folder, "exact", "node-1"));
+    t.equal(exact.code, 0, exact.stderr);
+    const restored = await clusterOf(t, join(folder, "exact"), ports);
+    const { current_counter: reached } = await statusOf(restored, 1, "SG");
+    t.ok(reached >= drawnBefore, "what was drawn before the backup is in it");
+    t.ok(reached < drawnAfter, "what was drawn after it is not");
+    t.equal(await restored.addNode(), 2, "others join the restored cluster");
+    const again = startLoad(restored, { prefix: "SG", clients: 4, nodes: [1, 2], draws: 20 });
+    await again.ended;
+    t.same(errorsOf(again.attempts), []);
+    t.same(faultsOf(again.attempts, reached + 1), []);
+    await restored.stop();
 
-  const safe = await restore(join(folder, "safe", "node-1"), "--safety-distance", "100000");
-  t.equal(safe.code, 0, safe.stderr);
-  const ahead = await clusterOf(t, join(folder, "safe"), ports);
-  const last = startLoad(ahead, { prefix: "SG", clients: 1, nodes: [1], draws: 1 });
-  await last.ended;
-  const [attempt] = last.attempts;
-  t.equal(attempt?.counter, reached + 100_001, "with a safety distance, behind what was drawn later, too");
-});
+    const safe = await restore(join(folder, "safe", "node-1"), "--safety-distance", "100000");
+    t.equal(safe.code, 0, safe.stderr);
+    const ahead = await clusterOf(t, join(folder, "safe"), ports);
+    const last = startLoad(ahead, { prefix: "SG", clients: 1, nodes: [1], draws: 1 });
+    await last.ended;
+    const [attempt] = last.attempts;
+    t.equal(attempt?.counter, reached + 100_001, "with a safety distance, behind what was drawn later, too");
+  },
+);
 
 t.test(
-  "a backup is taken from an up-to-date node, or else warns that it may be stale and overwrites nothing",
+  "backup prefers an up-to-date node; if there is none, it warns that the data may be stale and overwrites nothing",
   async (t) => {
     const [current, cutOff] = await Promise.all([inProcessCluster(t), inProcessCluster(t)]);
     for (const id of [2, 3]) await cutOff.kill(id, "SIGTERM");

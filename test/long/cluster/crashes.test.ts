@@ -62,7 +62,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
   });
 
   await t.test(
-    "after kill -9 of the leader under load, the survivors' clients see no errors, duplicates or gaps",
+    "when the leader is killed under load, clients of the surviving nodes see no errors, duplicates or gaps",
     async (t) => {
       const leader = await agreedLeader(cluster);
       const survivors = cluster.ids.filter((id) => id !== leader);

@@ -115,31 +115,38 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   t.pass("it continues the archive");
 }
 
-t.test("with a folder archive, losing every disk loses at most two seconds and repeats no number", async (t) => {
-  const root = await mkdtemp(join(tmpdir(), "folio-disaster-"));
-  t.teardown(() => rm(root, { recursive: true, force: true }));
-  const [folder, away] = [join(root, "archive"), join(root, "unmounted")];
-  await mkdir(folder);
-  await loseEveryDisk(t, {
-    env: { BACKUP_TO: folder },
-    fail: () => rename(folder, away).then(() => () => rename(away, folder)),
-  });
-});
+t.test(
+  "when all disks are lost, restoring from a folder archive loses at most two seconds of data and repeats no number",
+  async (t) => {
+    const root = await mkdtemp(join(tmpdir(), "folio-disaster-"));
+    t.teardown(() => rm(root, { recursive: true, force: true }));
+    const [folder, away] = [join(root, "archive"), join(root, "unmounted")];
+    await mkdir(folder);
+    await loseEveryDisk(t, {
+      env: { BACKUP_TO: folder },
+      fail: () => rename(folder, away).then(() => () => rename(away, folder)),
+    });
+  },
+);
 
-t.test("an S3 archive survives losing every disk", { skip: withoutSeaweed() }, async (t) => {
-  const { server, env } = await seaweed(t);
-  await t.test("S3 works as an archive target", async (t) => {
-    await checkTarget(t, await openTarget(parseArchive("BACKUP_TO", `s3://${BUCKET}/contract`, env)));
-    t.match(await folio(["restore", "s3://no-such-bucket", "--dry-run"], env), { code: 1, stderr: /can't be read/ });
-    const wrongKey = { ...env, AWS_SECRET_ACCESS_KEY: "wrong" };
-    t.match(await folio(["restore", `s3://${BUCKET}`, "--dry-run"], wrongKey), { code: 1, stderr: /signature/ });
-  });
-  await loseEveryDisk(t, {
-    env: { ...env, BACKUP_TO: `s3://${BUCKET}/folio` },
-    // A store that hangs is harder than one that refuses connections.
-    fail: async () => {
-      server.signal("SIGSTOP");
-      return () => server.signal("SIGCONT");
-    },
-  });
-});
+t.test(
+  "a cluster can be restored from an S3 archive after all its disks are lost",
+  { skip: withoutSeaweed() },
+  async (t) => {
+    const { server, env } = await seaweed(t);
+    await t.test("S3 works as an archive target", async (t) => {
+      await checkTarget(t, await openTarget(parseArchive("BACKUP_TO", `s3://${BUCKET}/contract`, env)));
+      t.match(await folio(["restore", "s3://no-such-bucket", "--dry-run"], env), { code: 1, stderr: /can't be read/ });
+      const wrongKey = { ...env, AWS_SECRET_ACCESS_KEY: "wrong" };
+      t.match(await folio(["restore", `s3://${BUCKET}`, "--dry-run"], wrongKey), { code: 1, stderr: /signature/ });
+    });
+    await loseEveryDisk(t, {
+      env: { ...env, BACKUP_TO: `s3://${BUCKET}/folio` },
+      // A store that hangs is harder than one that refuses connections.
+      fail: async () => {
+        server.signal("SIGSTOP");
+        return () => server.signal("SIGCONT");
+      },
+    });
+  },
+);

@@ -45,7 +45,7 @@ async function damagedCluster(t: Parameters<typeof realClusterIn>[0]) {
 }
 
 t.test(
-  "a node that throws on a missing row issues no number, doesn't act as leader, and stays out of service",
+  "a node that hits an error because a row is missing stops issuing numbers and stays out of service",
   async (t) => {
     const { cluster, leader, wrong } = await damagedCluster(t);
     t.match(await draw(cluster, leader, "x"), { text: /INV000002/ });

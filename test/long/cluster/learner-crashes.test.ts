@@ -6,7 +6,7 @@ import { idOf, learnersOf, nextAt, scale } from "../../cluster/harness/learners.
 import { until } from "../../cluster/harness/wait.js";
 
 t.test(
-  "a learner that dies while leaving, or before it knows its id, starts afresh and leaves no stale member",
+  "a learner that crashes while leaving or before receiving its id restarts as a new member and leaves no stale entry",
   async (t) => {
     const { cluster, start, restart, spawn } = await scale(t);
     const learner = await start(1);

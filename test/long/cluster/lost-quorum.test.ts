@@ -47,22 +47,25 @@ t.test("a node is restarted if removing it from the cluster fails", async (t) =>
   t.same(cluster.members, { ids: [1, 2, 3], joined: [] });
 });
 
-t.test("a new node that can't join because quorum was lost is stopped, and is ignored at the next start", async (t) => {
-  let noted: Members | undefined;
-  let killed: Promise<unknown> | undefined;
-  const cluster = await ownCluster(t, {
-    readyMs: 12_000,
-    onMembers: (members) => {
-      noted = members;
-      // The quorum is lost as soon as the change has started.
-      killed ??= Promise.all([cluster.kill(2), cluster.kill(3)]);
-    },
-  });
-  await t.rejects(cluster.addNode(), {
-    name: "LaunchError",
-    message: /^node 4 failed to serve.*Node 4 was stopped.*it may or may not be a member.*folio members remove 4/s,
-  });
-  t.equal(cluster.pid(4), undefined);
-  t.same(noted, { ids: [1, 2, 3], joined: [] });
-  await killed;
-});
+t.test(
+  "the launcher stops a new node that can't join because quorum was lost, and omits it from the saved member list",
+  async (t) => {
+    let noted: Members | undefined;
+    let killed: Promise<unknown> | undefined;
+    const cluster = await ownCluster(t, {
+      readyMs: 12_000,
+      onMembers: (members) => {
+        noted = members;
+        // The quorum is lost as soon as the change has started.
+        killed ??= Promise.all([cluster.kill(2), cluster.kill(3)]);
+      },
+    });
+    await t.rejects(cluster.addNode(), {
+      name: "LaunchError",
+      message: /^node 4 failed to serve.*Node 4 was stopped.*it may or may not be a member.*folio members remove 4/s,
+    });
+    t.equal(cluster.pid(4), undefined);
+    t.same(noted, { ids: [1, 2, 3], joined: [] });
+    await killed;
+  },
+);

@@ -2,7 +2,7 @@ import t from "tap";
 import { deployment } from "../../cluster/harness/deployment.js";
 
 t.test(
-  "a cluster re-created without data stops serving when a member of the previous cluster contacts it, until an administrator intervenes",
+  "a cluster re-created without data stops serving when it detects a surviving member of the original cluster",
   async (t) => {
     const nodes = await deployment(t, [1]);
     await nodes.up(1, 4, 5);
@@ -31,7 +31,7 @@ t.test(
 );
 
 t.test(
-  "a duplicate of a node doesn't disrupt the original member, and a retired machine can't vote again",
+  "a cloned node doesn't disrupt the original member, and a decommissioned machine can't vote again",
   async (t) => {
     const nodes = await deployment(t, [1, 2, 3]);
     await nodes.up(1, 2, 3, 4);

@@ -21,36 +21,42 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
     t.same(await page.locator("header nav a").allTextContents(), ["Sequences", "Numbers", "Live", "Cluster"]);
   });
 
-  await t.test("a starting number applies only to the current year, unless the checkbox is cleared", async (t) => {
-    for (const prefix of ["RE", "EVERY"]) {
-      await press("New sequence");
-      await fill("Prefix", prefix);
-      await fill("First number", "4712");
-      await page.getByLabel(/This year only. Otherwise \d{4} starts at 4712 too/).setChecked(prefix === "RE");
-      await press("Create the sequence");
-      await page.getByText(`${prefix} is ready`).waitFor();
-    }
-    const nextYear = { documentDate: "2027-01-01" };
-    const numbers = [world.number("RE"), world.number("RE", nextYear), world.number("EVERY", nextYear)];
-    t.same(numbers, ["RE2026-4712", "RE2027-0001", "EVERY2027-4712"]);
-  });
+  await t.test(
+    "a starting number applies only to the current year by default, and to every year if the user opts in",
+    async (t) => {
+      for (const prefix of ["RE", "EVERY"]) {
+        await press("New sequence");
+        await fill("Prefix", prefix);
+        await fill("First number", "4712");
+        await page.getByLabel(/This year only. Otherwise \d{4} starts at 4712 too/).setChecked(prefix === "RE");
+        await press("Create the sequence");
+        await page.getByText(`${prefix} is ready`).waitFor();
+      }
+      const nextYear = { documentDate: "2027-01-01" };
+      const numbers = [world.number("RE"), world.number("RE", nextYear), world.number("EVERY", nextYear)];
+      t.same(numbers, ["RE2026-4712", "RE2027-0001", "EVERY2027-4712"]);
+    },
+  );
 
-  await t.test("a draw accepts a date, and search finds its number however it is typed", async (t) => {
-    await press("Draw from RE");
-    await fill("Document date", "2026-10-30");
-    t.same(await page.locator("dialog label").allTextContents(), ["Document", "Document date"]);
-    t.equal(await page.evaluate("getComputedStyle(document.querySelector('dialog')).textAlign"), "left");
-    await press("Draw a number");
-    await page.getByRole("link", { name: "RE2026-4713" }).waitFor();
-    for (const [typed, found] of [
-      ["4713", "RE2026-4713"],
-      ["0001", "RE2027-0001"],
-      ["re2026-4713", "RE2026-4713"],
-    ] as const) {
-      await page.goto(`${home}#/numbers?q=${typed}`);
-      await page.getByRole("heading", { name: found }).waitFor();
-    }
-  });
+  await t.test(
+    "a number can be drawn with a document date and then found by searching for it in different formats",
+    async (t) => {
+      await press("Draw from RE");
+      await fill("Document date", "2026-10-30");
+      t.same(await page.locator("dialog label").allTextContents(), ["Document", "Document date"]);
+      t.equal(await page.evaluate("getComputedStyle(document.querySelector('dialog')).textAlign"), "left");
+      await press("Draw a number");
+      await page.getByRole("link", { name: "RE2026-4713" }).waitFor();
+      for (const [typed, found] of [
+        ["4713", "RE2026-4713"],
+        ["0001", "RE2027-0001"],
+        ["re2026-4713", "RE2026-4713"],
+      ] as const) {
+        await page.goto(`${home}#/numbers?q=${typed}`);
+        await page.getByRole("heading", { name: found }).waitFor();
+      }
+    },
+  );
 
   await t.test("the month is reviewed, closed, printed and saved", async (t) => {
     world.apply(voided("RE", 4713, { period: "2026", reason: "<b>wrong</b> address" }));
@@ -87,7 +93,7 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
       .waitFor();
   });
 
-  await t.test("a correction that looks wrong needs a second click", async (t) => {
+  await t.test("a suspicious date correction requires confirmation", async (t) => {
     world.configured("MONTH", { template: "M{YYYY}{MM}-{SEQ:3}" });
     await page.goto(`${home}#/numbers?q=${world.number("MONTH")}`);
     await page.getByText("M202611-001").first().waitFor();

@@ -122,13 +122,16 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("row").filter({ hasText: "ROME" }).getByText("TILL-ROME-003").waitFor();
   });
 
-  await t.test("a document name can't reverse the text direction of a line", async (t) => {
-    const page = await open(t, "#/sequences/WEB");
-    await page.getByLabel("Document", { exact: true }).fill("A\u202eB");
-    await page.getByRole("button", { name: "Draw a number" }).click();
-    await page.getByRole("link", { name: "WEB-002" }).click();
-    await page.getByRole("paragraph").getByText("for A\\u202eB").waitFor();
-  });
+  await t.test(
+    "bidirectional control characters in a document reference can't reverse the surrounding text",
+    async (t) => {
+      const page = await open(t, "#/sequences/WEB");
+      await page.getByLabel("Document", { exact: true }).fill("A\u202eB");
+      await page.getByRole("button", { name: "Draw a number" }).click();
+      await page.getByRole("link", { name: "WEB-002" }).click();
+      await page.getByRole("paragraph").getByText("for A\\u202eB").waitFor();
+    },
+  );
 
   await t.test("user input is rendered as text, never as HTML", async (t) => {
     const text = `<img src=x onerror="document.title='broken'">`;
@@ -260,7 +263,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.match(centre.inventory.tables.product("A"), { available: 6, version: 3 });
   });
 
-  await t.test("an order goes from cart to invoice number to cancellation with a reason", async (t) => {
+  await t.test("an order can be created from a cart, invoiced, and cancelled with a reason", async (t) => {
     const page = await open(t, "#/orders");
     const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
     const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);

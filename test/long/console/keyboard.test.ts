@@ -43,7 +43,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     page.getByRole("button", { name, exact: true }).and(page.locator(":focus")).waitFor();
 
   await t.test(
-    "the Sequences page sets a first number, draws, resets, reserves and closes a year using only the keyboard",
+    "a keyboard-only user can set a starting number, draw, reset, reserve and close a year on the Sequences page",
     async (t) => {
       await open(page, "New sequence");
       await write(page, "Prefix", "INV");
@@ -95,7 +95,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     },
   );
 
-  await t.test("the Sequences page imports and compares lists using only the keyboard", async (t) => {
+  await t.test("a keyboard-only user can import and compare lists on the Sequences page", async (t) => {
     const choose = (text: string) =>
       page.getByLabel(/^Drop a list here/).setInputFiles({
         name: "invoices.csv",
@@ -154,7 +154,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
   });
 
   await t.test(
-    "the Numbers page can look up who drew a number, its document, and a day's numbers using only the keyboard",
+    "a keyboard-only user can look up numbers, their documents and who drew them on the Numbers page",
     async (t) => {
       await follow("Numbers");
       await until(async () => (await page.title()) === "Numbers · Folio");
@@ -175,7 +175,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
   );
 
   await t.test(
-    "the Cluster page shows findings and their runbook, and creates an API key using only the keyboard",
+    "a keyboard-only user can view findings, open the runbook and create an API key on the Cluster page",
     async (t) => {
       await follow("Cluster");
       await page.getByText(/no backup has been taken/).waitFor();
@@ -193,7 +193,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     },
   );
 
-  await t.test("the shop pages create a product, a customer and an invoice using only the keyboard", async (t) => {
+  await t.test("a keyboard-only user can create a product, a customer and an invoice on the shop pages", async (t) => {
     await follow("Stock");
     await open(page, "New product");
     await write(page, "Product ID", "SKU-1");

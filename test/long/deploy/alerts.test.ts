@@ -142,7 +142,7 @@ function testOf({ series, every = "1m" }: Situation, firing: readonly string[]):
   });
 }
 
-t.test("each alert fires in its own scenario, and no other alert does", { skip: noPrometheus }, async (t) => {
+t.test("each alert scenario fires the expected alert and no others", { skip: noPrometheus }, async (t) => {
   const alerts = (await alertRules()).map(({ alert }) => alert);
   t.same(Object.keys(SITUATIONS), alerts, "none is untried");
   const folder = await temporaryFolder(t);

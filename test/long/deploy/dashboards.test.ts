@@ -90,7 +90,7 @@ const FIRST_VALUES: readonly string[] = [
   'http_requests_total{job="folio",method="POST",status="200",route="/api/v1/reset"}',
 ];
 
-t.test("the usage dashboard shows events that happened only once", { skip: noPrometheus }, async (t) => {
+t.test("the usage dashboard shows an event even if it has occurred only once", { skip: noPrometheus }, async (t) => {
   const found = (await dashboards()).filter(({ title }) => title === "Folio: usage");
   const panels = queriesOf(found);
   t.equal(panels.length, FIRST_VALUES.length);

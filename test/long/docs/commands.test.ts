@@ -142,18 +142,15 @@ const blocks = pages()
   .flatMap(commandBlocksOf);
 const isHere = (command: Command): boolean => !ELSEWHERE.some((each) => isOf(each, command));
 
-t.test(
-  "documented commands that are tested elsewhere appear in both the docs page and the corresponding test",
-  async (t) => {
-    for (const each of ELSEWHERE) {
-      t.ok(
-        blocks.flat().some((command) => isOf(each, command)),
-        `${each.page} shows ${each.line}`,
-      );
-      t.match(readFileSync(join(root, each.test), "utf8"), each.word, each.test);
-    }
-  },
-);
+t.test("documented commands that rely on a separate test still match the commands in that test", async (t) => {
+  for (const each of ELSEWHERE) {
+    t.ok(
+      blocks.flat().some((command) => isOf(each, command)),
+      `${each.page} shows ${each.line}`,
+    );
+    t.match(readFileSync(join(root, each.test), "utf8"), each.word, each.test);
+  }
+});
 
 /** Runs a page's commands, and compares their output with what the page shows. */
 async function follow(t: Test, desk: PageEnvironment, commands: readonly Command[], before = ""): Promise<void> {
@@ -174,7 +171,7 @@ function inOrderOf(seed: number, all: readonly (readonly Command[])[]): readonly
   return all.toSorted((one, other) => rank(one).localeCompare(rank(other)));
 }
 
-t.test("each page's commands work as documented, whichever pages were run before", async (t) => {
+t.test("the commands on each docs page work regardless of which other pages were run first", async (t) => {
   const folder = await typist(t);
   t.comment(`the order of FOLIO_PAGES_SEED=${SEED}`);
   const here = inOrderOf(SEED, blocks).map((block) => block.filter(isHere));

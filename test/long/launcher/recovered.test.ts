@@ -7,7 +7,7 @@ import { damageLog } from "../../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
 
 t.test(
-  "after `folio recover`, the cluster starts, and reports and skips initial members with damaged or lost data",
+  "after `folio recover`, the cluster starts without the initial members whose data is damaged or lost, and lists them",
   async (t) => {
     const offset = await freeOffset(3);
     const dataDir = join(t.testdir(), "cluster");

@@ -61,7 +61,7 @@ t.test(
 );
 
 t.test(
-  "the suggested safety distance is twice the estimated count of numbers drawn since the archive ended",
+  "restore suggests skipping twice as many numbers as it estimates were drawn after the archive's last entry",
   async (t) => {
     t.equal(proposeDistance(50, 3_590_000), 360_000);
     t.equal(proposeDistance(0, 3_600_000), 100);
@@ -74,34 +74,31 @@ t.test(
   },
 );
 
-t.test(
-  "--until discards later commands, but still advances the counters past every number in the archive",
-  async (t) => {
-    const world = await archiveWorld(t);
-    const old = await world.start("old");
-    await old.draw("INV", { documentRef: "kept" });
-    await old.stop();
-    const later = await world.start("old");
-    const time = await instantBetween();
-    await later.draw("INV", { count: 40, batch: true });
-    await later.draw("NEW", { count: 7, batch: true });
-    const reset = { prefix: "INV", newValue: 0, reason: "a mistake", force: true, scope: EMPTY_SCOPE, period: "" };
-    await later.run({ kind: "reset", provenance: PROVENANCE, ...reset });
-    await later.stop();
+t.test("restore --until discards later commands but never reissues a number recorded in the archive", async (t) => {
+  const world = await archiveWorld(t);
+  const old = await world.start("old");
+  await old.draw("INV", { documentRef: "kept" });
+  await old.stop();
+  const later = await world.start("old");
+  const time = await instantBetween();
+  await later.draw("INV", { count: 40, batch: true });
+  await later.draw("NEW", { count: 7, batch: true });
+  const reset = { prefix: "INV", newValue: 0, reason: "a mistake", force: true, scope: EMPTY_SCOPE, period: "" };
+  await later.run({ kind: "reset", provenance: PROVENANCE, ...reset });
+  await later.stop();
 
-    t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
-    const restored = await world.start("new");
-    t.equal(await restored.draw("INV", { documentRef: "kept" }), 1);
-    t.equal(await restored.draw("INV"), 42);
-    t.equal(await restored.draw("NEW"), 8, "a sequence that was created later, too");
-    await restored.stop();
+  t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
+  const restored = await world.start("new");
+  t.equal(await restored.draw("INV", { documentRef: "kept" }), 1);
+  t.equal(await restored.draw("INV"), 42);
+  t.equal(await restored.draw("NEW"), 8, "a sequence that was created later, too");
+  await restored.stop();
 
-    t.match(await world.restore(world.archive, "newer", "--until", time, "--safety-distance", "0"), { code: 0 });
-    t.equal(await drawAndStop(world, "newer", 1), 43, "a time before the last restore is found in its predecessor");
-    const early = await world.restore(world.archive, "never", "--until", "2020-01-01", "--safety-distance", "0");
-    t.match(early, { code: 2, stderr: /is before the archive's start/ });
-  },
-);
+  t.match(await world.restore(world.archive, "newer", "--until", time, "--safety-distance", "0"), { code: 0 });
+  t.equal(await drawAndStop(world, "newer", 1), 43, "a time before the last restore is found in its predecessor");
+  const early = await world.restore(world.archive, "never", "--until", "2020-01-01", "--safety-distance", "0");
+  t.match(early, { code: 2, stderr: /is before the archive's start/ });
+});
 
 t.test("a damaged or missing segment is reported by name, and --until restores the data before it", async (t) => {
   const world = await archiveWorld(t);
@@ -125,7 +122,7 @@ t.test("a damaged or missing segment is reported by name, and --until restores t
 });
 
 t.test(
-  "a new leader replaces a damaged last segment with a full backup, and a restore reports a damaged backup",
+  "a new leader writes a full backup when the archive's last segment is damaged, and restore reports a damaged backup",
   async (t) => {
     const world = await archiveWorld(t);
     const last = (await threeRuns(world)).at(-1) ?? "";
@@ -164,44 +161,41 @@ t.test("a digest mismatch with the archive stops a restore, but not the running 
   t.match(await world.restore(world.archive, "new", "--safety-distance", "0"), { code: 0 });
 });
 
-t.test(
-  "--replace rejects a restore that would reissue numbers from the replaced data, and preserves that data",
-  async (t) => {
-    const world = await archiveWorld(t);
-    await drawAndStop(world, "node", 5);
-    const off = { BACKUP_TO: "" };
-    await drawAndStop(world, "node", 20, off);
-    await cp(world.path("node"), world.path("other"), { recursive: true });
-    await mkdir(world.path("unused"));
-    const replace = (distance: string, ...more: string[]) =>
-      world.restore(
-        world.archive,
-        "node",
-        "--safety-distance",
-        distance,
-        ...more,
-        "--replace",
-        world.path("other"),
-        world.path("unused"),
-      );
-    const names = await readdir(world.path("node"));
+t.test("restore --replace fails and keeps the existing data if replacing it would reissue numbers", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  const off = { BACKUP_TO: "" };
+  await drawAndStop(world, "node", 20, off);
+  await cp(world.path("node"), world.path("other"), { recursive: true });
+  await mkdir(world.path("unused"));
+  const replace = (distance: string, ...more: string[]) =>
+    world.restore(
+      world.archive,
+      "node",
+      "--safety-distance",
+      distance,
+      ...more,
+      "--replace",
+      world.path("other"),
+      world.path("unused"),
+    );
+  const names = await readdir(world.path("node"));
 
-    t.match(await replace("10"), { code: 4, stderr: /INV has reached 25.* --safety-distance to at least 20/ });
-    t.match(await replace("20", "--dry-run"), { code: 0 });
-    t.same(await readdir(world.path("node")), names, "neither changes anything");
+  t.match(await replace("10"), { code: 4, stderr: /INV has reached 25.* --safety-distance to at least 20/ });
+  t.match(await replace("20", "--dry-run"), { code: 0 });
+  t.same(await readdir(world.path("node")), names, "neither changes anything");
 
-    t.match(await replace("20"), { code: 0 });
-    t.match(await readdir(world.path("other")), { length: 1, 0: /^before-restore-/ });
-    t.equal(await drawAndStop(world, "node", 1, off), 26);
-    t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "the same restore twice");
-    t.match(await replace("auto"), { code: 0 });
-    const running = await world.start("node", off);
-    t.ok((await running.draw("INV")) > 26);
-    t.match(await replace("auto"), { code: 4, stderr: /is in use/ });
-    const typo = await folio(["restore", world.archive, "--dry-run", "--compare-with", world.path("nod")]);
-    t.match(typo, { code: 2, stderr: /folder .* does not exist/ });
-  },
-);
+  t.match(await replace("20"), { code: 0 });
+  t.match(await readdir(world.path("other")), { length: 1, 0: /^before-restore-/ });
+  t.equal(await drawAndStop(world, "node", 1, off), 26);
+  t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "the same restore twice");
+  t.match(await replace("auto"), { code: 0 });
+  const running = await world.start("node", off);
+  t.ok((await running.draw("INV")) > 26);
+  t.match(await replace("auto"), { code: 4, stderr: /is in use/ });
+  const typo = await folio(["restore", world.archive, "--dry-run", "--compare-with", world.path("nod")]);
+  t.match(typo, { code: 2, stderr: /folder .* does not exist/ });
+});
 
 t.test("restoring from a file also skips past numbers recorded in the BACKUP_TO archive", async (t) => {
   const world = await archiveWorld(t);

@@ -109,7 +109,7 @@ t.test("when two restores into the same folder run concurrently, one succeeds an
 });
 
 t.test(
-  "a node started during a restore into its folder either keeps the data it opened or doesn't start",
+  "a node started while its data directory is being restored either fails to start or keeps its data intact",
   async (t) => {
     const folder = await temporaryFolder(t);
     const filler = new OtherProcess(t);

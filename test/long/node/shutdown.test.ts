@@ -156,11 +156,14 @@ t.test(
   },
 );
 
-t.test("an idle node stops at once, even while its initial settings are waiting for a leader", async (t) => {
-  const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
-  await trio.life(1).node.stop(HOUR_MS);
-  t.pass("the node has stopped");
-});
+t.test(
+  "an idle node shuts down immediately, even if it is still waiting for a leader to apply its initial settings",
+  async (t) => {
+    const trio = await Trio.start(t, [1], { REQUEST_DEADLINE_MS: String(HOUR_MS) });
+    await trio.life(1).node.stop(HOUR_MS);
+    t.pass("the node has stopped");
+  },
+);
 
 t.test("on shutdown, a keep-alive client gets a response to every call before it is disconnected", async (t) => {
   const trio = await Trio.start(t, IDS);
@@ -238,21 +241,24 @@ t.test("during the drain period, a stopping node is not ready but still serves",
   await stopped;
 });
 
-t.test("the other nodes stay ready while a stopping leader hands over, so a load balancer has a target", async (t) => {
-  const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "2000" });
-  const leader = await trio.settledLeader();
-  const views = () => IDS.filter((id) => id !== leader).map((id) => trio.life(id).node.backend.cluster());
-  const reasons = new Set<string>();
-  let hasSeenElection = false;
-  const stopped = trio.life(leader).node.stop(HOUR_MS);
-  while (views().some(({ leaderId }) => leaderId === leader || leaderId === undefined)) {
-    for (const { reason, leaderId } of views()) {
-      reasons.add(reason);
-      hasSeenElection ||= leaderId === undefined;
+t.test(
+  "followers stay ready during a leader's shutdown handover, so the load balancer always has a healthy backend",
+  async (t) => {
+    const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "2000" });
+    const leader = await trio.settledLeader();
+    const views = () => IDS.filter((id) => id !== leader).map((id) => trio.life(id).node.backend.cluster());
+    const reasons = new Set<string>();
+    let hasSeenElection = false;
+    const stopped = trio.life(leader).node.stop(HOUR_MS);
+    while (views().some(({ leaderId }) => leaderId === leader || leaderId === undefined)) {
+      for (const { reason, leaderId } of views()) {
+        reasons.add(reason);
+        hasSeenElection ||= leaderId === undefined;
+      }
+      await nextTurn();
     }
-    await nextTurn();
-  }
-  await stopped;
-  t.ok(hasSeenElection);
-  t.same([...reasons], [""]);
-});
+    await stopped;
+    t.ok(hasSeenElection);
+    t.same([...reasons], [""]);
+  },
+);

@@ -22,7 +22,7 @@ async function program(t: Test, text: string): Promise<Program> {
 }
 
 t.test(
-  "a program with an embedded node draws numbers, exits without output, and continues the sequence on its next run",
+  "a program with an embedded node draws numbers, exits silently, and continues the sequence on its next run",
   async (t) => {
     const { path, dataDir } = await program(
       t,

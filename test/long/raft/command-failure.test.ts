@@ -152,7 +152,7 @@ const entries = fc.array(
   { minLength: 25, maxLength: 25 },
 );
 
-t.test("failed commands leave no trace in a node's rows, regardless of when the node checkpoints", async (t) => {
+t.test("a failed command leaves no changes in stored rows, regardless of checkpoint timing", async (t) => {
   let failures = 0;
   const property = fc.property(entries, (list) => {
     const [eager, lazy, reference] = [buggyNode(), buggyNode(), buggyNode(() => undefined)];

@@ -26,7 +26,7 @@ async function sample(t: Test, harm: Harm, count: number): Promise<readonly Dama
   return outcomes;
 }
 
-t.test("a flipped bit in any file is either harmless, detected, or loses only the last write", async (t) => {
+t.test("a flipped bit in any storage file is detected, has no effect, or loses at most the last write", async (t) => {
   const outcomes = await sample(t, "flip", COUNT);
   for (const { result, lost, file } of outcomes) {
     if (result !== "shortened") continue;
@@ -36,7 +36,7 @@ t.test("a flipped bit in any file is either harmless, detected, or loses only th
   t.ok(outcomes.some(({ result }) => result === "refused"));
 });
 
-t.test("a truncated file is either rejected or yields the store's contents as of an earlier write", async (t) => {
+t.test("a store with a truncated file either fails to open or opens in a consistent earlier state", async (t) => {
   const outcomes = await sample(t, "truncate", Math.ceil(COUNT / 2));
   for (const { result, file } of outcomes) {
     if (result === "shortened")
@@ -44,7 +44,7 @@ t.test("a truncated file is either rejected or yields the store's contents as of
   }
 });
 
-t.test("a store with a missing file fails to open, unless that file's absence loses no data", async (t) => {
+t.test("a store with a missing file opens only if no data was lost", async (t) => {
   const outcomes = await sample(t, "remove", Math.ceil(COUNT / 3));
   for (const { result, file } of outcomes) {
     if (result === "same") t.match(file, /^LO(CK|G)/, "LevelDB's lock and its own diary");

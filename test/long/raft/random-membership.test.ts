@@ -126,7 +126,7 @@ class Life {
 const SEEDS = Number(process.env["FOLIO_LIVES"] ?? 5);
 const FIRST = Number(process.env["FOLIO_FIRST_LIFE"] ?? 1);
 
-t.test("a cluster loses and duplicates nothing under random membership changes", async (t) => {
+t.test("random membership changes cause no lost or duplicated commands", async (t) => {
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
     const life = new Life(seed);
     await life.cluster.start();

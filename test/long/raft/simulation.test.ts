@@ -40,7 +40,7 @@ t.test("the same seed produces a byte-identical trace", async (t) => {
   t.not(other.trace?.digest, one.trace?.digest, "another seed is another run");
 });
 
-t.test("a late message from a closed stream doesn't count as an unread heartbeat (seed 200000863)", async (t) => {
+t.test("the simulator ignores a queued heartbeat once its stream has closed (seed 200000863)", async (t) => {
   const queue = new EventQueue();
   const time = new NodeTime(queue, { originMs: 0 }, { rate: 1, offsetMs: 0 });
   const stream = { open: true };

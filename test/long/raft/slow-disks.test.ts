@@ -77,7 +77,7 @@ for (const [nodes, syncMs] of [
 }
 
 // Found by the simulator (seed 40017307).
-t.test("two equal candidates don't split the vote in every term when the third node's votes are lost", async (t) => {
+t.test("two candidates don't keep splitting the vote when messages from the third node are lost", async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
     const cluster = await new VirtualCluster(3, seed).start();
     cluster.untilReady();

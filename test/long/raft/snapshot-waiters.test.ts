@@ -5,7 +5,7 @@ import { Load } from "../../raft/replica/harness/load.js";
 // Commands and reads that are pending when a snapshot replaces entries.
 
 t.test(
-  "commands pending while a node was offline are resolved from the snapshot or retried, and run once",
+  "commands that were pending while a node was offline run exactly once after it installs a snapshot",
   async (t) => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = await clusterOf(3, SMALL, seed);
@@ -42,7 +42,7 @@ t.test(
 );
 
 t.test(
-  "if a session closed while its node was offline, in-doubt commands end as unknown and never run twice",
+  "if a node's session closes while it is offline, its pending commands fail with OUTCOME_UNKNOWN and never run twice",
   async (t) => {
     const cluster = await clusterOf(3, SMALL);
     const away = aFollower(cluster);

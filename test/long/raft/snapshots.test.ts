@@ -66,30 +66,33 @@ t.test("if the leader dies while sending a snapshot, the next leader sends its o
   t.equal(load.violation(), undefined);
 });
 
-t.test("if the leader stalls while sending a snapshot, the next leader doesn't wait (seed 100198)", async (t) => {
-  const cluster = await clusterOf(3, SLOW);
-  const away = aFollower(cluster);
-  const load = new Load(cluster, LARGE_LINES);
-  await away.crash();
-  load.run(
-    cluster.nodes.filter((node) => node !== away),
-    300,
-  );
-  load.untilAnswered();
-  await away.start();
-  cluster.time.until(() => isFetching(away));
-  const { leader } = cluster;
-  load.run([leader], 20);
-  load.untilAnswered();
-  t.ok(isFetching(away), "it is on its way");
-  leader.time.pause();
-  // Without the one that was away the other has no majority: it has to come in before anything can be drawn.
-  cluster.time.until(() => fetched(away) === 1, LIMITS.snapshotStallMs / 2);
-  t.ok(away.snapshots.some(({ peer, failure }) => peer === leader.id && failure !== undefined));
-  leader.time.resume();
-  cluster.untilReady();
-  t.equal(load.violation(), undefined);
-});
+t.test(
+  "a new leader sends its own snapshot without waiting for the previous leader's stalled transfer (seed 100198)",
+  async (t) => {
+    const cluster = await clusterOf(3, SLOW);
+    const away = aFollower(cluster);
+    const load = new Load(cluster, LARGE_LINES);
+    await away.crash();
+    load.run(
+      cluster.nodes.filter((node) => node !== away),
+      300,
+    );
+    load.untilAnswered();
+    await away.start();
+    cluster.time.until(() => isFetching(away));
+    const { leader } = cluster;
+    load.run([leader], 20);
+    load.untilAnswered();
+    t.ok(isFetching(away), "it is on its way");
+    leader.time.pause();
+    // Without the one that was away the other has no majority: it has to come in before anything can be drawn.
+    cluster.time.until(() => fetched(away) === 1, LIMITS.snapshotStallMs / 2);
+    t.ok(away.snapshots.some(({ peer, failure }) => peer === leader.id && failure !== undefined));
+    leader.time.resume();
+    cluster.untilReady();
+    t.equal(load.violation(), undefined);
+  },
+);
 
 t.test("a joining node recovers from a crash and a membership change during its snapshot transfer", async (t) => {
   const cluster = await clusterOf(3, SLOW);
@@ -237,38 +240,41 @@ t.test("lost snapshot chunks only delay the transfer", async (t) => {
   t.equal(load.violation(), undefined);
 });
 
-t.test("the log is kept, up to a limit, for a node that is slow to catch up after a snapshot", async (t) => {
-  const entriesMax = 1200;
-  const cluster = await clusterOf(3, {
-    logEntriesMax: entriesMax,
-    logTailEntries: 100,
-    snapshotBytesPerSecond: 2_800_000,
-  });
-  const away = aFollower(cluster);
-  let drawn = 0;
-  const draw = (bytes: number) => {
-    cluster.leader.propose(`${drawn++}${".".repeat(bytes)}`);
-    cluster.time.advance(1);
-  };
-  await away.crash();
-  for (let line = 0; line < 200; line++) draw(10_000);
-  for (let line = 0; line < entriesMax + 300; line++) draw(5);
-  await away.start();
-  const lag = () => (cluster.leader.replica?.appliedIndex ?? 0) - (away.replica?.appliedIndex ?? 0);
-  let most = 0;
-  // After the snapshot, its disk is so slow that the leader checkpoints and compacts during one write.
-  cluster.filter = (_from, _to, messages) => {
-    if (fetched(away) > 0) away.syncMs = 300;
-    return messages;
-  };
-  for (let line = 0; line < 5 * entriesMax; line++) {
-    draw(5);
-    most = Math.max(most, cluster.leader.replica?.core?.entryCount ?? 0);
-  }
-  t.ok(lag() < entriesMax, "it keeps up");
-  t.equal(fetched(away), 1);
-  t.ok(most <= 2 * entriesMax + 600, `the log stayed within its hard limit: ${most}`);
-});
+t.test(
+  "the leader retains a bounded number of log entries for a node that is catching up slowly after a snapshot",
+  async (t) => {
+    const entriesMax = 1200;
+    const cluster = await clusterOf(3, {
+      logEntriesMax: entriesMax,
+      logTailEntries: 100,
+      snapshotBytesPerSecond: 2_800_000,
+    });
+    const away = aFollower(cluster);
+    let drawn = 0;
+    const draw = (bytes: number) => {
+      cluster.leader.propose(`${drawn++}${".".repeat(bytes)}`);
+      cluster.time.advance(1);
+    };
+    await away.crash();
+    for (let line = 0; line < 200; line++) draw(10_000);
+    for (let line = 0; line < entriesMax + 300; line++) draw(5);
+    await away.start();
+    const lag = () => (cluster.leader.replica?.appliedIndex ?? 0) - (away.replica?.appliedIndex ?? 0);
+    let most = 0;
+    // After the snapshot, its disk is so slow that the leader checkpoints and compacts during one write.
+    cluster.filter = (_from, _to, messages) => {
+      if (fetched(away) > 0) away.syncMs = 300;
+      return messages;
+    };
+    for (let line = 0; line < 5 * entriesMax; line++) {
+      draw(5);
+      most = Math.max(most, cluster.leader.replica?.core?.entryCount ?? 0);
+    }
+    t.ok(lag() < entriesMax, "it keeps up");
+    t.equal(fetched(away), 1);
+    t.ok(most <= 2 * entriesMax + 600, `the log stayed within its hard limit: ${most}`);
+  },
+);
 
 t.test("a node that can't fetch its snapshot doesn't flood the log with session registrations", async (t) => {
   const cluster = await clusterOf(3, { logEntriesMax: 10, logTailEntries: 0 });
