@@ -17,7 +17,7 @@ export const checkpointSchema = Type.Object({
   time: instant,
   public_key: Type.String({ description: "Ed25519, SubjectPublicKeyInfo in base64" }),
   signature: Type.String({
-    description: "The signature over the preceding fields up to `time`, serialized in order as compact JSON",
+    description: "A signature over all fields up to and including `time`, serialized in order as compact JSON",
   }),
 });
 

@@ -130,7 +130,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
       schema: {
         operationId: "exportRecords",
         tags: ["audit"],
-        summary: "Export all records of a sequence, for `folio verify` or as a spreadsheet",
+        summary: "Export a sequence's audit records as NDJSON (for `folio verify`) or as a spreadsheet",
         params: prefixParams,
         querystring,
         response: { 200: file, ...problemResponses },
@@ -160,7 +160,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
         write({ lines: lines.filter(isIncluded), next }),
       );
       const chunks = await primeStream(pages, (error) => {
-        logger.error({ request_id: request.id, err: error }, "an export failed while it was being sent");
+        logger.error({ request_id: request.id, err: error }, "failed to finish sending an export");
       });
       reply
         .header("cache-control", "no-store")

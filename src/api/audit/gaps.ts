@@ -49,7 +49,7 @@ export const LIST_GAPS = defineEndpoint({
   rpc: "listGaps",
   access: "reader",
   tag: "audit",
-  summary: "List the numbers that no document uses, with who caused each gap, when and why",
+  summary: "List the gaps in a sequence, including who caused each one, when and why",
   request: {
     prefix: prefixField,
     state: Type.Optional(gapStateField),

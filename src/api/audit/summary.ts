@@ -21,8 +21,8 @@ const countSchema = Type.Object({
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   total: Type.Integer({ description: "How many numbers were issued for documents dated in this month" }),
-  cancelled: Type.Integer({ description: "How many of the total are void or released" }),
-  reserved: Type.Integer({ description: "How many of the total are still reserved" }),
+  cancelled: Type.Integer({ description: "How many of the month's numbers are void or released" }),
+  reserved: Type.Integer({ description: "How many of the month's numbers are still reserved" }),
 });
 
 type MonthCount = Static<typeof countSchema>;

@@ -45,8 +45,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   },
   response: Type.Object({
     valid: Type.Boolean({
-      description:
-        "Every number from first to last is in exactly one state, and none was issued twice without a release",
+      description: "True if every number in the series is accounted for and none is a duplicate",
     }),
     series: Type.Array(countSchema),
     next: nextPage,

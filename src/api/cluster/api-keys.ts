@@ -28,11 +28,12 @@ const roleField = Type.Unsafe<string>({ ...word(ROLES), description: meanings })
 const nameField = Type.String({ minLength: 1, maxLength: 63, description: CALLER_NAME_EXPECTED, examples: ["erp"] });
 const prefixesField = Type.Array(patternField, {
   maxItems: PREFIXES_MAX,
-  description: "a list of prefixes, or patterns such as acme:*; empty for all sequences",
+  description:
+    "the prefixes or patterns (such as acme:*) that the key is restricted to, or an empty list for no restriction",
 });
 const sitesField = Type.Array(textField, {
   maxItems: PREFIXES_MAX,
-  description: "a list of sites; empty for all numbers, with or without a site",
+  description: "the sites that the key is restricted to, or an empty list for no restriction",
 });
 const callsField = integer(0, CALLS_MAX, " (requests per minute on each node; 0 for no limit)");
 const limitFields = {
@@ -50,11 +51,13 @@ const holder = {
 };
 const holderResponse = Type.Object({
   ...holder,
-  warning: Type.Optional(Type.String({ description: "Present if this call made keys mandatory" })),
+  warning: Type.Optional(
+    Type.String({ description: "Present if creating this key made API keys mandatory for all callers" }),
+  ),
 });
 const newKeyResponse = Type.Object({
   ...holderResponse.properties,
-  key: Type.String({ description: "Shown only once: the cluster stores only its digest" }),
+  key: Type.String({ description: "The API key. It is shown only once, because the cluster stores only its hash" }),
 });
 const erp = { name: "erp", role: "drawer", prefixes: ["INV"], sites: [], calls_per_minute: 0 };
 const newKeyExample = { ...erp, key: "folio_0Jk1mVh2y3kq4rB8c5WnLx6tZ7pQ9sDu" };
@@ -170,7 +173,7 @@ export const CHANGE_KEY = defineEndpoint({
   ...forAdministrators,
   name: "changeKey",
   route: "POST /keys/:name",
-  summary: "Change a caller's name, role or limits; it keeps its keys and its identity",
+  summary: "Change a caller's name, role or limits without replacing its API keys",
   request: {
     name: nameField,
     new_name: Type.Optional(nameField),

@@ -38,7 +38,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
     },
     async (request, reply) => {
       const chunks = await primeStream(administration.backup(request.query.consistency), (error) => {
-        logger.error({ request_id: request.id, err: error }, "a backup failed while it was being sent");
+        logger.error({ request_id: request.id, err: error }, "failed to finish sending a backup");
       });
       if (chunks === undefined) throw new Problem("NOT_EXECUTED", "this node has no data to back up yet");
       reply
@@ -59,7 +59,10 @@ export const RECORD_BACKUP = defineEndpoint({
   tag: "administration",
   summary: "Record a verified backup, so that nodes can report the age of the last one",
   request: {
-    index: Type.Integer({ ...whole, description: "The last log entry in the backup, from its header" }),
+    index: Type.Integer({
+      ...whole,
+      description: "The index of the last log entry in the backup, as given in the backup's header",
+    }),
     bytes: Type.Integer({ ...whole, description: "The backup's size" }),
     ...authorProperties,
   },
@@ -76,7 +79,7 @@ export const END_SKIPPING = defineEndpoint({
   route: "POST /cluster/end-skipping",
   access: "administrator",
   tag: "administration",
-  summary: "Stop new sequences, sites and periods from skipping numbers as a safety margin after a restore",
+  summary: "Turn off the safety margin that makes new counters skip ahead after a restore",
   request: { reason: reasonField, ...authorProperties },
   response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
   example: {

@@ -24,7 +24,9 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     app.get(path, { schema }, async () => ({ status: path === "/livez" ? "live" : "alive" }));
   }
 
-  const warning = Type.Optional(Type.String({ description: "Problems that don't stop requests yet" }));
+  const warning = Type.Optional(
+    Type.String({ description: "Problems that need attention but don't yet prevent the node from serving requests" }),
+  );
   const readiness = Type.Object({
     status: Type.String({ description: "ready or not ready" }),
     ready: Type.Boolean(),

@@ -76,7 +76,7 @@ export const DISMISS_CLUSTER = defineEndpoint({
   ...shared,
   name: "dismissCluster",
   route: "POST /cluster/dismiss",
-  summary: "Resume issuing numbers after an older cluster was detected at the same addresses",
+  summary: "Ignore an older cluster that was detected at this cluster's addresses, and resume issuing numbers",
   request: {
     cluster_id: Type.String({ pattern: "^[0-9a-f]{32}$", description: "a cluster id of 32 hexadecimal digits" }),
   },
@@ -144,7 +144,7 @@ function describeOutcome(
     case "retire":
       return `node ${change.id} is not a member, and from now on it can't rejoin automatically`;
     case "dismiss":
-      return `cluster ${change.clusterId} was dismissed and no longer blocks this cluster`;
+      return `the older cluster ${change.clusterId} is now ignored and no longer stops this cluster from issuing numbers`;
     case "trust":
       return `node ${change.id} is serving requests again; replace the data of the nodes that differ from it`;
     case "transfer":

@@ -20,7 +20,7 @@ const response = Type.Object({
   time_zone: Type.String({
     description: "The default time zone for sequences; empty if none is set, which means UTC",
   }),
-  serves_orders: Type.Boolean({ description: "Whether this node also serves users and orders" }),
+  serves_orders: Type.Boolean({ description: "Whether this node serves the users and orders APIs" }),
   users_elsewhere: Type.Boolean({ description: "Whether users are stored in a separate service" }),
   serves_demos: Type.Boolean({ description: "Whether DEMO_ENABLED is set" }),
   caller: Type.Object(
@@ -36,7 +36,7 @@ const response = Type.Object({
         is_exposed: Type.Boolean({ description: "Whether the problem can be exploited from other machines" }),
       }),
       {
-        description: "Security problems to fix before production, such as calls that need no key",
+        description: "Security problems to fix before production, such as endpoints that don't require an API key",
       },
     ),
   ),
@@ -54,13 +54,16 @@ const response = Type.Object({
         full_backup_at: Type.Union([instant, Type.Null()]),
         problem: Type.String({ description: "Why archiving is failing; empty if it is working" }),
       },
-      { description: "The last continuous backup status known to this node; absent unless BACKUP_TO is set" },
+      { description: "The status of continuous backup, as last seen by this node; absent unless BACKUP_TO is set" },
     ),
   ),
   skipping: Type.Optional(
     Type.Object(
       { restored_at: instant, distance: Type.Integer() },
-      { description: "Present while new sequences, sites and periods skip numbers as a safety margin after a restore" },
+      {
+        description:
+          "The safety margin in effect after a restore: new counters skip ahead to avoid duplicates. Absent if there is none",
+      },
     ),
   ),
   nodes: Type.Array(

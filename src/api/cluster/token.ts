@@ -95,7 +95,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
           operationId: "getToken",
           tags: ["administration"],
           summary:
-            "Exchange a key for a one-hour token. Send the key as client_secret and its name as client_id, by Basic authentication or in the body",
+            "Exchange an API key for a token that is valid for one hour. Send the key's name as client_id and the key as client_secret, either in the body or with Basic authentication",
           body,
           response: {
             200: tokenResponse,

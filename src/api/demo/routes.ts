@@ -60,7 +60,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
       handler: (_request, context) => run(context, gapsDemo),
     }),
     defineEndpoint({
-      ...route("demoLoadTest", "load-test", "Draw as fast as possible", {
+      ...route("demoLoadTest", "load-test", "Run a load test that draws numbers as fast as possible", {
         totalRequests: count(CALLS_MAX, 1000),
         concurrentThreads: count(CALLERS_MAX, 10),
       }),
@@ -68,7 +68,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
         run(context, (numbers) => loadDemo(numbers, { calls, callers })),
     }),
     defineEndpoint({
-      ...route("demoFailover", "failover", "Kill the leader while numbers are drawn", {}),
+      ...route("demoFailover", "failover", "Kill the leader while numbers are being drawn", {}),
       ...FOR_ADMINISTRATORS,
       handler: (_request, context) => {
         const { backend, administration, caller, reply } = context;

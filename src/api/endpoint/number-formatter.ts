@@ -78,7 +78,7 @@ export class NumberFormatter {
   numbers(drawn: Drawn): FormattedNumber[] {
     invariant(drawn.count <= FULL_NUMBERS_MAX, "a response must not list more than FULL_NUMBERS_MAX numbers");
     const numbers = this.written(drawn);
-    invariant(numbers.length === drawn.count, "the ranges of a draw must add up to its count");
+    invariant(numbers.length === drawn.count, "the sizes of a draw's number ranges must add up to its count");
     return numbers;
   }
 

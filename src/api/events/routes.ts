@@ -131,7 +131,8 @@ export function ticketEndpoint(tickets: EventTickets) {
     access: "reader",
     allowsRestrictedKeys: true,
     tag: "audit",
-    summary: "Get a ticket that lets a browser's EventSource follow events; pass it as `ticket` in the URL",
+    summary:
+      "Get a short-lived ticket for subscribing to events with a browser's EventSource; pass it in the `ticket` query parameter",
     request: {},
     response: Type.Object({
       ticket: Type.String(),

@@ -31,7 +31,9 @@ const importedSeriesSchema = Type.Object({
   first_full_number: Type.String(),
   last_full_number: Type.String(),
   count: Type.Integer(),
-  missing: Type.Integer({ description: "How many numbers before and between the imported numbers remain as gaps" }),
+  missing: Type.Integer({
+    description: "How many numbers are missing before or between the imported ones; they remain gaps",
+  }),
 });
 
 /** Summarises an import by series, in the order of their first numbers. */
@@ -105,7 +107,7 @@ const listed = Type.Object(
 const response = Type.Object({
   prefix: Type.String(),
   taken_over: Type.Integer({ description: "How many numbers were imported" }),
-  repeated: Type.Integer({ description: "How many numbers the sequence already had" }),
+  repeated: Type.Integer({ description: "How many of the submitted numbers were already in the sequence" }),
   series: Type.Array(importedSeriesSchema),
 });
 
@@ -116,7 +118,7 @@ export const TAKE_OVER = defineEndpoint({
   rpc: "importNumbers",
   access: "operator",
   tag: "administration",
-  summary: "Import numbers that another system issued; each series continues after them",
+  summary: "Import numbers issued by another system, so that numbering continues where that system left off",
   request: {
     prefix: prefixField,
     numbers: Type.Array(listed, {
@@ -204,7 +206,9 @@ async function requireSameTexts(
   const { command, listed, other, differsIn } = found;
   const message = `${listed} and ${other} have the same counter, and ${prefix} can't contain both: ${REMEDIES[differsIn]}`;
   const field = command < before.length ? nameInBehind(command) : nameInNumbers(command - before.length, "first");
-  throw new Problem("CONFLICT", message, { errors: [{ field, expected: "a number with its own counter", message }] });
+  throw new Problem("CONFLICT", message, {
+    errors: [{ field, expected: "a number whose counter value is not used by another number", message }],
+  });
 }
 
 async function runImport(

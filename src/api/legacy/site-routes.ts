@@ -384,7 +384,7 @@ class SiteRoutes {
           ...(this.#isDemo ? { drawersPrefix: SITES_SEQUENCE } : {}),
         },
         schema: {
-          ...described("/reset", "post", "Restart at the first number; the audit trail is kept"),
+          ...described("/reset", "post", "Reset the counter to its first number, keeping the audit trail"),
           querystring: open(seriesSelectorFields),
           body: emptyBody(seriesSelectorFields),
         },

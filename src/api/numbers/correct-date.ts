@@ -41,7 +41,7 @@ export const CORRECT_DATE = defineEndpoint({
     document_date: Type.String(),
     changed: Type.Boolean({ description: "False if the document already had that date" }),
     warnings: Type.Array(Type.String(), {
-      description: "Reasons why the new date may be a mistake, even though it is allowed",
+      description: "Warnings about a new date that was accepted but may be a mistake",
     }),
   }),
   example: {
@@ -60,7 +60,7 @@ export const CORRECT_DATE = defineEndpoint({
   ) => {
     if (!isDay(documentDate)) throw invalidField("document_date", DAY_EXPECTED);
     if ((given === undefined) === (document === ""))
-      throw invalidField("full_number", "set unless document_ref is; send exactly one of the two");
+      throw invalidField("full_number", "set if document_ref is omitted; send exactly one of the two");
     const wanted = given === undefined ? await numberOfDocument(prefix, document, context) : { full_number: given };
     const {
       reservation: _,

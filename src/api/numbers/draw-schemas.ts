@@ -23,11 +23,13 @@ export const batchProperties = {
 };
 
 const remainingSchema = Type.Optional(
-  Type.Integer({ description: "How many numbers are left; only present once a tenth of the range or less remains" }),
+  Type.Integer({ description: "How many numbers are left; only present when 10% or less of the range remains" }),
 );
 
 export const createdSchema = Type.Optional(
-  Type.Boolean({ description: "Present if this call created the sequence: check the prefix for a typo" }),
+  Type.Boolean({
+    description: "Present if this request created the sequence. If you didn't expect that, check the prefix for a typo",
+  }),
 );
 
 export const drawResponse = Type.Object(
@@ -61,7 +63,9 @@ export const batchResponse = Type.Object(
     first_counter: Type.Integer(),
     last_counter: Type.Integer(),
     ranges: Type.Array(rangeSchema),
-    full_numbers: Type.Optional(Type.Array(Type.String(), { description: "Every number; omitted with expand=false" })),
+    full_numbers: Type.Optional(
+      Type.Array(Type.String(), { description: "The full list of drawn numbers; omitted when expand=false" }),
+    ),
     contiguous: Type.Boolean({ description: "Whether the numbers form a single range" }),
     period: Type.String(),
     generated_at: instant,

@@ -32,7 +32,9 @@ const foundNumber = Type.Object({
   message_id: Type.String({ description: "The draw's id in the audit trail" }),
   count: Type.Integer({ description: "How many numbers were drawn at once" }),
   document_ref: Type.String(),
-  document_date: Type.String({ description: "The date sent with the draw, or its latest correction" }),
+  document_date: Type.String({
+    description: "The document date sent with the draw, or the corrected date if it was changed later",
+  }),
   principal: Type.String(),
   client_id: Type.String(),
   generated_by: Type.String(),
@@ -46,7 +48,7 @@ const numberResponse = Type.Object({
   full_number: Type.String(),
   numbers: Type.Array(foundNumber, {
     description:
-      "Usually one match; several if different sequences produce the same full number, or it was reissued after a forced reset",
+      "The matching numbers, usually just one. There can be several if sequences share a format or a forced reset reissued the number",
   }),
   truncated: Type.Optional(
     Type.Boolean({ description: "Other sequences may also contain this number; use a more specific `prefix`" }),
@@ -77,7 +79,8 @@ export const FIND_NUMBERS = defineEndpoint({
       return findByNumber(context, { kind: "counterSearch", counter, prefix });
     }
     if (fullNumber !== undefined) return findByNumber(context, { kind: "number", fullNumber, prefix });
-    if (documentRef === undefined) throw invalidField("document_ref", "set unless full_number or counter is");
+    if (documentRef === undefined)
+      throw invalidField("document_ref", "set if both full_number and counter are omitted");
     if (prefix === undefined || isPattern(prefix))
       throw invalidField("prefix", "a single sequence (no wildcard) when document_ref is set");
     return findByDocument(context, documentRef, prefix);

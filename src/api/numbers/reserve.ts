@@ -23,7 +23,7 @@ export const RESERVE = defineEndpoint({
   route: "POST /reservations",
   access: "drawer",
   tag: "numbers",
-  summary: "Reserve numbers; unless they are confirmed in time, they are released",
+  summary: "Reserve numbers, which are released automatically unless they are confirmed in time",
   request: {
     prefix: prefixField,
     ttl_seconds: ttlField,

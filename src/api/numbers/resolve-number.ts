@@ -74,7 +74,7 @@ async function findDraws(given: NumberFields, backend: Backend): Promise<readonl
   const read = async (query: NumberQuery | CounterQuery) =>
     expectAnswer((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
   if (fullNumber !== undefined) return read({ kind: "number", prefix, fullNumber, drawsMost: DRAWS_MAX });
-  if (counter === undefined) throw invalidField("full_number", "set unless counter is");
+  if (counter === undefined) throw invalidField("full_number", "set if counter is omitted");
   const query = { kind: "counter", prefix, counter, period, scope: requestScope(given) } as const;
   const latest = await read({ ...query, drawsMost: DRAWS_MAX });
   if ((latest.at(-1)?.draw.epoch ?? 0) === 0) return latest.at(-1)?.isCurrent ? latest : [];

@@ -114,9 +114,9 @@ const response = Type.Object({
   counter: nullableInteger,
   full_number: nullableText,
   full_numbers: Type.Array(Type.String()),
-  replayed: Type.Boolean({ description: "True if this had already been done, so nothing changed" }),
+  replayed: Type.Boolean({ description: "True if an earlier request had already made this change" }),
   note: Type.Optional(
-    Type.String({ description: "Why released numbers are not reused, although gap_policy is reuse" }),
+    Type.String({ description: "Explains why the released numbers won't be reused even though gap_policy is reuse" }),
   ),
 });
 
@@ -232,7 +232,10 @@ function describe(
     written === undefined
       ? ranges.map(({ first }) => ({ counter: first, fullNumber }))
       : formatter.written({ ...written, ranges });
-  invariant(written !== undefined || ranges.length <= 1, "a result without a format must have at most one number");
+  invariant(
+    written !== undefined || ranges.length <= 1,
+    "a result that has no number format must contain at most one number",
+  );
   return {
     prefix,
     period,

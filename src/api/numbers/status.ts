@@ -13,8 +13,7 @@ import { toConfigInfo } from "../sequences/definition-schema.js";
 
 const replicatedLog = {
   deprecated: true,
-  description:
-    "Same as cluster_healthy, because the replicated log serves as the queue, the database and the audit trail",
+  description: "An alias of cluster_healthy: Folio has no separate queue, database or audit service",
 };
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
@@ -28,7 +27,9 @@ export const GET_STATUS = defineEndpoint({
   request,
   response: Type.Object({
     prefix: Type.String(),
-    current_counter: Type.Integer({ description: "Before the first draw: start - step, which may be below 0" }),
+    current_counter: Type.Integer({
+      description: "The counter's current value. Before the first draw it is start minus step, which can be negative",
+    }),
     next_counter: nullableInteger,
     next_full_number: nullableText,
     period: Type.String(),
@@ -36,7 +37,7 @@ export const GET_STATUS = defineEndpoint({
     released: Type.Integer(),
     reserved: Type.Integer(),
     remaining: Type.Union([Type.Integer(), Type.Null()], {
-      description: "How many numbers are left up to the maximum; null if the maximum is out of reach",
+      description: "How many numbers are left before the maximum is reached; null if there is no practical limit",
     }),
     is_active: Type.Boolean(),
     last_generated: nullable(instant),

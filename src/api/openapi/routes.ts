@@ -103,7 +103,7 @@ const PROBLEMS: Readonly<Record<string, readonly [name: string, description: str
   403: ["Forbidden", "The key doesn't have permission for this request."],
   404: ["NotFound", "The resource doesn't exist."],
   409: ["Conflict", "The request conflicts with the current state. Nothing changed."],
-  412: ["PreconditionFailed", "The expected version is not the current one. Nothing changed."],
+  412: ["PreconditionFailed", "The expected version doesn't match the current version. Nothing changed."],
   422: [
     "IdempotencyMismatch",
     "The document reference or idempotency key was already used with a different request. Nothing changed.",

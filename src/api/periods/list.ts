@@ -7,7 +7,10 @@ import { prefixField } from "../schema/fields.js";
 const closing = Type.Object({
   first_day: Type.String(),
   last_day: Type.String(),
-  mode: Type.String({ description: "soft: only administrators can draw numbers; hard: nothing can change" }),
+  mode: Type.String({
+    description:
+      "soft: only administrators can draw numbers for these dates; hard: the dates are permanently closed to all changes",
+  }),
 });
 
 export const LIST_CLOSINGS = defineEndpoint({

@@ -11,7 +11,9 @@ const counts = {
   void: Type.Integer(),
   released: Type.Integer(),
   reserved: Type.Integer(),
-  skipped: Type.Integer({ description: "Never drawn, so not part of the total" }),
+  skipped: Type.Integer({
+    description: "How many numbers were skipped. They were never drawn, so the total excludes them",
+  }),
 };
 
 const range = {
@@ -21,7 +23,7 @@ const range = {
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   first_full_number: Type.String({
-    description: "Contains only the counter value if the formatted form of a skipped number is unknown",
+    description: "The formatted number, or just the counter value for a skipped number whose format is unknown",
   }),
   last_full_number: Type.String(),
 };
@@ -58,7 +60,7 @@ const otherPeriod = Type.Object({
   state: Type.String({ description: "drawn or skipped" }),
   dated: Type.String({
     description:
-      "Whether the range is dated `earlier`, `later` or `earlier and later` than the period, based on its first and last numbers",
+      "How the dates of the range's first and last numbers compare to the period: `earlier`, `later` or `earlier and later`",
   }),
   first_date: Type.String(),
   last_date: Type.String(),
@@ -83,7 +85,7 @@ export const periodReport = Type.Object({
   first_day: Type.String(),
   last_day: Type.String(),
   is_over: Type.Boolean({ description: "Whether the period's last day has passed" }),
-  record: Type.Integer({ description: "The report covers the sequence's records up to this one" }),
+  record: Type.Integer({ description: "The last audit record that the report covers" }),
   time: cause.time,
   ...counts,
   unconfirmed: Type.Union([Type.Integer(), Type.Null()], {
@@ -94,7 +96,7 @@ export const periodReport = Type.Object({
   open: Type.Array(gap, { description: "Reserved numbers that can still be confirmed" }),
   other_periods: Type.Array(otherPeriod, {
     description:
-      "Numbers that belong to other periods but fall between the series' previous number and its last number in this period",
+      "Numbers dated in other periods that are interleaved with this period's numbers, or directly precede them",
   }),
   jumps: Type.Array(Type.Object({ ...range, count: Type.Integer(), reason: Type.String() }), {
     description: "Counter values that were neither drawn nor skipped, because a settings change raised the counter",
@@ -104,12 +106,14 @@ export const periodReport = Type.Object({
   hard_until: textOrNull("The last day of the period that is permanently closed"),
   previous_open_month: textOrNull("The latest earlier month that has records and isn't closed"),
   closed: Type.Union([change, Type.Null()], {
-    description: "The audit record of the first time the whole period was closed",
+    description: "The audit record written when the whole period was first closed",
   }),
   after_close: Type.Array(change, { description: "What happened to the period and its numbers after it was closed" }),
-  omitted: Type.Integer({ description: "Entries that didn't fit in the lists. The counts include them" }),
+  omitted: Type.Integer({
+    description: "How many entries were truncated from the report's lists. The totals still include them",
+  }),
   first_record: Type.Integer({
-    description: "The report can be verified against the records from this one to `record`",
+    description: "The first audit record needed to verify the report; `record` is the last",
   }),
   first_record_time: Type.String({
     description: "Pass this as `from` to GET /export to download the records needed to verify the report",

@@ -46,7 +46,8 @@ export interface Condition {
 export function parseCondition(headers: IncomingHttpHeaders): Condition {
   const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
   if (ifNoneMatch === undefined) return { wanted: parseIfMatch(ifMatch), header: "If-Match" };
-  if (ifNoneMatch !== "*") throw invalidField("If-None-Match", "*, to create the definition only if there is none");
+  if (ifNoneMatch !== "*")
+    throw invalidField("If-None-Match", "*, which creates the definition only if it doesn't exist yet");
   if (ifMatch !== undefined) throw invalidField("If-None-Match", "omitted when If-Match is set");
   return { wanted: [0], header: "If-None-Match" };
 }

@@ -40,7 +40,7 @@ export function readAliased<Name extends string, Value>(
   const value = body[name];
   const olderValue = body[olderName];
   if (value !== undefined && olderValue !== undefined && value !== olderValue) {
-    throw invalidField(olderName, `omitted when ${name} is set: they are two names for the same value`);
+    throw invalidField(olderName, `omitted when ${name} is set, because it is an alias of that field`);
   }
   return value ?? olderValue;
 }

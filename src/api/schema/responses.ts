@@ -6,7 +6,7 @@ export const nullable = <Schema extends TSchema>(schema: Schema) => Type.Union([
 export const nullableInteger = nullable(Type.Integer());
 export const nullableText = nullable(Type.String());
 export const nextPage = Type.Union([Type.String(), Type.Null()], {
-  description: "Pass as `after`; null on the last page",
+  description: "Pass this as `after` to get the next page; null on the last page",
 });
 export const instant = Type.String({ description: "RFC 3339, UTC" });
 

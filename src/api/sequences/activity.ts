@@ -24,7 +24,8 @@ export const LIST_ACTIVITY = defineEndpoint({
   allowsRestrictedKeys: true,
   tag: "sequences",
   summary: "Get how many numbers each sequence issued today, and in each hour",
-  description: "Draws before `since` aren't counted yet. After a few requests, the counts cover a full day.",
+  description:
+    "The counts are built incrementally and only include draws after `since`. After a few requests, they cover a full day.",
   request: {
     after: Type.Optional(prefixField),
     prefix: Type.Optional(patternField),

@@ -70,7 +70,7 @@ const writeRequest = {
 const write = {
   access: "operator",
   tag: "administration",
-  summary: "Create a sequence or change its definition; omitted fields stay as they are",
+  summary: "Create a sequence or change its definition; omitted fields are left unchanged",
   request: writeRequest,
   headers: conditionHeaders,
   response: Type.Object({ ...definitionResponse.properties, message: Type.String() }),
@@ -191,7 +191,7 @@ export async function findDefinition(backend: Backend, prefix: string): Promise<
 
 export function notCreated(prefix: string): Problem {
   const message = `${prefix} doesn't exist yet, and create_if_not_exists is false`;
-  const errors = [{ field: "create_if_not_exists", expected: "true, to create the sequence", message }];
+  const errors = [{ field: "create_if_not_exists", expected: "set to true to create the sequence", message }];
   return new Problem("NOT_FOUND", message, { errors });
 }
 
@@ -244,7 +244,9 @@ async function startHint(
   const { nextCounter = 0, nextFullNumber = `number ${nextCounter}` } = answer;
   const isOne = scope === "global";
   if (isOne && nextCounter === start) return "";
-  const continuation = isOne ? `${prefix} continues with ${nextFullNumber}` : "counters in use continue where they are";
+  const continuation = isOne
+    ? `${prefix} continues with ${nextFullNumber}`
+    : "existing counters continue from their current values";
   const hint = `; start applies from the next series, and ${continuation}`;
   if (isOne && start < nextCounter) return hint;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;

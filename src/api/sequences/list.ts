@@ -21,7 +21,7 @@ const listed = Type.Object({
   status: Type.Optional(
     Type.Object(
       { next_full_number: nullableText, total_generated: Type.Integer() },
-      { description: "A subset of the GET /status/:prefix response; only present with with_status=true" },
+      { description: "A subset of the GET /status/:prefix response; only present when with_status=true" },
     ),
   ),
 });

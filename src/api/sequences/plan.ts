@@ -27,7 +27,9 @@ const planned = Type.Object({
     type: "string",
     enum: ["created", "changed", "unchanged", "refused"],
   }),
-  version: Type.Integer({ description: "The current version, for If-Match; 0 if the sequence doesn't exist" }),
+  version: Type.Integer({
+    description: "The definition's current version, to send in If-Match; 0 if the sequence doesn't exist",
+  }),
   changes: Type.Array(Type.Object({ setting: Type.String(), from: Type.Unknown(), to: Type.Unknown() })),
   next_full_numbers: Type.Array(Type.String(), {
     description: "The first numbers that would be drawn after the change",
@@ -47,7 +49,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
   access: "operator",
   config: { hasPreview: true, sequencesIn },
   tag: "administration",
-  summary: "Preview what these definitions would change if applied in order (dry run)",
+  summary: "Preview the effect of applying a list of definitions in order (dry run)",
   request: {
     sequences: Type.Array(sequence, {
       minItems: 1,

@@ -38,7 +38,7 @@ const request = {
 const route = {
   access: "operator",
   tag: "administration",
-  summary: "Move a counter; the next number is new_value + step",
+  summary: "Set a counter to a new value; the next number drawn is new_value + step",
   request,
   response: Type.Object({
     success: Type.Boolean(),

@@ -63,7 +63,7 @@ export const DEFINITION_SETTINGS = {
     initial: "",
   },
   padding: {
-    purpose: "The minimum number of digits, if there is no template",
+    purpose: "The minimum number of digits in the counter; used only if there is no template",
     called: "padding_length",
     kind: "integer",
     initial: 6,
@@ -71,7 +71,7 @@ export const DEFINITION_SETTINGS = {
     most: PADDING_MAX,
   },
   separator: {
-    purpose: "The text between prefix and counter, if there is no template",
+    purpose: "The text between the prefix and the counter; used only if there is no template",
     kind: "text",
     initial: "",
     lengthMax: 10,
@@ -141,7 +141,7 @@ export const DEFINITION_SETTINGS = {
   isActive: { purpose: "Whether numbers can be drawn", kind: "flag", initial: true },
   description: { purpose: "For people", kind: "text", initial: "", lengthMax: 1000 },
   anyDate: {
-    purpose: "Allow document dates that are years from today",
+    purpose: "Allow document dates that are years in the past or future",
     kind: "flag",
     initial: false,
     needs: "typoChecks",
@@ -163,7 +163,7 @@ export const DEFINITION_SETTINGS = {
     needs: "dateRules",
   },
   chronological: {
-    purpose: "Reject documents dated before the previous one",
+    purpose: "Reject a document whose date is earlier than the previous document's",
     kind: "flag",
     initial: false,
     needs: "dateRules",
@@ -204,7 +204,7 @@ export const DEFINITION_SETTINGS = {
     needs: "documentRequired",
   },
   perTenant: {
-    purpose: "Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX",
+    purpose: "Copy this definition for each tenant the first time that tenant draws from TENANT:PREFIX",
     kind: "flag",
     initial: false,
     needs: "tenants",

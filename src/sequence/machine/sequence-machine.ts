@@ -105,7 +105,7 @@ export class SequenceMachine implements Machine {
   }
 
   apply(payload: Uint8Array, context: CommandContext): AppliedCommand {
-    invariant(context.steadyTime >= this.#steadyTime, "steady time must not go backwards");
+    invariant(context.steadyTime >= this.#steadyTime, "the cluster's monotonic time must not go backwards");
     this.#steadyTime = context.steadyTime;
     const command = decodeCommand(payload);
     const ruled = withRules(context);

@@ -111,7 +111,10 @@ export function* stretchesOf(
 export function markSlots(state: SequenceState, series: Series, mark: SlotMark): void {
   const { first, last, step } = mark;
   const run = runOf(state, series, first);
-  invariant(run !== undefined && last <= run.last && step === run.step, "a marked slot range must lie within one run");
+  invariant(
+    run !== undefined && last <= run.last && step === run.step,
+    "a range of slots being marked must lie within a single run of consecutive numbers",
+  );
   for (let next = first; next <= last; ) {
     const row = rowOf(run, next);
     const end = Math.min(last, row + (SLOTS_PER_ROW - 1) * step);

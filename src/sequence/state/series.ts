@@ -166,7 +166,7 @@ export function appendRange(
 ): void {
   const { range, step } = draw;
   const { segment } = series;
-  invariant(range.first > series.guard, "a draw must be above every number already drawn in its epoch");
+  invariant(range.first > series.guard, "a new number must be higher than all earlier numbers in its epoch");
   if (segment !== undefined && segment.step === step && range.first === segment.last + step && !draw.startsRun) {
     segment.last = range.last;
   } else {

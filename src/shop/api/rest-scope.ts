@@ -46,7 +46,7 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
     const isCheckedByApply =
       method === "POST" && routeOptions.url?.endsWith("/orders") === true && holdSeconds === undefined;
     if (!isRestricted || method === "GET" || isCheckedByApply) return;
-    const why = `the API key ${principal} is restricted to specific sequences or sites, so the only shop change it can make is to place an order that is invoiced immediately`;
+    const why = `the API key ${principal} is restricted to specific sequences or sites, so it can't change shop data except by placing an order that is invoiced immediately`;
     throw new Problem("FORBIDDEN", why);
   });
   reportIgnoredFields(app, options);

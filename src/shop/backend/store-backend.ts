@@ -251,7 +251,7 @@ export class StoreBackend implements StorePort {
       changes.map(async (change, place) => {
         const problem = problems[place];
         if (problem !== undefined) return readable(problem);
-        const outcome = outcomes[place] ?? refused("server_error", "this store is cut off from the cluster");
+        const outcome = outcomes[place] ?? refused("server_error", "this store is disconnected from the cluster");
         if (UNANSWERED.has(outcome.refusal)) return this.#fromShare(change, outcome, by);
         // An unauthenticated update is refused before its key is looked up, so it settles no doubt.
         if (outcome.refusal !== "unauthenticated") this.#doubted.delete(change.idempotencyKey);

@@ -21,7 +21,7 @@ export function stockChangeCommands(): readonly Command[] {
     .argument("<pieces>", "the counted quantity", counter)
     .option(
       "--subtract-unshipped",
-      "the count includes sold items that haven't shipped; the default once any order has shipped",
+      "the count includes sold items that haven't shipped yet (this is the default once any order has shipped)",
     )
     .option("--no-subtract-unshipped", "the count excludes sold items");
   const move = changeCommand("move", "move stock between stores") //
@@ -53,7 +53,7 @@ function changeCommand(name: string, description: string): Command {
     .option("--reason <text>", "the reason to record in the stock history")
     .option("--reference <text>", "a reference, such as a delivery number")
     .option("--generated-by <text>", "the user name to record in the stock history")
-    .option("--idempotency-key <key>", "a retry with the same key changes nothing; generated if omitted");
+    .option("--idempotency-key <key>", "an idempotency key that makes the command safe to retry; generated if omitted");
 }
 
 interface Changed {
@@ -108,7 +108,7 @@ interface HistoryOptions extends ConnectionOptions {
 function historyCommand(): Command {
   const command = new Command("history")
     .description("show who changed stock, when and why, newest first")
-    .argument("[product]", "the product's id; default: all")
+    .argument("[product]", "the product's id; default: all products")
     .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
     .option("--to <time>", "end date (inclusive) or time (exclusive)", until)
     .option("--limit <count>", "changes per page, 1 to 100; default: 20, or all for csv", pageLimit)

@@ -119,7 +119,7 @@ const columns: readonly Column[] = [
 
 function allotmentsCommand(): Command {
   const command = new Command("allotments")
-    .description("show the stock reserved for stores (administrators)")
+    .description("show the stock reserved for stores (administrators only)")
     .option("--store <id>", "only this store");
   return withInventoryPort(addOutputOption(command), ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
     async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
@@ -131,7 +131,7 @@ function allotmentsCommand(): Command {
 
 function allotCommand(): Command {
   const command = new Command("allot")
-    .description("reserve stock that a store can sell even while offline (administrators)")
+    .description("reserve stock that a store can sell even while offline (administrators only)")
     .argument("<store>", "its STORE_ID")
     .argument("<product>", "the product's id")
     .argument("<quantity>", "the store's new allotment", counter)
@@ -189,7 +189,7 @@ function importCommand(): Command {
     .option("--update", "also update existing products")
     .option("--reason <text>", "the reason to record in the stock history")
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
-    .option("--separator <character>", "the column separator of a text file; `tab` for a tab");
+    .option("--separator <character>", "the column separator of a text file; use `tab` for tab-separated files");
   return withStockServer(command, [
     "FOLIO_API_KEY=admin-demo folio stock import inventory.xlsx --update",
     "FOLIO_API_KEY=admin-demo folio stock import --samples",

@@ -68,7 +68,7 @@ export function withInventoryPort(command: Command, examples: readonly string[])
     .addOption(
       new Option(
         "--server <address>",
-        `a node's port for stock (INVENTORY_PORT); default: FOLIO_SERVER, or ${DEFAULT_SERVER}`,
+        `the address of a node's inventory API (INVENTORY_PORT); default: FOLIO_SERVER, or ${DEFAULT_SERVER}`,
       ).env(SERVER),
     )
     .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`);

@@ -123,7 +123,7 @@ t.test("a backup that fails midway aborts the connection", async (t) => {
   t.equal(response.status, 200);
   await t.rejects(response.arrayBuffer(), { name: "TypeError" });
   t.match(
-    log.find(({ msg }) => msg === "a backup failed while it was being sent"),
+    log.find(({ msg }) => msg === "failed to finish sending a backup"),
     { err: { message: "a row of the state is damaged" } },
   );
 });

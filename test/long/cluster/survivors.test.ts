@@ -23,7 +23,7 @@ t.test(
 
     t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
     t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Blocking clusters: ${older}` });
-    t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer blocks this cluster/ });
+    t.match(await nodes.folio(`members dismiss ${older}`), { code: 0, stdout: /no longer stops this cluster/ });
     await nodes.until(1, ({ ready }) => ready);
     t.equal(await nodes.draw(1), 2);
     t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);

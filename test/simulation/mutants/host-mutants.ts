@@ -69,7 +69,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/sequence/state/series.js",
-        find: 'invariant(range.first > series.guard, "a draw must be above every number already drawn in its epoch");',
+        find: 'invariant(range.first > series.guard, "a new number must be higher than all earlier numbers in its epoch");',
         replace: "",
       },
     ],

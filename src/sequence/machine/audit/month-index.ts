@@ -180,7 +180,10 @@ function extendRun(
   [draw = {}, ...rest]: readonly ExportedRecord[],
 ): readonly ExportedRecord[] {
   const [start, end] = [before.at(-1) ?? {}, draw].map((record) => readRanges(record).at(-1));
-  invariant(start !== undefined && end !== undefined, "a run of draws must have a first and a last number");
+  invariant(
+    start !== undefined && end !== undefined,
+    "a range of consecutive draws must have a first and a last number",
+  );
   return [{ ...draw, ranges: [{ first_counter: start.last + start.step, last_counter: end.last }] }, ...rest];
 }
 

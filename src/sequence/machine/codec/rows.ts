@@ -205,7 +205,7 @@ export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
   let total = 0;
   for (const [index, bucket] of hours.entries()) {
     const count = counts[index];
-    invariant(count !== undefined, "stored key usage must have a count for every hour");
+    invariant(count !== undefined, "stored API key usage must have a count for every hour");
     buckets.set(bucket, count);
     total += count;
   }

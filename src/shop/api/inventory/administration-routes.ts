@@ -102,14 +102,14 @@ export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[]
     defineEndpoint({
       ...administration,
       route: "GET /v1/admin/allotments",
-      summary: "List the stock that is set aside for stores",
+      summary: "List the stock allocated to stores",
       query: shareQuery,
       handler: async ({ query }) => ({ allotments: await stock.shares(query.storeId ?? "") }),
     }),
     defineEndpoint({
       ...administration,
       route: "PUT /v1/admin/allotments/set",
-      summary: "Set stock aside for stores",
+      summary: "Allocate stock to stores",
       description: "A store can keep selling its allocated stock while it is offline. This request is idempotent.",
       body: allotmentsBody,
       responses: RESPONSES.administration,

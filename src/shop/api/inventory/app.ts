@@ -63,7 +63,7 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
   await describe(app, {
     version: options.version,
     title: "Folio: stock",
-    description: "Products with a quantity, a price and a version, and an event for every change.",
+    description: "Tracks each product's quantity, price and version, and publishes an event for every change.",
     hasKeys: true,
   });
   app.get("/health", { schema: { summary: "Health check" } }, async (_request, reply) =>

@@ -92,7 +92,7 @@ const older: OlderService = {
   instead: {
     delta: "to change a quantity by a delta, use POST /v1/inventory/updates",
     setAside: "to set a store's allocated stock, use PUT /v1/admin/allotments/set",
-    productId: "put it in a list item or, to read one product, in the path after /inventory/",
+    productId: "put it in a list item. To read one product, put it in the path after /inventory/",
   },
 };
 

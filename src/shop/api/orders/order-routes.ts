@@ -189,7 +189,7 @@ function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpo
       route: "DELETE /orders/:id",
       access: "drawer",
       config: { tokenRoles: ["admin"] },
-      summary: "Delete an order. Its invoice number stays in use; cancel it first to restock its items",
+      summary: "Delete an order without voiding its invoice number. To restock its items, cancel the order first",
       responses: RESPONSES.message,
       handler: async (request) => {
         const id = Number(request.params.id);

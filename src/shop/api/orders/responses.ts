@@ -13,7 +13,7 @@ const order = {
   product_id: Type.String(),
   quantity: Type.Integer(),
   total_price: Type.Number(),
-  invoice_number: Type.String({ description: "Void once the order is cancelled" }),
+  invoice_number: Type.String({ description: "The invoice number, which is voided if the order is cancelled" }),
   cancellation: Type.Optional(Type.Object({ reason: Type.String(), number_gone: Type.Boolean() })),
 };
 const note = { id: Type.Integer(), number: Type.String() };
@@ -40,7 +40,10 @@ const cart = {
 const document = Type.Object({
   number: Type.String(),
   issued_at: timeField(),
-  date: Type.String({ format: "date", description: "In the time zone of its sequence" }),
+  date: Type.String({
+    format: "date",
+    description: "The document date, in the time zone of the sequence that numbered it",
+  }),
   order_id: Type.Integer(),
   seller: Type.String(),
   customer: Type.Union([Type.Object({ name: Type.String(), email: Type.String() }), Type.Null()]),
@@ -70,7 +73,7 @@ const TYPES = { text: Type.String, count: Type.Integer, amount: Type.Number };
 const product = Type.Object({
   ...byName(({ kind, purpose }) => TYPES[kind]({ description: purpose })),
   updated_at: timeField(),
-  version: Type.Integer({ description: "Increases by 1 with each change" }),
+  version: Type.Integer({ description: "A number that increases by 1 with each change" }),
   set_aside: Type.Integer({ description: "The quantity allotted to stores, which is not included in `available`" }),
 });
 const productResult = Type.Object({

@@ -72,9 +72,7 @@ const historyQuery = Type.Object({
   to: instant("only changes before this time"),
   page_size: pageQuery.page_size,
   cursor: Type.Optional(integerParameter("meta.next_cursor from a previous response")),
-  after: Type.Optional(
-    integerParameter("the id of a change; returns the changes after it, oldest first, instead of a page"),
-  ),
+  after: Type.Optional(integerParameter("the id of a change; only later changes are returned, oldest first")),
   wait_seconds: Type.Optional(
     integerParameter(`0 to ${WAIT_SECONDS_MAX}: how long to wait for a change, when after is set`),
   ),
@@ -100,7 +98,7 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
         const unread = query.after === undefined ? ["wait_seconds"] : ["from", "to", "cursor"];
         const lost = unread.find((name) => name in query);
         if (lost !== undefined)
-          throw invalidField(lost, "omitted: send either after and wait_seconds, or from, to and cursor");
+          throw invalidField(lost, "omitted: send either after (with wait_seconds) or a range (from, to and cursor)");
         if (query.after !== undefined) {
           const waitMs = Math.min(Number(query.wait_seconds ?? 0), WAIT_SECONDS_MAX) * 1000;
           // Extends the socket's idle timeout for the long poll.

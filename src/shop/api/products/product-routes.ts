@@ -69,7 +69,7 @@ const listedProduct = withUnknownFields(
     set_aside: Type.Optional(
       described(
         Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
-        "a non-negative integer: for a new product, this is added to available",
+        "a non-negative integer; for a new product, it is added to the available quantity",
       ),
     ),
   }),

@@ -74,7 +74,7 @@ async function document(app: RestApp, version: string): Promise<void> {
   await describe(app, {
     version,
     title: "Folio: a store",
-    description: "One store's copy of the stock, and its sales. Both keep working while the store is offline.",
+    description: "Read a store's local copy of the inventory and record sales, even while the store is offline.",
     hasKeys: true,
   });
 }

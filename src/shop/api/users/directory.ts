@@ -20,7 +20,7 @@ export function startUserChecks(app: RestApp, { orders, directory, logger }: Tas
   app.addHook("preClose", async () => directory.close());
   runPeriodically(app, {
     work: () => checkUsers(orders, directory),
-    failure: "failed to verify the users of unchecked orders",
+    failure: "failed to verify the users of orders that were accepted without a user check",
     logger,
   });
 }

@@ -270,7 +270,10 @@ async function buy(
         text: `Bought${attempt === 1 ? "" : ` at attempt ${attempt}`}; ${newQuantity} left.`,
       });
     if (errorType === "version_conflict" && newVersion !== undefined) {
-      report({ state: "under way", text: `Another buyer was faster: ${newQuantity} left. Trying again (${attempt}).` });
+      report({
+        state: "under way",
+        text: `Another customer bought some first: ${newQuantity} left. Trying again (${attempt}).`,
+      });
       sale = { ...sale, version: newVersion, idempotencyKey: randomHex(16) };
     } else if (errorType === "timeout" || errorType === "internal_error" || errorType === undefined) {
       report({ state: "under way", text: `No response yet. Trying again (${attempt}).` });

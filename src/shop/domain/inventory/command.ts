@@ -104,7 +104,7 @@ export function prepareCommand(state: StockState, command: StockCommand, context
     return { ...decision, outcome: { ...decision.outcome, detail } };
   });
   const decisive = decisions.find(({ verdict }) => verdict !== "acts") ?? decisions[0];
-  invariant(decisive !== undefined, "a transaction part must have at least one change");
+  invariant(decisive !== undefined, "the inventory part of a transaction must have at least one change");
   return decisive;
 }
 
@@ -140,11 +140,11 @@ function atomicChanges(command: StockCommand): readonly ChangeRequest[] {
   const products = new Set(changes.map(({ change }) => change.productId));
   invariant(
     isOrder || changes.length === 1,
-    "a transaction part must have exactly one change, unless it is for an order",
+    "the inventory part of a transaction must have exactly one change, unless it is for an order",
   );
   invariant(
     products.size === changes.length && changes.length > 0,
-    "a transaction part must change each product exactly once",
+    "the inventory part of a transaction must change each product exactly once",
   );
   return changes;
 }
