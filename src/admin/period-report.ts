@@ -47,7 +47,7 @@ export function closingWarnings(report: PeriodReport, isHard: boolean): readonly
     ...(reserved === 0
       ? []
       : [
-          `${reserved === 1 ? "1 number is" : `${reserved} numbers are`} still reserved, and can be confirmed or released after the close.`,
+          `${reserved === 1 ? "1 number is" : `${reserved} numbers are`} still reserved, and can be confirmed or released after the period is closed.`,
         ]),
     ...(openMonth === null ? [] : [`${periodName(openMonth)} is still open.`]),
   ];

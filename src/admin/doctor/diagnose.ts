@@ -75,11 +75,11 @@ const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over th
 const UNREACHABLE_REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/returned HTTP 401/, "set FOLIO_API_KEY"],
   [/certificate has expired/, RENEW_CERTIFICATE],
-  [/certificate is not yet valid/, "correct the clocks of this machine and the node"],
+  [/certificate is not yet valid/, "correct the system clock on both this machine and the node"],
   [/self-signed certificate|unable to (get|verify)/, "pass the CA certificate (ca.crt from folio certs) with --ca"],
   [
     /does not match certificate/,
-    "use a host name from the node's certificate, or run folio certs again with this address added",
+    "use a host name from the node's certificate, or add this address to the certificate by running folio certs again",
   ],
   [/returned HTTP 400/, "use https:// instead of http://, and pass the CA certificate with --ca"],
   [/wrong version number|packet length too long/, "use http:// instead of https://"],
@@ -134,7 +134,7 @@ function checkMember(node: Member): readonly Finding[] {
   const id = node.id;
   const about = `node ${id} (${node.address})`;
   if (!node.reachable) {
-    const remedy = `start it; if it is permanently lost, run folio members remove ${id} and add a new node`;
+    const remedy = `start the node; if it is permanently lost, run folio members remove ${id} and add a new node`;
     return [{ about, problem: "is unreachable from the other nodes", remedy, alert: "FolioNodeDown" }];
   }
   const lag = node.lag ?? 0;
@@ -154,7 +154,7 @@ function checkVoters(nodes: readonly Member[]): readonly Finding[] {
     remedy: "run each voter on its own machine",
   };
   const mayFail =
-    count <= 2 ? "no node failure can be tolerated" : `fault tolerance is no better than with ${count - 1}`;
+    count <= 2 ? "no node failure can be tolerated" : `fault tolerance is no better than with ${count - 1} voters`;
   const voterCount = {
     about: CLUSTER,
     problem: `with ${count} voter${count === 1 ? "" : "s"}, ${mayFail}`,
@@ -175,7 +175,7 @@ function checkVersions(cluster: Cluster): readonly Finding[] {
 function checkIdempotencyKeys({ metrics }: NodeReport): readonly Finding[] {
   const [count = 0, max = 0] = [maxSample(metrics, "idempotency_keys"), maxSample(metrics, "idempotency_keys_max")];
   if (count <= KEYS_USED_MAX * max) return [];
-  const remedy = "send a document_ref instead of a key, and reuse one client per process";
+  const remedy = "send a document_ref instead of an idempotency key, and reuse one client per process";
   return [
     { about: CLUSTER, problem: `${count} of ${max} idempotency keys are in use`, remedy, alert: "FolioKeysRunOut" },
   ];
@@ -188,7 +188,7 @@ function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Fin
       about: CLUSTER,
       problem: `entry ${labels["message_id"]} (${labels["command"]}) triggered a bug in Folio and had no effect`,
       remedy:
-        "report the bug with a node's log line for that entry; folio audit --kind commandFailed lists all such entries",
+        "report the bug, and include a node's log line for that entry; folio audit --kind commandFailed lists all such entries",
       alert: "FolioCommandFailed",
     }));
 }
@@ -278,7 +278,7 @@ function checkMetrics(report: FullReport): readonly Finding[] {
   if (metricsErrorStatus !== undefined) {
     const remedy =
       metricsErrorStatus === 401
-        ? "pass one of its MONITORING_KEYS with --monitoring-key"
+        ? "pass one of the node's MONITORING_KEYS with --monitoring-key"
         : "check whether a proxy blocks /metrics, and pass the node's own address with --server";
     return [{ about, problem: `could not read its metrics: HTTP ${metricsErrorStatus}`, remedy }];
   }

@@ -100,7 +100,7 @@ function exportedNumbers(
   listed: ListedNumber,
   { prefix, ranges, period, time, step = definition.step }: ExportedRow,
 ): readonly Found[] | string {
-  if (!Number.isSafeInteger(step) || step < 1) return `its step is ${step}; expected a whole number from 1`;
+  if (!Number.isSafeInteger(step) || step < 1) return `its step is ${step}; expected a whole number of at least 1`;
   if (listed.text === "" && prefix !== "" && prefix !== definition.prefix)
     return `the row belongs to sequence ${prefix}`;
   const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);

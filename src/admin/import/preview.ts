@@ -130,7 +130,7 @@ export function dateAdvice(prefix: string, findings: readonly Finding[], isImpor
     ...commands,
     ...(wrong.length > SHOWN_MAX ? [`  … and ${wrong.length - SHOWN_MAX} more`] : []),
     ...(isImportable && isComplete
-      ? ["Importing the list (`folio import` with --write) corrects them all at once."]
+      ? ["To correct them all at once, import the list (`folio import` with --write)."]
       : []),
   ];
 }
@@ -168,7 +168,7 @@ function fileLines(list: NumberList): readonly string[] {
     roleLine(list, "date", "dates"),
     dateFault !== undefined && `dates are ignored: ${dateFault}`,
     roleLine(list, "document", "documents"),
-    list.needsSeries ? roleLine(list, "series", "series") : "series: included in each full number",
+    list.needsSeries ? roleLine(list, "series", "series") : "series: read from each full number",
     ...scopes.map((role) => `${role}s: column ${columns[role]}`),
     read.length > 0 && `sheets: ${read.join(", ")}`,
     unread.length > 0 && `ignored sheets: ${unread.join(", ")}; select sheets with --sheet`,

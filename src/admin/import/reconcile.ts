@@ -48,7 +48,7 @@ export interface Ended {
 export const FINDING_TEXTS = {
   absent: "missing from the list",
   unknown: "never issued",
-  ended: "released or void, but in the list",
+  ended: "released or void in Folio, but present in the list",
   twice: "listed for several documents",
   document: "issued for a different document",
   void: "void in the list, but not in Folio",

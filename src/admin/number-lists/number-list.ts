@@ -206,7 +206,7 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
     if (isNeeded || options.isChronological || !(error instanceof ListError)) throw error;
     if (options.isComparison) return { dateFault: error.message };
     if (error instanceof ListQuestion) throw error;
-    throw new ListQuestion(`${error.message}; --no-dates imports the numbers without dates`, {
+    throw new ListQuestion(`${error.message}; pass --no-dates to import the numbers without dates`, {
       text: `The dates can't be read: ${error.message}`,
       choices: [{ label: "Ignore the dates", answer: { dates: false } }],
     });

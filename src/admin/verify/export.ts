@@ -123,7 +123,11 @@ export class ExportCheck {
   /** Reads a record from before the chain. All of those must precede the chain's first record. */
   #readEarlier(record: ExportedRecord, text: string): void {
     if (this.#next !== undefined || this.#entry.length > 0) {
-      this.#fault("inserted", this.#line, "this record has no hash link, although the chain had already started");
+      this.#fault(
+        "inserted",
+        this.#line,
+        "this record has no hash link, although earlier records are part of the hash chain",
+      );
       return;
     }
     this.#followEarlier(record);

@@ -82,14 +82,15 @@ export function auditCommand(): Command {
   const command = new Command("audit")
     .description("show the audit trail of one or all sequences, oldest first")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
-    .option("--limit <count>", "records per page, 1 to 1000; default: 100, or all for csv", pageLimit)
-    .option("--after <message-id>", "start after this record (`next` from the previous page)")
+    .option("--limit <count>", "records per page, 1 to 1000; default: 100, or all records for CSV output", pageLimit)
+    .option("--after <message-id>", "start after this record (the `next` value from the previous page)")
     .option("--newest-first", "newest records first")
     .option("--all", "fetch all pages")
     .addOption(
-      new Option("--kind <kind>", "filter by kind; `cluster` selects key, membership and clock changes").choices(
-        AUDIT_CHOICES,
-      ),
+      new Option(
+        "--kind <kind>",
+        "filter by kind; `cluster` selects changes to API keys, membership and the cluster clock",
+      ).choices(AUDIT_CHOICES),
     )
     .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
     .option("--to <time>", "end date (inclusive) or time (exclusive)", until)

@@ -61,7 +61,7 @@ export function closeCommand(): Command {
   )
     .option("--reason <text>", "the reason to record in the audit trail", "period-end closing")
     .option("--generated-by <text>", "your name, for the report and the audit trail")
-    .option("--hard", "close the period permanently, up to today; its numbers can never change")
+    .option("--hard", "close the period permanently, up to and including today, so that its numbers can never change")
     .option("--folder <folder>", "where to save the report and the auditor's file", ".")
     .option("-y, --yes", "skip the confirmation prompt");
   return addServerOptions(addDryRun(command), [

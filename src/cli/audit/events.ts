@@ -35,12 +35,13 @@ export function eventsCommand(): Command {
   const command = new Command("events")
     .description("print events, one per line; --follow streams new ones")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
-    .option("--after <message-id>", "start after this event, or `latest` for new events only")
+    .option("--after <message-id>", "start after this event; pass `latest` to get only new events")
     .option("-f, --follow", "wait for new events")
     .addOption(
-      new Option("--kind <kind>", "filter by kind; `cluster` selects key, membership and clock changes").choices(
-        AUDIT_CHOICES,
-      ),
+      new Option(
+        "--kind <kind>",
+        "filter by kind; `cluster` selects changes to API keys, membership and the cluster clock",
+      ).choices(AUDIT_CHOICES),
     )
     .option("--site <text>", "filter by site")
     .option("--document-ref <text>", "filter by document");

@@ -27,7 +27,7 @@ interface ExportOptions extends ManyOptions {
 
 export function exportCommand(): Command {
   const command = new Command("export")
-    .description("export all records of a sequence, for `folio verify` or as a table")
+    .description("export all records of a sequence, either for `folio verify` or as a spreadsheet")
     .argument("<prefix>", PATTERN_HELP)
     .argument("[file]", "the output file, or a folder if the prefix is a pattern; default: standard output")
     .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", from)
@@ -39,7 +39,7 @@ export function exportCommand(): Command {
     )
     .option(
       "--document-period <period>",
-      "only numbers of documents dated in this period, regardless of when they were drawn",
+      "only include numbers for documents dated in this period, regardless of when they were drawn",
       period,
     )
     .addOption(
@@ -65,7 +65,7 @@ export function exportCommand(): Command {
     }
     await save(prefix, path, { ...options, format });
     if (format !== "ndjson") {
-      const hint = `\`folio verify\` only checks NDJSON: folio export ${prefix} ${fileStem(prefix)}.ndjson`;
+      const hint = `\`folio verify\` only accepts NDJSON. To export in that format, run: folio export ${prefix} ${fileStem(prefix)}.ndjson`;
       process.stderr.write(`${escapeInvisible(path)} is a spreadsheet export. ${hint}\n`);
     }
   });
@@ -135,7 +135,7 @@ export function summaryCommand(): Command {
     .argument("<prefix>", "the sequence")
     .option(
       "--period <period>",
-      "only documents dated in this year, quarter, month, week or day, such as 2026-11",
+      "only include documents dated in this year, quarter, month, week or day, such as 2026-11",
       period,
     );
   return addServerOptions(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
@@ -173,8 +173,12 @@ export function checkpointsCommand(): Command {
   const command = new Command("checkpoints")
     .description("print signed checkpoints; store them outside the cluster for later use with `folio verify`")
     .argument("[prefix]", "the sequence; default: all")
-    .option("--limit <count>", "sequences per page, 1 to 1000; default: 100, or all for csv", pageLimit)
-    .option("--after <prefix>", "start after this sequence (`next` from the previous page)");
+    .option(
+      "--limit <count>",
+      "sequences per page, 1 to 1000; default: 100, or all sequences for CSV output",
+      pageLimit,
+    )
+    .option("--after <prefix>", "start after this sequence (the `next` value from the previous page)");
   return addServerOptions(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
     async (prefix: string | undefined, options: CheckpointsOptions) => {
       const client = connect(options);

@@ -15,13 +15,13 @@ interface PageOptions extends ConnectionOptions {
 
 function addPageOptions(command: Command, what: string): Command {
   return command
-    .option("--limit <count>", `${what} per page, 1 to 1000; default: 100, or all for csv`, pageLimit)
-    .option("--after <cursor>", "start after this cursor (`next` from the previous page)");
+    .option("--limit <count>", `${what} per page, 1 to 1000; default: 100, or no limit for CSV output`, pageLimit)
+    .option("--after <cursor>", "start after this cursor (the `next` value from the previous page)");
 }
 
 export function gapsCommand(): Command {
   const command = addPageOptions(new Command("gaps"), "gaps")
-    .description("show gaps: who caused them, when and why")
+    .description("list gaps in the numbering, with who caused each one, when and why")
     .argument("<prefix>", "the sequence")
     .addOption(new Option("--state <state>", "filter by state").choices(["reserved", "released", "void", "skipped"]));
   return addServerOptions(command, ["folio gaps INV", "folio gaps INV --state void -o json"]).action(
@@ -69,7 +69,7 @@ export function unconfirmedCommand(): Command {
     .argument("<prefix>", "the sequence")
     .requiredOption(
       "--before <time>",
-      "only numbers drawn before this time (RFC 3339), or older than a duration such as 30m, 24h or 7d",
+      "only show numbers drawn before this time (RFC 3339), or older than a duration such as 30m, 24h or 7d",
       timeOrAge,
     )
     .option(

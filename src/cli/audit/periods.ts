@@ -46,7 +46,7 @@ const CLOSINGS: Listing = {
 function closeCommand(): Command {
   const command = periodCommand("close")
     .description("close a period so that only administrators can draw numbers for it (operators)")
-    .option("--hard", "close the period permanently, up to and including today; later days can be reopened");
+    .option("--hard", "close the period permanently; only days after today can still be reopened");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026 --hard --reason 'audited'",

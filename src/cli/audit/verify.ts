@@ -30,7 +30,12 @@ export function verifyCommand(): Command {
       "<file>",
       "a file from `folio close`, an NDJSON export or a backup; - reads an export from standard input",
     )
-    .option("--checkpoint <file>", "the saved output of `folio checkpoints`, or a report; may be repeated", collect, [])
+    .option(
+      "--checkpoint <file>",
+      "a file with the saved output of `folio checkpoints`, or a period report; may be repeated",
+      collect,
+      [],
+    )
     .option("--part", "accept a partial export (made with --from or --period)")
     .option("--key <public-key>", "only accept checkpoints signed with this key");
   return addOutputOption(command)
@@ -87,7 +92,7 @@ function verifyFile(
     const advice = `folio export ${body["prefix"]} | folio verify - --checkpoint ${path}`;
     throw new CommandFailure(
       exitCode.usage,
-      `${path} is a report without its records. Check it with an export: ${advice}`,
+      `${path} is a report that doesn't include its records. To verify it against an export, run: ${advice}`,
     );
   }
   const report = verifyAuditorFile(text, body, { others, trustedKey: options.key });
@@ -118,7 +123,8 @@ async function verifyExport(
   }
   const found = chain.end();
   if (found.prefix === "") {
-    const hint = "Only NDJSON exports can be verified, not CSV or xlsx: folio export PREFIX FILE.ndjson";
+    const hint =
+      "Only NDJSON exports can be verified, not CSV or xlsx. To create one, run: folio export PREFIX FILE.ndjson";
     throw new CommandFailure(exitCode.usage, `${path} contains no exported records. ${hint}`);
   }
   const relevant = reports.filter(({ own }) => own.prefix === found.prefix);
@@ -148,7 +154,7 @@ function confirmation(saved: SavedReport): readonly string[] {
 /** undefined if the file isn't a report. */
 async function readReport(path: string): Promise<{ text: string; body: SavedReport } | undefined> {
   const text = await readFile(path, "utf8").catch((error: unknown) => {
-    const advice = `is too large to read at once. Verify an export, with the report as its --checkpoint`;
+    const advice = `is too large to read at once. Verify an export instead, and pass the report as --checkpoint`;
     const isTooLarge = error instanceof RangeError || Object(error).code === "ERR_STRING_TOO_LONG";
     throw isTooLarge
       ? new CommandFailure(exitCode.usage, `${path} ${advice}`)

@@ -30,12 +30,12 @@ export function backupCommand(): Command {
     .description("back up a running cluster to a file (administrators)")
     .argument(
       "<file>",
-      "the file to create; it only appears once the backup is complete and verified. " +
-        "With --every or --keep, a folder for timestamped backups",
+      "the backup file to create, which only appears once it is complete and verified. " +
+        "With --every or --keep, pass a folder for timestamped backups instead",
     )
     .option("--force", "replace an existing file")
     .option("--every <period>", "keep running and take a backup at this interval, such as 30m, 24h or 7d", period)
-    .option("--keep <count>", "keep only this many of this cluster's backups in the folder", count);
+    .option("--keep <count>", "how many of this cluster's backups to keep in the folder", count);
   return addServerOptions(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio backup folio-$(date +%F).backup',
     "folio backup /backups/folio.backup --force --server 10.0.0.2:8080",

@@ -105,7 +105,7 @@ export function nextSteps(at: {
   const named = peers.map((peer) => `${peer.id}=${peer.address}`).join(",");
   const instead = others.length > 0 ? "the new members instead of the old" : "all of them";
   return `
-Start the node (with its HOST, PORT, GRPC_PORT and keys as before):
+Start the node (with the same HOST, PORT, GRPC_PORT and keys as before):
   NODE_ID=${nodeId} PEERS=${named} ADVERTISE_ADDRESS=${host} PEER_PORT=${port} DATA_DIR=${dataDir} folio node
 
 It starts as a single-node cluster. Add more nodes, each with its own id and an empty folder. They become voters automatically:

@@ -34,8 +34,8 @@ interface RecoverOptions {
 export function recoverCommand(): Command {
   const command = new Command("recover")
     .description("rebuild the cluster from one surviving node after permanently losing the majority")
-    .requiredOption("--new-cluster", "required: confirms that data held only by the lost nodes is discarded")
-    .requiredOption("--data-dir <folder>", "the surviving node's folder; the node must be stopped")
+    .requiredOption("--new-cluster", "confirm that any data held only by the lost nodes will be discarded (required)")
+    .requiredOption("--data-dir <folder>", "the surviving node's data folder; the node must be stopped")
     .requiredOption("--node-id <id>", "the surviving node's id", nodeId)
     .option("--address <host:port>", "the node's peer address, if it has changed", peerAddress)
     .addOption(

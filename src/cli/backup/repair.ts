@@ -31,15 +31,20 @@ export function repairCommand(): Command {
     .description("replace a node's damaged or lost data")
     .requiredOption(
       "--rejoin",
-      "required: removes the node from the cluster and moves its data aside so that it can rejoin",
+      "remove the node from the cluster and move its data aside so that it can rejoin (required)",
     )
-    .requiredOption("--data-dir <folder>", "the node's folder; the node must be stopped")
+    .requiredOption("--data-dir <folder>", "the node's data folder; the node must be stopped")
     .requiredOption("--node-id <id>", "the node's id", nodeId)
-    .requiredOption("--join <addresses>", "peer addresses of other members, host:port, comma-separated", addresses)
+    .requiredOption(
+      "--join <addresses>",
+      "the peer addresses of other members, as a comma-separated list of host:port",
+      addresses,
+    )
     .addOption(
-      new Option("--peer-tls-dir <folder>", "the folder of the node's certificate, if the nodes use TLS").env(
-        "PEER_TLS_DIR",
-      ),
+      new Option(
+        "--peer-tls-dir <folder>",
+        "the folder that contains the node's certificate, if the nodes use TLS",
+      ).env("PEER_TLS_DIR"),
     )
     .option("--deadline <ms>", "how long to wait for the cluster to remove the node", milliseconds, DEADLINE_MS);
   return addOutputOption(command)
@@ -54,7 +59,7 @@ export function repairCommand(): Command {
 }
 
 const HELP = `
-A majority of all voters must be up without this node, because the cluster removes it. Nothing is deleted. If the command is
+To remove the node, the cluster needs a majority of all voters to be up, not counting this one. Nothing is deleted. If the command is
 interrupted, run it again. Without a majority, recover from a surviving node (folio recover --new-cluster) or a backup (folio restore).
 A single-node cluster can only be restored from a backup.
 
@@ -142,7 +147,9 @@ function writeReport({ report, former }: Repair, { nodeId, join, dataDir }: Repa
 /** Explains how to start a repaired node so that it gets its former role back. */
 export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isAssigned }: FormerMember): string {
   const isLearner = member?.kind === "learner";
-  const asBefore = isLearner ? "its HOST, ports, keys and LEAVE" : "JOIN instead of PEERS, its HOST, ports and keys";
+  const asBefore = isLearner
+    ? "the same HOST, ports, keys and LEAVE as before"
+    : "the same HOST, ports and keys as before, but JOIN instead of PEERS";
   const assigned = isAssigned ? ", under an id that the cluster assigns" : "";
   const variables = [
     `NODE_ID=${isAssigned ? "auto" : nodeId}`,
@@ -151,7 +158,7 @@ export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isA
     `DATA_DIR=${dataDir}`,
   ];
   const steps = `
-Start the node (with ${asBefore} as before); ${describeRole(member?.kind)}${assigned}:
+Start the node (with ${asBefore}); ${describeRole(member?.kind)}${assigned}:
   ${variables.join(" ")} folio node`;
   // Only initial members have PEERS, and they are voters with fixed ids.
   return isLearner || isAssigned

@@ -57,13 +57,13 @@ export function restoreCommand(): Command {
       "<source>",
       "an archive (BACKUP_TO), a file from folio backup, or a folder of backups (the newest is used)",
     )
-    .option(NODE_FLAGS.dataDir, "the new node's folder; it must be empty or not exist, unless you add --replace")
+    .option(NODE_FLAGS.dataDir, "the new node's data folder; it must be empty or not exist, unless you add --replace")
     .option(NODE_FLAGS.nodeId, "the new node's id", nodeId)
     .option(NODE_FLAGS.address, "the address that other nodes use to reach the new node's peer port", peerAddress)
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips: more than were drawn since the backup, or auto for the suggested value " +
+        "how many numbers each counter skips; pass more than were drawn since the backup, or auto to use the suggested value " +
           "(required for an archive; defaults to 0 for a file)",
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
@@ -71,15 +71,15 @@ export function restoreCommand(): Command {
     .option("--cluster <id>", "the cluster to restore, if the archive has several")
     .option(
       "--replace [folders...]",
-      "move existing data aside, both in --data-dir and in any other node folders listed here",
+      "move aside any existing data in --data-dir and in the other node folders passed to this option",
     )
     .option(
       "--compare-with <folders...>",
-      "data folders of stopped nodes to check; fails if they contain numbers that would be issued again",
+      "data folders of stopped nodes to check; the restore fails if it would reissue numbers found in them",
     )
     .option("--keep-keys", "keep the backup's API keys; by default they are revoked")
     .option("--no-next-steps", "don't print instructions for starting the node")
-    .option("--dry-run", "only verify the source and describe it");
+    .option("--dry-run", "verify and describe the source without restoring it");
   return addOutputOption(command)
     .addHelpText("after", HELP)
     .action(async (text: string, options: RestoreOptions) => {
@@ -261,8 +261,8 @@ function writeResult({ file, report, moved }: Restored, { archive }: Source, nod
 }
 
 function keysAdvice(names: readonly string[]): string {
-  return `The API keys of ${names.join(", ")} were revoked, since any that were revoked after the backup was taken would work again.
-To regain access, start the node with ADMIN_API_KEYS=KEY, a key of your choice. Then give each caller a new key:
+  return `The API keys of ${names.join(", ")} were revoked. Otherwise, the restore could reactivate keys that you revoked after taking the backup.
+To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=KEY. Then give each caller a new key:
   folio keys rotate ${names[0]} --api-key KEY`;
 }
 

@@ -43,7 +43,7 @@ export function addServerOptions(command: Command, examples: readonly string[], 
     .addOption(
       new Option(
         "--deadline <ms>",
-        `the timeout, including retries; default: ${defaultRetryLimits.deadlineMs}, but fails at once if no node is reachable`,
+        `the total timeout, including retries; by default ${defaultRetryLimits.deadlineMs}, and the command fails immediately if no node is reachable`,
       ).argParser(milliseconds),
     );
   return addOutputOption(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
@@ -101,7 +101,7 @@ function readCertificate(path: string): string {
 /** The value that makes the command prompt for the key, or read it from stdin: `--api-key - < key.txt`. */
 const FROM_STDIN = "-";
 const HELP =
-  "sent as X-API-Key; other users can see command-line options, so prefer FOLIO_API_KEY, or pass - to be prompted";
+  "the API key, sent as X-API-Key. Other users can see command-line options, so prefer FOLIO_API_KEY, or pass - to be prompted";
 
 /** Adds --api-key. @param preset the default key */
 export function addKeyOption(command: Command, preset?: string): Command {

@@ -48,7 +48,7 @@ export const PATTERN_HELP =
   "the sequence, or a pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant";
 
 export function addDryRun(command: Command): Command {
-  return command.option("--dry-run", "with a pattern: only show what would happen");
+  return command.option("--dry-run", "show what would happen without changing anything (requires a pattern)");
 }
 
 /** @throws CommandFailure for --dry-run without a pattern, which would otherwise make the change */

@@ -23,7 +23,7 @@ export function certsCommand(): Command {
   return new Command("certs")
     .description("create or renew the certificates of a cluster's nodes")
     .argument("<folder>", "where to write ca.crt, ca.key and a folder for each node")
-    .option("--peers <list>", "the nodes, as in PEERS: id=host:port, comma-separated", LOCAL)
+    .option("--peers <list>", "the nodes, as a comma-separated list of id=host:port (the same format as PEERS)", LOCAL)
     .option("--hosts <list>", "additional host names and addresses that clients connect to, comma-separated", "")
     .option("--joiners", "also create a shared certificate for nodes with NODE_ID=auto")
     .option("--days <count>", "how long the nodes' certificates are valid", days, 365)

@@ -69,9 +69,12 @@ function addPermissionOptions(command: Command): Command {
     .addOption(new Option("--role <role>", "the client's role").choices(ROLES))
     .option(
       "--prefixes <list>",
-      "the sequences that the client can access, comma-separated, such as INV or 'acme:*'; empty for all",
+      "the sequences that the client can access, comma-separated, such as INV or 'acme:*'; leave empty for no restriction",
     )
-    .option("--sites <list>", "the sites whose numbers the client can draw or change, comma-separated; empty for all")
+    .option(
+      "--sites <list>",
+      "the sites whose numbers the client can draw or change, comma-separated; leave empty for no restriction",
+    )
     .option(
       "--calls-per-minute <count>",
       "the client's rate limit on each node; 0 for no client-specific limit",
@@ -83,7 +86,7 @@ function addPermissionOptions(command: Command): Command {
 function createCommand(commandName: string): Command {
   const command = addPermissionOptions(
     new Command(commandName)
-      .description("create a client's first key and show it once")
+      .description("create a client's first API key; the key is shown only once")
       .argument("<name>", "the client's name in the audit trail"),
   );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys create erp --role drawer --prefixes INV,CN"])
@@ -102,7 +105,7 @@ function createCommand(commandName: string): Command {
 
 function rotateCommand(): Command {
   const command = new Command("rotate")
-    .description("create a new key for a client and show it once; older keys stay valid during the overlap")
+    .description("create a new API key for a client (shown only once); older keys stay valid for the --overlap period")
     .argument("<name>", "the client")
     .option("--overlap <hours>", "how long older keys stay valid; 0 expires them immediately", overlapHours, 24);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(

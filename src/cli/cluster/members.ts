@@ -87,7 +87,7 @@ function addCommand(): Command {
   const command = new Command("add")
     .description(
       "add a node that was started with PEERS, as a learner (a node started with JOIN joins automatically). " +
-        "Waits up to a minute, or --deadline, for a node that is still starting",
+        "If the node is still starting, waits up to a minute (or --deadline)",
     )
     .argument("<id>", "the node's NODE_ID", nodeId)
     .argument("<address>", "the node's peer address, as host:port")
@@ -133,7 +133,7 @@ function dismissCommand(): Command {
       "resume issuing numbers after this cluster stopped because it detected an older cluster at the same addresses. " +
         "Use this only if the older cluster's numbers don't matter, because they may be issued again",
     )
-    .argument("<cluster-id>", "the id of the cluster to dismiss, as shown by `folio doctor`");
+    .argument("<cluster-id>", "the id of the older cluster to ignore, as shown by `folio doctor`");
   const example = "FOLIO_API_KEY=admin-demo folio members dismiss 5f0c2a9e41d7483b9a6e0d1c7b38f254";
   return addServerOptions(command, [example]).action(async (clusterId: string, options: ConnectionOptions) => {
     await change(options, { method: "POST", path: "/cluster/dismiss", body: { cluster_id: clusterId } });
@@ -143,8 +143,8 @@ function dismissCommand(): Command {
 function resizeCommand(): Command {
   const command = new Command("resize")
     .description(
-      "keep the voters with the lowest ids and remove the others, or wait for more to join. " +
-        `Returns once exactly this many voters are ready, within ${WAIT_MS / 1000} s or --deadline`,
+      "resize the cluster by removing the voters with the highest ids, or by waiting for more to join. " +
+        `Returns once exactly this many voters are ready, and times out after ${WAIT_MS / 1000} s or --deadline`,
     )
     .argument("<voters>", "the number of voters", voterCount);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(

@@ -38,7 +38,7 @@ interface ImportOptions extends ConnectionOptions, ReadOptions {
 export function importCommand(): Command {
   const command = new Command("import")
     .description("import numbers from a previous system (operators); without --write, only preview the import")
-    .argument("<prefix>", "the sequence to import into; its format must match the old numbers")
+    .argument("<prefix>", "the sequence to import into; its format must match the imported numbers")
     .option("--write", "import the numbers, and correct the dates of existing ones; requires --reason")
     .option("--reason <text>", "the reason to record in the audit trail")
     .option("--client-id <text>", "the client id to record in the audit trail")
@@ -123,7 +123,7 @@ export interface Outcome {
 
 function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: number): string {
   if (counts === undefined) {
-    return "Nothing was written. Add --write to import the numbers. With an operator's key in FOLIO_API_KEY, this command also checks whether the sequence accepts them.";
+    return "Nothing was written. Add --write to import the numbers. If FOLIO_API_KEY holds an operator's key, this command also checks whether the sequence accepts them.";
   }
   const { takenOver, repeated } = counts;
   const unless = (isNone: boolean, text: string) => (isNone ? "" : text);

@@ -46,16 +46,20 @@ export function addListOptions(command: Command): Command {
   return command
     .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .argument("[files...]", "additional files, combined into one list")
-    .option("--only <column=value>", "only read these rows, such as Serie=A; repeatable", collect)
-    .option("--skip <column=value>", "skip these rows, such as Type=quote; repeatable", collect)
-    .option("--void <column=value>", "void the numbers in these rows, such as Status=cancelled; repeatable", collect)
+    .option("--only <column=value>", "only read rows that match a filter, such as Serie=A; repeatable", collect)
+    .option("--skip <column=value>", "skip rows that match a filter, such as Type=quote; repeatable", collect)
+    .option(
+      "--void <column=value>",
+      "void the numbers in rows that match a filter, such as Status=cancelled; repeatable",
+      collect,
+    )
     .addOption(
       new Option("--date-order <order>", "the order of day, month and year in dates such as 01/02/2025").choices(
         DATE_ORDERS,
       ),
     )
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
-    .option("--separator <character>", "the column separator of a text file; `tab` for a tab")
+    .option("--separator <character>", "the column separator of a text file; pass `tab` for tab-separated files")
     .option("--sheet <name>", "the sheet to read; repeatable; default: all sheets that contain the list", collect);
 }
 

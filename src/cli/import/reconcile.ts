@@ -32,7 +32,7 @@ export function reconcileCommand(): Command {
     )
     .option(
       "--period <period>",
-      "the year, quarter, month, week or day that the list covers, such as 2026-02, by document date",
+      "the year, quarter, month, week or day that the list covers, such as 2026-02; numbers are selected by document date",
       period,
     )
     .option("--no-documents", "don't compare documents")

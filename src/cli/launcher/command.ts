@@ -128,7 +128,10 @@ export function clusterCommand(): Command {
     .addOption(new Option("--port-offset <number>", "an offset to add to every port").default(0).argParser(portOffset))
     .option("--tls", "use TLS between nodes and for clients, with certificates created in --data-dir")
     .addOption(
-      new Option("--stores <count>", "also start this many stores, on the ports the old inventory system used")
+      new Option(
+        "--stores <count>",
+        "also start this many shop stores, on the ports that the old inventory system used",
+      )
         .choices(["1", "2", "3", "4"])
         .default(0, "none")
         .argParser(storeCount)

@@ -34,7 +34,7 @@ function addDrawOptions(command: Command): Command {
       "the document's date, such as 2026-12-18 or 18.12.2026; determines the period; default: today",
       day,
     )
-    .option("--document-ref <text>", "your document's id: a retry gets the same number")
+    .option("--document-ref <text>", "your document's id; a retry with the same id gets the same number")
     .option("--idempotency-key <key>", "a retry with the same key gets the same response; generated if omitted")
     .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
 }
@@ -84,7 +84,11 @@ export function batchCommand(): Command {
   const command = new Command("batch")
     .description("draw many numbers at once")
     .argument("<prefix>", "the sequence")
-    .argument("<count>", "how many numbers to draw, 1 to 1000000; above 10000, only ranges are returned", count)
+    .argument(
+      "<count>",
+      "how many numbers to draw, 1 to 1000000; batches larger than 10000 are returned as ranges",
+      count,
+    )
     .option("--contiguous", "draw one continuous range");
   return addServerOptions(addDrawOptions(command), [
     "folio batch SG 100",
@@ -148,7 +152,7 @@ export function statusCommand(): Command {
   addScopeOptions(command).addOption(
     new Option(
       "--consistency <kind>",
-      "linearizable, or local to read this node's own state, which may be stale",
+      "the read consistency: linearizable, or local (reads this node's own state, which may be stale)",
     ).choices(["linearizable", "local"]),
   );
   return addServerOptions(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(

@@ -40,11 +40,11 @@ function addAuditOptions(command: Command): Command {
 
 export function reserveCommand(): Command {
   const command = new Command("reserve")
-    .description("reserve numbers for a limited time; unless confirmed, they are released")
+    .description("reserve numbers for a limited time; they are released unless you confirm them in time")
     .argument("<prefix>", "the sequence")
     .requiredOption("--ttl <seconds>", "how long to hold the numbers (required)", seconds)
     .option("--count <count>", "how many numbers to reserve, up to 10000", count)
-    .option("--late", "get a ticket now and draw the numbers when you confirm it")
+    .option("--late", "create the reservation now, but draw its numbers only when you confirm it")
     .option(
       "--document-date <date>",
       "the document's date, such as 2026-12-18 or 18.12.2026; determines the period; default: today",
@@ -103,7 +103,7 @@ function settleCommand(
   const command = new Command(verb)
     .description(description)
     .argument(acceptsReservations ? "<prefix-or-reservation>" : "<prefix>", what)
-    .argument("[number]", "the full number, or use --counter")
+    .argument("[number]", "the full number; omit it if you pass --counter")
     .option("--counter <counter>", "the number's counter", counter)
     .option("--period <period>", "the counter's period, such as 2026 or 2026-11; default: the current one", period)
     .option("--message-id <id>", "fail unless the number still belongs to this draw");

@@ -79,7 +79,7 @@ function setCommand(): Command {
     .argument("<prefix>", PATTERN_HELP);
   for (const option of Object.values(settingOptions).flat()) command.addOption(option);
   addDryRun(command)
-    .option("-y, --yes", "with a pattern: skip the confirmation prompt")
+    .option("-y, --yes", "skip the confirmation prompt that is shown for a pattern")
     .option("--allow-overlap", "allow a format whose numbers could collide with another sequence's")
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");

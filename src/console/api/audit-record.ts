@@ -44,14 +44,15 @@ export function describeAction(record: AuditEntry): string {
     case "keyChanged":
       return `key of ${name} ${KEY_ACTIONS[action] ?? action}`;
     case "memberChanged":
-      if (action === "dismiss") return "an older cluster was dismissed, and issuing resumed";
+      if (action === "dismiss")
+        return "an older cluster was marked as obsolete, and this cluster resumed issuing numbers";
       return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
     case "commandFailed":
       return `${action} failed because of a bug and had no effect`;
     case "restoreNoted":
       return "cluster restored";
     case "skippingEnded":
-      return "new series no longer skip the restore's safety distance";
+      return "new series no longer skip numbers as a safety margin after the restore";
     case "clockSetBack":
       return "clock set back";
     default:

@@ -403,7 +403,9 @@ class Writer {
     try {
       for (const { index, journalHash } of [end, this.full.mark]) {
         if (markAt(state, index)?.journalHash === journalHash) continue;
-        throw new ArchiveDamaged(`Entry ${index} in ${target.name} was archived by a node whose results differ`);
+        throw new ArchiveDamaged(
+          `Entry ${index} in ${target.name} was archived by a node whose results differ from this node's`,
+        );
       }
       if (last !== undefined && last.mark.index > this.full.index) await readSegment(target, last);
     } catch (error) {

@@ -86,7 +86,7 @@ export class OfflineNode {
     const group = Group.encode({ session: this.#session, lowWater: first, commands: tagged }).finish();
     await this.#append({ kind: "command", payload: Batch.encode({ time, groups: [group] }).finish() });
     return tagged.map(({ request }) => {
-      invariant(this.#results.has(request), "every command of an open session must have a result");
+      invariant(this.#results.has(request), "every command submitted in an open session must return a result");
       const result = this.#results.get(request);
       this.#results.delete(request);
       if (result instanceof Error) throw result;

@@ -130,14 +130,14 @@ function planReset(
   const name = { prefix, period, scopeKey, isKnown };
   if (!isReachable) return { ...name, outcome: { kind: "unreachable" } };
   const sequence = tables.sequence(prefix);
-  invariant(sequence !== undefined, "a sequence with a definition must exist");
+  invariant(sequence !== undefined, "a sequence that has a definition must also exist in the state");
   const { definition, ledger } = sequence;
   const date =
     period === "" ? localDate(options.window.to, definition.zoneTransitions) : dayOfPeriod(period, definition);
   const scope = scopeValuesOf(definition.scope, scopeKey);
   invariant(
     date !== undefined && scope !== undefined,
-    "a series that can still be drawn from must have a date and a scope",
+    "a series that still accepts draws must have a date and a scope",
   );
   const series = tables.series(prefix, period, scopeKey);
   const floor = floorFor(ledger, series, periodStartDays(date, definition));

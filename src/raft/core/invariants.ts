@@ -68,11 +68,14 @@ function checkBasic(state: CoreState): void {
   );
   invariant(
     baseIndex <= durableIndex || pending.base !== undefined || inFlight?.movesBase === true,
-    "the log's base must be durable or part of an unfinished write",
+    "the log's base index must be durable or covered by a pending write",
   );
   invariant(log.lastTerm <= state.term, "the last entry's term must not exceed the current term");
   invariant(baseIndex <= log.configurationIndex, "the current configuration must not be older than the log's base");
-  invariant(writtenIndex + pending.entries.length === log.lastIndex, "every unwritten entry must be in the next write");
+  invariant(
+    writtenIndex + pending.entries.length === log.lastIndex,
+    "the next log write must include every unwritten entry",
+  );
   if (role.name === "leader" || role.name === "candidate") {
     invariant(state.votedFor === state.options.id, "a candidate or leader must have voted for itself");
   }
@@ -97,7 +100,7 @@ function checkDelta(state: CoreState, before: CoreCheckpoint): void {
       "only entries of the current term may be committed by counting replicas",
     );
   }
-  invariant(state.log.base.index >= before.baseIndex, "the log's base must not decrease");
+  invariant(state.log.base.index >= before.baseIndex, "the log's base index must not decrease");
   if (before.role === "leader" && state.role.name === "leader" && state.term === before.term) {
     invariant(state.log.lastIndex >= before.lastIndex, "a leader must not truncate its log (Leader Append-Only)");
   }

@@ -242,7 +242,7 @@ function sendInstallSnapshot(state: CoreState, leader: Leader, peer: NodeId, pro
   // Snapshots only hold committed entries, so a new member waits until its addition has committed.
   if (least > state.commitIndex || (progress.probeOutstanding && progress.roundSent >= leader.round)) return;
   const lastIncludedTerm = log.term(least);
-  invariant(lastIncludedTerm !== undefined, () => `entry ${least} must be in the log or be its base`);
+  invariant(lastIncludedTerm !== undefined, () => `entry ${least} must be in the log or at the log's base index`);
   state.effects.send.push({
     type: "installSnapshot",
     from: options.id,

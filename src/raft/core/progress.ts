@@ -71,7 +71,7 @@ export class Progress {
   /** Records optimistically that the entries up to `lastIndex` were sent. */
   sent(lastIndex: LogIndex): void {
     invariant(this.mode === "replicate", "entries may only be sent in replicate mode");
-    invariant(lastIndex >= this.nextIndex, "sent entries must not be below nextIndex");
+    invariant(lastIndex >= this.nextIndex, "entries sent to a follower must not start below its nextIndex");
     this.#inFlight.push(lastIndex);
     this.nextIndex = lastIndex + 1;
   }

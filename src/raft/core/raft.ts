@@ -398,7 +398,7 @@ export class RaftCore {
     this.#begin(now);
     const state = this.#state;
     const written = state.inFlight;
-    invariant(written?.ticket === ticket, "a completed write must be the one in flight");
+    invariant(written?.ticket === ticket, "a write completion must match the write that is in flight");
     state.inFlight = undefined;
     if (written.lastIndex > state.durableIndex) state.durableIndex = written.lastIndex;
     for (const message of written.after) if (isStillValid(state, message)) state.effects.send.push(message);

@@ -40,7 +40,7 @@ export function setHardState(state: CoreState, term: Term, votedFor: NodeId | un
 
 /** A higher term was seen: whatever its role, this node becomes a follower of that term (§3.3). */
 export function adoptTerm(state: CoreState, term: Term, why: string): void {
-  invariant(term > state.term, "only a higher term may be adopted");
+  invariant(term > state.term, "a node may only move to a higher term");
   const wasLeader = state.role.name === "leader";
   setHardState(state, term, undefined);
   enter(state, { name: "follower", leader: undefined }, why);

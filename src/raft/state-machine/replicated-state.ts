@@ -377,7 +377,7 @@ export class ReplicatedState {
 /** The command that starts at `place`, with the parts that are joined to it. */
 function partsAt<Part extends Pick<TaggedCommand, "joined">>(commands: readonly Part[], offset: number) {
   const first = commands[offset];
-  invariant(first !== undefined, "a command must start at the given ordinal");
+  invariant(first !== undefined, "the given ordinal must point to the start of a command");
   const parts: [Part, ...Part[]] = [first];
   for (let next = offset + 1; commands[next]?.joined === true; next++) parts.push(commands[next] as Part);
   return parts;

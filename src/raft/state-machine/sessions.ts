@@ -118,7 +118,7 @@ export class SessionTable {
     const session = this.#sessions.get(id);
     invariant(
       session !== undefined && !session.acted.has(request),
-      "a request must be admitted before it is applied, and applied only once",
+      "a request must be admitted before it is applied, and must not be applied twice",
     );
     session.acted.set(request, position);
   }

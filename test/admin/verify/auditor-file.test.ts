@@ -118,7 +118,7 @@ t.test("a report from an earlier version can still be verified against an export
   const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/admin/verify/unsealed", name));
   const text = readFileSync(String(saved), "utf8");
   t.match(await types(`verify ${exported} --checkpoint ${saved}`), { code: 0, stdout: /match the records/ });
-  t.match(await types(`verify ${saved}`), { code: 2, stderr: /without its records.*folio export INV/ });
+  t.match(await types(`verify ${saved}`), { code: 2, stderr: /doesn't include its records.*folio export INV/ });
 
   const records = readFileSync(String(exported), "utf8")
     .trim()

@@ -42,7 +42,7 @@ t.test(
     const steps = await stepsOf(place, [voter, lost]);
     t.match(
       steps,
-      /JOIN instead of PEERS.*as before\); it becomes a voter automatically:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 DATA_DIR=/,
+      /as before, but JOIN instead of PEERS\); it becomes a voter automatically:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 DATA_DIR=/,
     );
     t.match(
       steps,

@@ -48,7 +48,10 @@ t.test("restore advances every counter by a safety margin, and prints that margi
   t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
   t.match(stdout, "JOIN=127.0.0.1:7070");
   t.match(stdout, /\n\nStop the nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
-  t.match(stdout, /\nThe API keys of erp were revoked, .*\nTo regain access, start the node with ADMIN_API_KEYS=KEY/);
+  t.match(
+    stdout,
+    /\nThe API keys of erp were revoked\. .*\nTo regain access, choose a new admin key and start the node with ADMIN_API_KEYS=KEY/,
+  );
   const { node } = await soloNode(dataDir);
   t.same(await draw(node, "SG", 1), [106]);
   await node.stop(1000);

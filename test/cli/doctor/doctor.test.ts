@@ -68,7 +68,7 @@ t.test("doctor reports each problem without duplicates and suggests a fix", asyn
     ],
     [
       look({ ...well, nodes: [1, 2, 3, 4].map((id) => member(id)) }),
-      /^the cluster: with 4 voters, fault tolerance is no better than with 3$/,
+      /^the cluster: with 4 voters, fault tolerance is no better than with 3 voters$/,
     ],
     [
       look({ ...well, nodes: [member(1), member(2), member(3, { address: "10.0.0.2:7071" })] }),

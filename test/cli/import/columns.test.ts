@@ -46,7 +46,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
       "numbers: column Invoice # (P-1)",
       "dates: column Date Issued (2026-03-02); use --date-column to select Date Paid",
       "documents: no column; use --document-column to select ID",
-      "series: included in each full number",
+      "series: read from each full number",
     ]);
     t.match(
       (await run("import", "P", file("Invoice\nP-1"))).stdout,

@@ -100,7 +100,7 @@ t.test("a dry run fails whenever the real import would, and reports a missing ad
     await folio(["import", "INV", join(t.testdirName, "old.csv"), "-o", "table"], { ...env, FOLIO_API_KEY: "" }),
     {
       code: 0,
-      stdout: /Nothing was written.*With an operator's key in FOLIO_API_KEY/,
+      stdout: /Nothing was written.*If FOLIO_API_KEY holds an operator's key/,
     },
   );
   const many = Array.from(

@@ -28,7 +28,7 @@ t.test("reconcile doesn't confuse a void number with an identical one in another
   t.match(await run("reconcile", "INV", file("Invoice\nOLD-0001\nNEW-0002")), { code: 0 });
   t.match(await run("reconcile", "INV", file("Invoice\nOLD-0001\nOLD-0002\nNEW-0002")), {
     code: 4,
-    stdout: /1 released or void, but in the list/,
+    stdout: /1 released or void in Folio, but present in the list/,
   });
 });
 

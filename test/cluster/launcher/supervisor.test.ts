@@ -81,8 +81,8 @@ t.test("a node isn't restarted while it is being removed, but is if the removal 
 
 t.test("a node's exit reason is a readable sentence, regardless of what the process printed", async (t) => {
   const info = '{"level":"info","msg":"folio node listens"}';
-  const fatal = '{"level":"fatal","msg":"this node is exiting: the log fails its checksum."}';
-  t.equal(findExitReason([info, fatal, info]), "this node is exiting: the log fails its checksum");
+  const fatal = '{"level":"fatal","msg":"this node is exiting: the log has a checksum mismatch."}';
+  t.equal(findExitReason([info, fatal, info]), "this node is exiting: the log has a checksum mismatch");
   const broken = '{"level":"fatal","err":{"message":"no leader"},"msg":"it can no longer be trusted"}';
   t.equal(findExitReason([broken]), "it can no longer be trusted: no leader");
   const trace = [

@@ -145,7 +145,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     t.equal(await rows.count(), 3);
     await requireAccessible(t, page, "a comparison");
     await choose("Invoice\nINV2017-4713\n");
-    await rows.getByText("Released or void, but in the list").waitFor();
+    await rows.getByText("Released or void in Folio, but present in the list").waitFor();
     const many = Array.from({ length: 3000 }, (_, place) => `INV2018-${String(place + 1).padStart(4, "0")}`);
     await choose(`Invoice\n${many.join("\n")}\n`);
     await page.getByText(/^There are more\. folio reconcile INV FILE lists them all\.$/).waitFor();

@@ -147,6 +147,6 @@ t.test("sending entries before the follower's match index is known raises an inv
   const progress = startingAt(4);
   t.throws(() => progress.sent(4), /only be sent in replicate mode/);
   progress.matched(3, 0);
-  t.throws(() => progress.sent(3), /must not be below nextIndex/);
+  t.throws(() => progress.sent(3), /must not start below its nextIndex/);
   t.end();
 });

@@ -156,7 +156,7 @@ t.test("incorrect use of the Raft core's API stops the node", (t) => {
   core.propose([new Uint8Array(1)], cluster.now);
   const write = core.takeWrite();
   t.throws(() => core.takeWrite(), /at most one write may be in flight/);
-  t.throws(() => core.persisted((write?.ticket ?? 0) + 1, cluster.now), /must be the one in flight/);
+  t.throws(() => core.persisted((write?.ticket ?? 0) + 1, cluster.now), /must match the write that is in flight/);
   t.throws(() => core.tick(cluster.now - 1), /monotonic time must not decrease/);
   t.end();
 });

@@ -521,5 +521,5 @@ t.test("an unreadable row stops the node before any caller requests it", async (
     150,
   );
   cluster.time.until(() => damaged.failure !== undefined);
-  t.match(damaged.failure, { code: "DAMAGED", message: /fails its checksum/ });
+  t.match(damaged.failure, { code: "DAMAGED", message: /has a checksum mismatch/ });
 });

@@ -31,6 +31,6 @@ t.test("LevelDB corruption errors and missing files are reported as corruption",
 });
 
 t.test("an error that is already classified is passed through unchanged", async (t) => {
-  const failure = damaged("data/state", "The record a fails its checksum");
+  const failure = damaged("data/state", "The record a has a checksum mismatch");
   t.equal(unreadable("data/state", "The state cannot be read", failure), failure);
 });

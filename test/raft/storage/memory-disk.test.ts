@@ -78,7 +78,7 @@ t.test("the memory disk lets the simulator corrupt stored rows", async (t) => {
   const value = Buffer.from(disk.get(key) ?? []);
   value.writeUInt8(value.readUInt8(22) ^ 1, 22);
   disk.apply([{ type: "put", key, value }]);
-  t.match(thrownBy(() => store.read(1, 3)).message, /entry 2 fails its checksum \(in disk of node 1\)/);
+  t.match(thrownBy(() => store.read(1, 3)).message, /entry 2 has a checksum mismatch \(in disk of node 1\)/);
   disk.crash("lost");
   t.equal(thrownBy(() => openMemoryLogStore({ disk, nodeId: 1, randomId })).code, "DAMAGED");
   t.equal(thrownBy(() => openMemoryLogStore({ disk, nodeId: 1, randomId })).code, "DAMAGED", "and not that it is open");

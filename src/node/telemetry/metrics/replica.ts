@@ -50,7 +50,11 @@ export class ReplicaMetrics {
       WRITE_BUCKETS_SECONDS,
     );
     this.#packedBytes = counter("raft_packed_bytes_total", "Bytes of log entries that this node appended as leader.");
-    this.#entriesPerWrite = histogram("storage_log_entries_per_write", "Entries per synced log write.", COUNT_BUCKETS);
+    this.#entriesPerWrite = histogram(
+      "storage_log_entries_per_write",
+      "Number of entries in each synced log write.",
+      COUNT_BUCKETS,
+    );
     this.#writeDuration = histogram(
       "storage_log_write_duration_seconds",
       "Duration of synced log writes.",

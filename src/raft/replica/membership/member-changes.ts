@@ -542,7 +542,7 @@ function rejectionReason(
 ): string {
   invariant(
     change.kind !== "record",
-    "a change that only records membership history may be postponed but must not be rejected",
+    "a membership change that only records history must not be rejected (it may be postponed)",
   );
   const id = change.kind === "addLearner" ? change.member.id : change.id;
   switch (reason) {

@@ -204,7 +204,7 @@ export class Proposals {
   rejected(attemptId: number): void {
     for (const pending of this.#inFlightFor(attemptId)) {
       pending.uncertainAttempts--;
-      invariant(pending.uncertainAttempts >= 0, "an attempt must not be rejected twice");
+      invariant(pending.uncertainAttempts >= 0, "a proposal attempt must not be rejected twice");
       this.#requeue(pending);
     }
   }

@@ -128,7 +128,7 @@ export function readHead(disk: Disk): LogHead | undefined {
 function readSealed(disk: Disk, key: string, what: string): Buffer | undefined {
   const row = disk.get(key);
   if (row === undefined) return undefined;
-  if (!hasValidChecksum(key, row)) throw damaged(disk.location, `${what} fails its checksum`);
+  if (!hasValidChecksum(key, row)) throw damaged(disk.location, `${what} has a checksum mismatch`);
   const body = rowValue(row);
   if (body.length < POSITION_BYTES) throw damaged(disk.location, `${what} has an unknown format`);
   const version = body.readUInt8(0);

@@ -75,7 +75,8 @@ export interface CheckedRecord extends Position {
 export function checkRecord(record: Buffer, index: LogIndex, location: string): CheckedRecord {
   if (record.length < AT.body) throw damaged(location, `Log entry ${index} is truncated (${record.length} bytes)`);
   const checksum = checksumOf(record);
-  if (crc32(record.subarray(AT.link)) !== checksum) throw damaged(location, `Log entry ${index} fails its checksum`);
+  if (crc32(record.subarray(AT.link)) !== checksum)
+    throw damaged(location, `Log entry ${index} has a checksum mismatch`);
   const version = record.readUInt8(AT.version);
   const kind = KINDS[record.readUInt8(AT.kind)];
   if (version !== VERSION || kind === undefined) {

@@ -73,7 +73,7 @@ export class DiskLogStore implements LogStore {
     const { hardState, base: before, tail } = this.#durable;
     invariant(
       tail.index === 0 && before.configuration === undefined,
-      "a log must be bootstrapped only once, while it is empty",
+      "a log must be bootstrapped only once, and only while it is empty",
     );
     const base = initialBase(configuration);
     this.#commit([putBase({ ...base, configuration })], [], { hardState, base, tail: base }, done);
@@ -172,7 +172,7 @@ export class DiskLogStore implements LogStore {
    */
   #newBase({ position, configuration, keepsTail, stateGeneration }: LogCut, kept: LinkedPosition): LogBase {
     const { base } = this.#durable;
-    invariant(position.index >= base.index, () => `the log's base must not drop below ${base.index}`);
+    invariant(position.index >= base.index, () => `the log's base index must not drop below ${base.index}`);
     invariant(
       stateGeneration === undefined || stateGeneration > base.stateGeneration,
       () => `the installed state's generation must be above ${base.stateGeneration}`,

@@ -242,7 +242,7 @@ class MemoryView implements DiskView {
 
   next(bytesMax: number, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void {
     invariant(!this.#isClosed, "a view must not be read after it is closed");
-    invariant(!this.#isReading, "a view allows only one read at a time");
+    invariant(!this.#isReading, "a view must not be read concurrently");
     this.#isReading = true;
     const start = this.#nextRow;
     this.#nextRow = endOfPage(this.#rows, start, bytesMax);

@@ -120,7 +120,7 @@ export class SnapshotDecoder {
   #checkedKind(chunk: Buffer): number {
     if (chunk.length < AT.body) throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot is truncated`);
     if (crc32(chunk.subarray(AT.number)) !== chunk.readUInt32BE(AT.checksum)) {
-      throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot fails its checksum`);
+      throw new SnapshotDamaged(`Chunk ${this.#number} of the snapshot has a checksum mismatch`);
     }
     const number = chunk.readUInt32BE(AT.number);
     if (number !== this.#number) {

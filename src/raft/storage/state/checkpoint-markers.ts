@@ -58,7 +58,7 @@ export class CheckpointMarkers {
         );
       }
       if (!hasValidChecksum(key, row))
-        throw damaged(location, `The marker of state checkpoint ${expected} fails its checksum`);
+        throw damaged(location, `The marker of state checkpoint ${expected} has a checksum mismatch`);
       expected += 1;
     }
     return new CheckpointMarkers(oldest, expected - 1, !rowValue(last[1]).equals(RELIABLE));

@@ -74,7 +74,7 @@ export class OverlayStateStore implements StateStore {
 
   /** The caller must not modify the result. @throws StorageFailure DAMAGED */
   get(key: string): Uint8Array | undefined {
-    invariant(!this.#closed, "the state must be open to be read");
+    invariant(!this.#closed, "the state store must not be read after it is closed");
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
     if (change !== undefined) return change === "deleted" ? undefined : rowValue(change);
     if (this.#filter.isAbsent(key)) return undefined;
@@ -114,7 +114,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   checkpoint(done: (failure: StorageFailure | undefined) => void): void {
-    invariant(!this.#closed, "the state must be open to be written");
+    invariant(!this.#closed, "the state store must not be written after it is closed");
     invariant(!this.#checkpointing, "only one checkpoint may be in flight");
     this.#checkpointing = true;
     const settle = (error: Error | undefined) => {
@@ -138,7 +138,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void {
-    invariant(!this.#closed, "the state must be open to be read");
+    invariant(!this.#closed, "the state store must not be read after it is closed");
     invariant(Number.isSafeInteger(range.limit) && range.limit > 0, "a scan's row limit must be positive");
     const reverse = range.reverse ?? false;
     let { gte } = range;
@@ -152,7 +152,10 @@ export class OverlayStateStore implements StateStore {
     for (const change of changes.values()) if (change === "deleted") deletions += 1;
     this.#disk.scan({ ...bounds, limit: range.limit + deletions, reverse }, (error, rows) => {
       if (error !== undefined) {
-        done(unreadable(this.#disk.location, `The state between ${gte} and ${range.lt} cannot be read`, error), []);
+        done(
+          unreadable(this.#disk.location, `The state's keys between ${gte} and ${range.lt} cannot be read`, error),
+          [],
+        );
         return;
       }
       this.#deliver(rows, changes, { limit: range.limit, reverse }, done);
@@ -160,7 +163,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   openView(range: Pick<StateRange, "gte" | "lt"> = STATE_KEYS): StateView {
-    invariant(!this.#closed, "the state must be open to be read");
+    invariant(!this.#closed, "the state store must not be read after it is closed");
     invariant(!this.#checkpointing, "a view must not be opened during a checkpoint");
     const view = new CheckpointView(this.#disk, range, (closed) => this.#views.delete(closed));
     this.#views.add(view);
@@ -171,8 +174,8 @@ export class OverlayStateStore implements StateStore {
     generation: number,
     done: (failure: StorageFailure | undefined, builder: StateBuilder | undefined) => void,
   ): void {
-    invariant(!this.#closed, "the state must be open to be written");
-    invariant(!this.#isBuilding, "only one state may be built at a time");
+    invariant(!this.#closed, "the state store must not be written after it is closed");
+    invariant(!this.#isBuilding, "only one state build may run at a time");
     invariant(generation > this.#generation, () => `generation ${generation} must be greater than ${this.#generation}`);
     this.#isBuilding = true;
     const creation = new Promise<void>((resolve) => {
@@ -187,7 +190,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   adopt(builder: StateBuilder): void {
-    invariant(!this.#closed, "the state must be open to be written");
+    invariant(!this.#closed, "the state store must not be written after it is closed");
     invariant(!this.#checkpointing, "a state must not be adopted during a checkpoint");
     const adopted = this.#builder;
     invariant(adopted !== undefined && adopted === builder, "the adopted state must come from this store's builder");
@@ -271,7 +274,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   #checkChange(key: string): void {
-    invariant(!this.#closed, "the state must be open to be changed");
+    invariant(!this.#closed, "the state store must not be changed after it is closed");
     invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} must be printable ASCII`);
   }
 
@@ -281,7 +284,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   #checksumFailure(key: string): StorageFailure {
-    return damaged(this.#disk.location, `The state's record ${key} fails its checksum`);
+    return damaged(this.#disk.location, `State record ${key} has a checksum mismatch`);
   }
 
   #writeFailure(error: Error | undefined): StorageFailure {
@@ -306,7 +309,7 @@ class CheckpointView implements StateView {
   }
 
   next(bytesMax: number, done: (failure: StorageFailure | undefined, rows: readonly StateRow[]) => void): void {
-    invariant(!this.#isClosed, "the view must be open to be read");
+    invariant(!this.#isClosed, "a view must not be read after it is closed");
     const failure = this.#failure;
     if (failure !== undefined) {
       this.#disk.defer(() => done(failure, []));
@@ -330,16 +333,16 @@ class CheckpointView implements StateView {
   end(): void {
     this.#failure ??= new StorageFailure(
       "OPEN_FAILED",
-      `The state in ${this.#disk.location} was closed while it was read.`,
+      `The state in ${this.#disk.location} was closed while it was being read.`,
     );
     this.#rows.close();
   }
 
   #failureOf(error: Error | undefined, rows: readonly DiskRow[]): StorageFailure | undefined {
     const { location: place } = this.#disk;
-    if (error !== undefined) return unreadable(place, "The state cannot be read from end to end", error);
+    if (error !== undefined) return unreadable(place, "A full scan of the state store failed", error);
     const broken = rows.find(([key, row]) => !hasValidChecksum(key, row));
-    return broken === undefined ? undefined : damaged(place, `The state's record ${broken[0]} fails its checksum`);
+    return broken === undefined ? undefined : damaged(place, `State record ${broken[0]} has a checksum mismatch`);
   }
 }
 
@@ -401,14 +404,14 @@ class DiskStateBuilder implements StateBuilder {
   }
 
   abandon(done: () => void): void {
-    invariant(this.#phase !== "gone", "a build may be abandoned only once, and not after it was adopted");
+    invariant(this.#phase !== "gone", "a state build must not be abandoned twice, or after it was adopted");
     this.#phase = "gone";
     this.#abandoned(done);
   }
 
   /** Transfers ownership of the disk and the trail to the caller. */
   handOver(): void {
-    invariant(this.#phase === "finished" && !this.#isBusy, "a build must be finished before it is adopted");
+    invariant(this.#phase === "finished" && !this.#isBusy, "a state build must be finished before the store adopts it");
     this.#phase = "gone";
   }
 
@@ -422,7 +425,7 @@ class DiskStateBuilder implements StateBuilder {
   #begin(): void {
     invariant(
       this.#phase === "filling" && !this.#isBusy,
-      "a builder takes one call at a time, and none after it has finished",
+      "a state builder must not be called concurrently or after it has finished",
     );
     this.#isBusy = true;
   }

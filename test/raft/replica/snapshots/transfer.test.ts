@@ -122,7 +122,7 @@ t.test("a damaged, reordered or truncated snapshot is rejected", async (t) => {
   const [header, rows, end] = chunks();
   const damaged = new Uint8Array(rows);
   damaged[damaged.length - 1] = 99;
-  t.match(new Receiving().give(header, damaged).outcomes, [/fails its checksum/]);
+  t.match(new Receiving().give(header, damaged).outcomes, [/has a checksum mismatch/]);
   t.match(new Receiving().give(header, end).outcomes, [/found chunk 2 instead/i]);
   const cut = new Receiving().give(header, rows);
   cut.sink.ended(undefined);

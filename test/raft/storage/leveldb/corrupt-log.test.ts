@@ -56,12 +56,12 @@ t.test("opening the log fails if any record is corrupt, with a message that name
   const cases: { what: string; says: RegExp; change: Parameters<typeof tamper>[1] }[] = [
     {
       what: "a flipped bit in the payload",
-      says: /entry 3 fails its checksum/,
+      says: /entry 3 has a checksum mismatch/,
       change: (level) => flipBit(level, recordKey(3), BODY_AT),
     },
     {
       what: "a flipped bit in the framing",
-      says: /entry 4 fails its checksum/,
+      says: /entry 4 has a checksum mismatch/,
       change: (level) => flipBit(level, recordKey(4), 11),
     },
     {
@@ -105,13 +105,13 @@ t.test("opening the log fails if any record is corrupt, with a message that name
     },
     {
       what: "a damaged hard state",
-      says: /hard state .*fails its checksum/,
+      says: /hard state .*has a checksum mismatch/,
       change: (level) => flipBit(level, "head", 3),
     },
     { what: "a lost hard state", says: /hard state .*missing.*entry 5/, change: (level) => level.del("head") },
     {
       what: "a damaged base",
-      says: /base record fails its checksum/,
+      says: /base record has a checksum mismatch/,
       change: (level) => flipBit(level, "base", -1),
     },
     { what: "a lost base", says: /base record is missing/, change: (level) => level.del("base") },

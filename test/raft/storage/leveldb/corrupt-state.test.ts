@@ -52,10 +52,10 @@ t.test("both get() and scan() detect a corrupt value, and the error names its ke
   const store = await open(directory);
   const { code, message } = thrownBy(() => store.get("b"));
   t.equal(code, "DAMAGED");
-  t.match(message, /record b fails its checksum/);
+  t.match(message, /record b has a checksum mismatch/);
   const scanned = await failureOf(page(store));
   t.equal(scanned.code, "DAMAGED");
-  t.match(scanned.message, /record b fails its checksum/);
+  t.match(scanned.message, /record b has a checksum mismatch/);
   t.same(await page(store, { gte: "c" }), ["c=value of c"], "what is not damaged is read");
   await store.close();
 });
@@ -64,7 +64,7 @@ t.test("a value stored under the wrong key is reported as corruption", async (t)
   const directory = await closedState(t);
   await tamper(directory, async (level) => level.put("b", await stored(level, "a")));
   const store = await open(directory);
-  t.match(thrownBy(() => store.get("b")).message, /record b fails its checksum/);
+  t.match(thrownBy(() => store.get("b")).message, /record b has a checksum mismatch/);
   await store.close();
 });
 
@@ -108,5 +108,5 @@ t.test("opening the store fails if a checkpoint marker is corrupt or missing", a
   t.match((await failureOf(open(missing))).message, /checkpoint 2 was lost, but the later checkpoint 3 exists/);
   const broken = await closedState(t);
   await tamper(broken, (level) => flipBit(level, "!checkpoint/0000000000000003", 0));
-  t.match((await failureOf(open(broken))).message, /marker of state checkpoint 3 fails its checksum/);
+  t.match((await failureOf(open(broken))).message, /marker of state checkpoint 3 has a checksum mismatch/);
 });

@@ -146,7 +146,7 @@ t.test("a corrupt, truncated or missing table file in an open store is reported 
   const original = await tables(t);
   const [name = ""] = await tableNames(original);
   const cases: { what: RegExp; change: (file: string) => Promise<void> }[] = [
-    { what: /\.ldb has a block at \d+ that fails its checksum/, change: (file) => flipped(file, 1000) },
+    { what: /\.ldb has a block at \d+ with a checksum mismatch/, change: (file) => flipped(file, 1000) },
     {
       what: /\.ldb has \d+ bytes; expected \d+/,
       change: async (file) => writeFile(file, (await readFile(file)).subarray(1)),

@@ -120,7 +120,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
       const abandoned = store.openView();
       await store.close();
       const failure = await failureOf(nextRows(abandoned));
-      t.match(failure.message, /closed while it was read/);
+      t.match(failure.message, /closed while it was being read/);
       abandoned.close();
     },
   );

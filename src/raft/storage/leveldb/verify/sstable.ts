@@ -137,7 +137,7 @@ function verifyChecksum(table: Buffer, { offset, size }: BlockHandle): void {
     throw new Malformed(`refers to a block at ${offset}, past the end of the file`);
   }
   if (maskedCrc(table, offset, end + 1) !== table.readUInt32LE(end + 1)) {
-    throw new Malformed(`has a block at ${offset} that fails its checksum`);
+    throw new Malformed(`has a block at ${offset} with a checksum mismatch`);
   }
   const compression = table.readUInt8(end);
   if (compression !== COMPRESSION.none && compression !== COMPRESSION.snappy) {
