@@ -8,17 +8,20 @@ import { startTestServer } from "../api/harness/rest.js";
 import { until } from "../cluster/harness/wait.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
 
-t.test("at the connection limit, the longest-idle connection is closed and this is logged once", async (t) => {
-  const { app, log } = await startTestServer(t, { connectionsMax: 2 });
-  const url = await app.listen({ host: "127.0.0.1", port: 0 });
-  const port = Number(new URL(url).port);
-  await takesTwoConnections(t, port);
-  t.match(
-    log.filter(({ connections_max }) => connections_max !== undefined),
-    [{ level: 40, connections_max: 2, dropped: 1 }],
-  );
-  t.equal((await fetch(`${url}/livez`)).status, 200, "a new caller is served");
-});
+t.test(
+  "at the connection limit, the connection that has been idle longest is closed, and the eviction is logged once",
+  async (t) => {
+    const { app, log } = await startTestServer(t, { connectionsMax: 2 });
+    const url = await app.listen({ host: "127.0.0.1", port: 0 });
+    const port = Number(new URL(url).port);
+    await takesTwoConnections(t, port);
+    t.match(
+      log.filter(({ connections_max }) => connections_max !== undefined),
+      [{ level: 40, connections_max: 2, dropped: 1 }],
+    );
+    t.equal((await fetch(`${url}/livez`)).status, 200, "a new caller is served");
+  },
+);
 
 t.test("a connection isn't evicted until its request finishes", async (t) => {
   const { app } = await startTestServer(t, { connectionsMax: 1 });

@@ -21,7 +21,7 @@ t.test("numbers are written as numbers, and text that looks like a formula is es
   t.end();
 });
 
-t.test("a formula can't be injected where a spreadsheet splits on semicolons", (t) => {
+t.test("CSV output prevents formula injection even in spreadsheets that use semicolons as separators", (t) => {
   t.equal(csvField("x;=1+1"), `"x;'=1+1"`);
   t.equal(csvField('x;"=1+1'), `"x;""'=1+1"`);
   t.equal(csvField("x; y"), '"x; y"');

@@ -91,38 +91,35 @@ t.test(
   },
 );
 
-t.test(
-  "adding a node that is unreachable, has the wrong id or belongs to another cluster fails without contacting the leader",
-  async (t) => {
-    const cases: [Description | PeerCallFailure, RegExp][] = [
-      [nobody, /cannot be reached; a node started with JOIN joins/],
-      [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 is node 5, not node 4/],
-      [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
-      [{ ...newcomer, empty: false }, /is not empty: its data may belong to another cluster/],
-      // Found by the simulator (seed 7001135).
-      [
-        {
-          ...newcomer,
+t.test("adding an unreachable or misconfigured node fails before the leader is contacted", async (t) => {
+  const cases: [Description | PeerCallFailure, RegExp][] = [
+    [nobody, /cannot be reached; a node started with JOIN joins/],
+    [{ ...newcomer, nodeId: 5 }, /at 10\.0\.0\.4:7070 is node 5, not node 4/],
+    [{ ...newcomer, clusterId: "d", empty: false }, /node 4 at 10\.0\.0\.4:7070 belongs to another cluster, d/],
+    [{ ...newcomer, empty: false }, /is not empty: its data may belong to another cluster/],
+    // Found by the simulator (seed 7001135).
+    [
+      {
+        ...newcomer,
+        clusterId: "c",
+        empty: false,
+        configuration: {
           clusterId: "c",
-          empty: false,
-          configuration: {
-            clusterId: "c",
-            members: [{ id: 4, kind: "voter", storeId: "s9", address: "10.0.0.4:7070" }],
-          },
+          members: [{ id: 4, kind: "voter", storeId: "s9", address: "10.0.0.4:7070" }],
         },
-        /node 4 at 10\.0\.0\.4:7070 has storage id s4, and reports that its node id now belongs to another data directory: .*folio repair --rejoin/,
-      ],
-    ];
-    for (const [found, sentence] of cases) {
-      const { asked, subject } = administration({ found, deadlineMs: 300 });
-      const outcome = await subject.changeMembers(add);
-      t.match(outcome, { kind: "refused", detail: sentence });
-      t.same(asked, []);
-    }
-  },
-);
+      },
+      /node 4 at 10\.0\.0\.4:7070 has storage id s4, and reports that its node id now belongs to another data directory: .*folio repair --rejoin/,
+    ],
+  ];
+  for (const [found, sentence] of cases) {
+    const { asked, subject } = administration({ found, deadlineMs: 300 });
+    const outcome = await subject.changeMembers(add);
+    t.match(outcome, { kind: "refused", detail: sentence });
+    t.same(asked, []);
+  }
+});
 
-t.test("adding a node that is still starting waits longer than the usual call timeout", async (t) => {
+t.test("a request to add a node that is still starting gets a longer timeout than other calls", async (t) => {
   const { described, subject } = administration({ silences: 2, deadlineMs: 300 });
   t.match(await subject.changeMembers(add, 60_000), { kind: "done" });
   t.equal(described.length, 3);
@@ -134,7 +131,7 @@ t.test("an existing member can be added again, because its storage id is already
   t.equal(asked.length, 1);
 });
 
-t.test("a node added as a voter is promoted once caught up, or stays a learner on timeout", async (t) => {
+t.test("a new voter is promoted once it catches up, and stays a learner if catching up times out", async (t) => {
   const behind = reply("refused", { reason: "it has not caught up" });
   const patient = administration({ answers: [reply("done"), behind, behind, reply("done")] });
   t.match(await patient.subject.changeMembers({ ...add, voter: true }), { kind: "done" });
@@ -168,7 +165,7 @@ t.test(
   },
 );
 
-t.test("removing a member that this node only just learned of succeeds, even after a retry", async (t) => {
+t.test("removing a recently added member succeeds, even if the request has to be retried", async (t) => {
   const seen: { readonly id: number; readonly address: string }[] = [...members];
   const { subject } = administration({ members: () => seen, answers: [reply("unknown"), reply("done")] });
   const removal = subject.changeMembers({ kind: "remove", id: 4 });
@@ -177,7 +174,7 @@ t.test("removing a member that this node only just learned of succeeds, even aft
 });
 
 t.test(
-  'the leader\'s rejection is returned to the caller, and "no leader" and "unknown outcome" are distinct errors',
+  "a failed membership change tells the caller whether it was rejected, found no leader or has an unknown outcome",
   async (t) => {
     const refused = administration({ answers: [reply("refused", { reason: "the last voter" })] });
     t.match(await refused.subject.changeMembers({ kind: "remove", id: 2 }), {
@@ -224,7 +221,7 @@ function source(chunks: readonly string[], failure?: Error) {
 }
 
 t.test(
-  "a backup streams the node's local state, and is closed exactly once whether it succeeds or fails",
+  "a backup streams the node's local state, and its stream is closed exactly once on success or failure",
   async (t) => {
     const whole = source(["one", "two"]);
     const pieces: Uint8Array[] = [];

@@ -148,7 +148,7 @@ t.test("a node keeps all its data after a clean shutdown", async (t) => {
   await second.stop(1000);
 });
 
-t.test("a peer is probed again, in case it was recovered into a new cluster", async (t) => {
+t.test("peers are probed repeatedly, so a peer that was recovered into a new cluster is detected", async (t) => {
   const answers = ["own", undefined, "theirs"];
   let streams = 2;
   const described = { nodeId: 2, storeId: STORE_ID, empty: false, version: "test", level: 1 };
@@ -180,28 +180,31 @@ t.test("a peer is probed again, in case it was recovered into a new cluster", as
 });
 
 for (const variable of ["peers", "join"] as const) {
-  t.test(`a data directory from a different cluster than ${variable.toUpperCase()} is rejected`, async (t) => {
-    const [running, swapped] = [await configOf(await directoryOf(t)), await configOf(await directoryOf(t))];
-    const [theirs, before] = [await start(running), await start(swapped)];
-    await draw(before);
-    await before.stop(1000);
-    const address = `${HOST}:${running.peerPort}`;
-    const peers = [...swapped.peers, { id: 2, address }];
-    const named = variable === "peers" ? { peers } : { peers: [], join: [address] };
-    const node = await start({ ...swapped, ...named }, LONG_MS);
-    const refused = await draw(node).then(String, (error: { code: string; message: string }) => error);
-    const { reason, clusterId, ready } = node.backend.cluster();
-    t.match(refused, { code: "NOT_EXECUTED", message: reason });
-    t.match(
-      reason,
-      `${address} belongs to cluster ${theirs.backend.cluster().clusterId}, but this node's data belongs to`,
-    );
-    t.match({ ready, reason }, { ready: false, reason: clusterId });
-    await Promise.all([node.stop(1000), theirs.stop(1000)]);
-    const alone = await start({ ...swapped, ...named }, 100);
-    t.equal(await draw(alone), 2, "those who are down stop nobody");
-    await alone.stop(1000);
-  });
+  t.test(
+    `a data directory is rejected if it doesn't belong to the cluster specified by ${variable.toUpperCase()}`,
+    async (t) => {
+      const [running, swapped] = [await configOf(await directoryOf(t)), await configOf(await directoryOf(t))];
+      const [theirs, before] = [await start(running), await start(swapped)];
+      await draw(before);
+      await before.stop(1000);
+      const address = `${HOST}:${running.peerPort}`;
+      const peers = [...swapped.peers, { id: 2, address }];
+      const named = variable === "peers" ? { peers } : { peers: [], join: [address] };
+      const node = await start({ ...swapped, ...named }, LONG_MS);
+      const refused = await draw(node).then(String, (error: { code: string; message: string }) => error);
+      const { reason, clusterId, ready } = node.backend.cluster();
+      t.match(refused, { code: "NOT_EXECUTED", message: reason });
+      t.match(
+        reason,
+        `${address} belongs to cluster ${theirs.backend.cluster().clusterId}, but this node's data belongs to`,
+      );
+      t.match({ ready, reason }, { ready: false, reason: clusterId });
+      await Promise.all([node.stop(1000), theirs.stop(1000)]);
+      const alone = await start({ ...swapped, ...named }, 100);
+      t.equal(await draw(alone), 2, "those who are down stop nobody");
+      await alone.stop(1000);
+    },
+  );
 }
 
 t.test("a node opens the inventory port when configured to", async (t) => {

@@ -62,7 +62,7 @@ t.test(
 );
 
 t.test(
-  "an optional product field is rejected until its feature level is reached, and is then recorded in the history",
+  "an optional product field is rejected until the cluster's feature level supports it, and is then recorded in the history",
   async (t) => {
     const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
     for (const { key, needs } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {

@@ -61,7 +61,7 @@ t.test("each history checker rule catches the smallest history that violates it"
 });
 
 t.test(
-  "a gap is accepted only if a draw of the same size with an unknown outcome started early enough to explain it",
+  "the history checker accepts a gap only if an earlier draw of the same size has an unknown outcome",
   async (t) => {
     const around = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 3, { invoked: 2, returned: 5 })];
     t.equal(ruleOf([...around, unknown("u", 1, 4)]), "linearizable");
@@ -173,7 +173,7 @@ t.test("the history checker handles 50,000 draws, 1,000 of them with unknown out
 });
 
 t.test(
-  "the history checker reserves large draws with unknown outcomes for gaps that nothing else explains (seed 200523)",
+  "the history checker matches large draws with unknown outcomes only to gaps that nothing else explains (seed 200523)",
   (t) => {
     const draws: UnknownDraw[] = [];
     const invoke = (invoked: number, sizes: Readonly<Record<number, number>>): void => {
@@ -197,35 +197,38 @@ t.test(
   },
 );
 
-t.test("the history checker doesn't try small draws for gaps that only large ones can explain (seed 40019533)", (t) => {
-  const draws: UnknownDraw[] = [];
-  const sizes: Readonly<Record<number, number>> = {
-    1: 340,
-    2: 6,
-    3: 11,
-    4: 3,
-    5: 4,
-    6: 3,
-    7: 7,
-    8: 3,
-    9: 5,
-    1694: 1,
-    2078: 1,
-    2256: 1,
-    3609: 2,
-    4513: 3,
-    4619: 4,
-    4730: 2,
-  };
-  for (const [size, times] of Object.entries(sizes)) {
-    for (let time = 0; time < times; time++) draws.push({ id: `u${draws.length}`, count: Number(size), invoked: 1 });
-  }
-  const lengths = [1, 10, 1, 4, 1, 5, 1, 9, 1, 2, 2, 4636, 8185, 17, 2, 15, 1, 1, 2, 9, 4620, 7, 1, 4734, 1, 1, 7];
-  const holes: Hole[] = lengths.map((length, place) => {
-    return { epoch: 0, isAtLeast: false, from: 10_000 * place, to: 10_000 * place + length, deadline: 10 + place };
-  });
-  t.equal(fillHoles(holes, [1], { draws, jumps: [] }), "filled");
-  const tooLong: Hole = { epoch: 0, isAtLeast: false, from: 900_000, to: 950_000, deadline: 1 };
-  t.not(fillHoles([...holes, tooLong], [1], { draws, jumps: [] }), "filled");
-  t.end();
-});
+t.test(
+  "the history checker skips small draws when matching gaps that only large draws can explain (seed 40019533)",
+  (t) => {
+    const draws: UnknownDraw[] = [];
+    const sizes: Readonly<Record<number, number>> = {
+      1: 340,
+      2: 6,
+      3: 11,
+      4: 3,
+      5: 4,
+      6: 3,
+      7: 7,
+      8: 3,
+      9: 5,
+      1694: 1,
+      2078: 1,
+      2256: 1,
+      3609: 2,
+      4513: 3,
+      4619: 4,
+      4730: 2,
+    };
+    for (const [size, times] of Object.entries(sizes)) {
+      for (let time = 0; time < times; time++) draws.push({ id: `u${draws.length}`, count: Number(size), invoked: 1 });
+    }
+    const lengths = [1, 10, 1, 4, 1, 5, 1, 9, 1, 2, 2, 4636, 8185, 17, 2, 15, 1, 1, 2, 9, 4620, 7, 1, 4734, 1, 1, 7];
+    const holes: Hole[] = lengths.map((length, place) => {
+      return { epoch: 0, isAtLeast: false, from: 10_000 * place, to: 10_000 * place + length, deadline: 10 + place };
+    });
+    t.equal(fillHoles(holes, [1], { draws, jumps: [] }), "filled");
+    const tooLong: Hole = { epoch: 0, isAtLeast: false, from: 900_000, to: 950_000, deadline: 1 };
+    t.not(fillHoles([...holes, tooLong], [1], { draws, jumps: [] }), "filled");
+    t.end();
+  },
+);

@@ -32,18 +32,21 @@ t.test("a fully fetched snapshot is recorded as sent", async (t) => {
   t.match(sent, [{ peer: straggler.id, failure: undefined }]);
 });
 
-t.test("a leader that can't read its state exits, so another can send a snapshot (seed 1061)", async (t) => {
-  const { cluster, straggler } = await clusterWithStraggler();
-  const { leader } = cluster;
-  const row = damageRow(leader.stateDisk, new Random(1, "damage"));
-  t.match(row, /^j\//, "a row that only a snapshot reads");
-  await straggler.start();
-  cluster.time.until(() => leader.failure !== undefined);
-  t.match(leader.failure, { code: "DAMAGED" });
-  await leader.crash();
-  cluster.untilReady();
-  t.ok(straggler.snapshots.some(({ direction, failure }) => direction === "fetched" && failure === undefined));
-});
+t.test(
+  "a leader that can't read its state exits, so that a new leader can send the snapshot (seed 1061)",
+  async (t) => {
+    const { cluster, straggler } = await clusterWithStraggler();
+    const { leader } = cluster;
+    const row = damageRow(leader.stateDisk, new Random(1, "damage"));
+    t.match(row, /^j\//, "a row that only a snapshot reads");
+    await straggler.start();
+    cluster.time.until(() => leader.failure !== undefined);
+    t.match(leader.failure, { code: "DAMAGED" });
+    await leader.crash();
+    cluster.untilReady();
+    t.ok(straggler.snapshots.some(({ direction, failure }) => direction === "fetched" && failure === undefined));
+  },
+);
 
 t.test("a voter gets its snapshot before learners do (seed 20076)", async (t) => {
   const { cluster, straggler } = await clusterWithStraggler({ snapshotBytesPerSecond: 8000 });

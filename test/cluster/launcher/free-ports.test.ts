@@ -24,7 +24,7 @@ async function takeElsewhere(): Promise<number[]> {
 }
 
 t.test(
-  "a port is never allocated twice, even across processes, and is never one used for outgoing connections",
+  "the port allocator never returns an ephemeral port or the same port twice, even across processes",
   async (t) => {
     const taken = (await Promise.all([take(), take(), takeElsewhere()])).flat();
     t.equal(taken.length, 3 * 3 * NODES);

@@ -178,28 +178,25 @@ t.test("an existing cluster starts with a majority if one node dies or is slow t
   await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 exited with code 3/ });
 });
 
-t.test(
-  "the launcher drops an initial member that exited once a running node no longer lists it as a member",
-  async (t) => {
-    const leftOut: number[] = [];
-    const remembered: Members[] = [];
-    const cluster = await fakeCluster(t, {
-      env: (id) => (id === 2 ? { FAKE_MEMBERS: "2" } : { FAKE_NODE: "dies" }),
-      onLeftOut: (id) => leftOut.push(id),
-      onMembers: (members) => remembered.push(members),
-    });
-    for (const folder of ["node-1", "node-2", "node-3"]) mkdirSync(join(t.testdirName, folder));
-    t.strictSame(await cluster.startMajority(), []);
-    t.strictSame(cluster.ids, [2]);
-    t.strictSame(leftOut.sort(), [1, 3]);
-    t.strictSame(remembered.at(-1), { ids: [2], joined: [] });
-    t.strictSame(
-      [1, 2, 3].map((id) => cluster.pid(id) !== undefined),
-      [false, true, false],
-    );
-    await cluster.stop();
-  },
-);
+t.test("the launcher forgets an exited node once a running node reports that it is no longer a member", async (t) => {
+  const leftOut: number[] = [];
+  const remembered: Members[] = [];
+  const cluster = await fakeCluster(t, {
+    env: (id) => (id === 2 ? { FAKE_MEMBERS: "2" } : { FAKE_NODE: "dies" }),
+    onLeftOut: (id) => leftOut.push(id),
+    onMembers: (members) => remembered.push(members),
+  });
+  for (const folder of ["node-1", "node-2", "node-3"]) mkdirSync(join(t.testdirName, folder));
+  t.strictSame(await cluster.startMajority(), []);
+  t.strictSame(cluster.ids, [2]);
+  t.strictSame(leftOut.sort(), [1, 3]);
+  t.strictSame(remembered.at(-1), { ids: [2], joined: [] });
+  t.strictSame(
+    [1, 2, 3].map((id) => cluster.pid(id) !== undefined),
+    [false, true, false],
+  );
+  await cluster.stop();
+});
 
 t.test("the launcher drops and stops a slow-starting node that is no longer a member", async (t) => {
   const leftOut: number[] = [];
@@ -216,7 +213,7 @@ t.test("the launcher drops and stops a slow-starting node that is no longer a me
   await cluster.stop();
 });
 
-t.test("startup fails immediately if the remaining node has no quorum without the nodes that exited", async (t) => {
+t.test("startup fails immediately if so many nodes have exited that no quorum is possible", async (t) => {
   const leftOut: number[] = [];
   const cluster = await fakeCluster(t, {
     // Longer than this test may take.

@@ -25,7 +25,7 @@ t.test("each local node gets its own port for every extra service port set in th
 });
 
 t.test(
-  "an invalid service port is passed on for the node to reject, and one that clashes with a node's port is reported",
+  "the launcher reports service port conflicts, and leaves invalid port values for the node to reject",
   async (t) => {
     t.same(new ServicePorts({ USERS_PORT: "0", ORDERS_PORT: "x", AUDIT_LOGS_PORT: "" }, 100).variables(2), {
       USERS_PORT: "0",

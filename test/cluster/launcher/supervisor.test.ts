@@ -63,7 +63,7 @@ t.test("with no restart delays configured, nothing is restarted", async (t) => {
   t.strictSame(told, ["3 was killed by SIGKILL: given up after 0"]);
 });
 
-t.test("a node isn't restarted while it is being removed, but is if the removal fails", async (t) => {
+t.test("the supervisor restarts a node that is being removed only if the removal fails", async (t) => {
   const { supervisor, end, runs } = supervised({ endsAtStarts: 0, pausesMs: [0] });
   const isThree = (id: number) => id === 3;
   const failed = supervisor.hold(isThree, async () => {

@@ -31,38 +31,44 @@ t.test("`folio recover` skips the numbers recorded in the BACKUP_TO archive", as
   t.equal(await recovered.draw("NEW"), 8);
 });
 
-t.test("a second restore with --until skips the numbers issued by every cluster since that time", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "first", 1);
-  const time = await instantBetween();
-  const first = await world.start("first");
-  await first.draw("NEW", { count: 7, batch: true });
-  await first.stop();
-  const options = ["--until", time, "--safety-distance", "0"];
-  await world.restore(world.archive, "second", ...options);
-  await drawAndStop(world, "second", 1);
+t.test(
+  "a second point-in-time restore skips the numbers that any cluster issued after the restore point",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "first", 1);
+    const time = await instantBetween();
+    const first = await world.start("first");
+    await first.draw("NEW", { count: 7, batch: true });
+    await first.stop();
+    const options = ["--until", time, "--safety-distance", "0"];
+    await world.restore(world.archive, "second", ...options);
+    await drawAndStop(world, "second", 1);
 
-  t.match(await world.restore(world.archive, "third", ...options), { code: 0 });
-  const third = await world.start("third");
-  t.equal(await third.draw("NEW"), 8, "only the first cluster drew from it");
-  t.equal(await third.draw("INV"), 3);
-});
+    t.match(await world.restore(world.archive, "third", ...options), { code: 0 });
+    const third = await world.start("third");
+    t.equal(await third.draw("NEW"), 8, "only the first cluster drew from it");
+    t.equal(await third.draw("INV"), 3);
+  },
+);
 
-t.test("a restore with --until never releases a reserved number that was confirmed after that time", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "old", 1);
-  const old = await world.start("old", await withPort());
-  await old.folio("config", "set", "INV", "--gap-policy", "reuse");
-  const reserved = await old.folio("reserve", "INV", "--ttl", "600", "-o", "json");
-  const time = await instantBetween();
-  t.match(await old.folio("confirm", /INV~[\d-]+/.exec(reserved.stdout)?.[0] ?? ""), { code: 0 });
-  await old.stop();
+t.test(
+  "a point-in-time restore never releases a reserved number that was confirmed after the restore point",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "old", 1);
+    const old = await world.start("old", await withPort());
+    await old.folio("config", "set", "INV", "--gap-policy", "reuse");
+    const reserved = await old.folio("reserve", "INV", "--ttl", "600", "-o", "json");
+    const time = await instantBetween();
+    t.match(await old.folio("confirm", /INV~[\d-]+/.exec(reserved.stdout)?.[0] ?? ""), { code: 0 });
+    await old.stop();
 
-  t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
-  const now = Date.now;
-  t.capture(Date, "now", () => now() + 3_600_000);
-  t.equal(await drawAndStop(world, "new", 1), 3, "the reservation has expired");
-});
+    t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
+    const now = Date.now;
+    t.capture(Date, "now", () => now() + 3_600_000);
+    t.equal(await drawAndStop(world, "new", 1), 3, "the reservation has expired");
+  },
+);
 
 t.test(
   "a restore with --until set past the end of the archive restores everything, even if the clock once ran fast",
@@ -84,7 +90,7 @@ t.test(
   },
 );
 
-t.test("a restored node waits if the old cluster kept running after the restore", async (t) => {
+t.test("a restored node doesn't start serving if the old cluster kept running after the restore", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "old", 5);
   await world.restore(world.archive, "new", "--safety-distance", "10");

@@ -9,33 +9,39 @@ import { archiveWorld, drawAndStop } from "./archived-node.js";
 const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };
 const STATUS = { kind: "definition", prefix: "INV" } as const;
 
-t.test("an empty node that finds an existing archive waits until an operator runs `folio start-afresh`", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "lost", 5);
-  const before = await world.objects();
-  const empty = await world.start("empty", { REQUEST_DEADLINE_MS: "2000" });
-  await empty.waitsWith(/holds the numbers of cluster .* `folio restore .* `folio start-afresh /);
-  await t.rejects(empty.draw("INV"), { code: "NOT_EXECUTED" });
-  t.same(await world.objects(), before, "it archives nothing");
+t.test(
+  "an empty node that finds an existing archive doesn't create a cluster until an operator runs `folio start-afresh`",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "lost", 5);
+    const before = await world.objects();
+    const empty = await world.start("empty", { REQUEST_DEADLINE_MS: "2000" });
+    await empty.waitsWith(/holds the numbers of cluster .* `folio restore .* `folio start-afresh /);
+    await t.rejects(empty.draw("INV"), { code: "NOT_EXECUTED" });
+    t.same(await world.objects(), before, "it archives nothing");
 
-  t.match(await folio(["start-afresh", world.archive]), { code: 2, stderr: /nothing was changed: confirm with --yes/ });
-  t.match(await folio(["start-afresh", "--yes"], { BACKUP_TO: world.archive }), {
-    code: 0,
-    stdout: /^Abandoned cluster/,
-  });
-  await until(() => empty.backend.cluster().ready);
-  t.equal(await empty.draw("INV"), 1);
-  await empty.stop();
-  const kept = await world.objects();
-  t.ok(
-    before.every((name) => kept.includes(name)),
-    "nothing was deleted",
-  );
-  await (await world.start("third", IMPATIENT)).waitsWith(/holds the numbers of cluster/);
-});
+    t.match(await folio(["start-afresh", world.archive]), {
+      code: 2,
+      stderr: /nothing was changed: confirm with --yes/,
+    });
+    t.match(await folio(["start-afresh", "--yes"], { BACKUP_TO: world.archive }), {
+      code: 0,
+      stdout: /^Abandoned cluster/,
+    });
+    await until(() => empty.backend.cluster().ready);
+    t.equal(await empty.draw("INV"), 1);
+    await empty.stop();
+    const kept = await world.objects();
+    t.ok(
+      before.every((name) => kept.includes(name)),
+      "nothing was deleted",
+    );
+    await (await world.start("third", IMPATIENT)).waitsWith(/holds the numbers of cluster/);
+  },
+);
 
 t.test(
-  "a node whose disk was rolled back issues no numbers, even after its log grows as long as the archive",
+  "a node whose disk was rolled back issues no numbers, even after its log reaches the archive's last index",
   async (t) => {
     const world = await archiveWorld(t);
     await drawAndStop(world, "node", 5);
@@ -55,40 +61,46 @@ t.test(
   },
 );
 
-t.test("a node whose disk is behind the archive reports it, and archiving resumes after `folio recover`", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "node", 5);
-  await cp(world.path("node"), world.path("snapshot"), { recursive: true });
-  for (let restarts = 0; restarts < 2; restarts++) await drawAndStop(world, "node", 5);
-  const behind = await world.start("snapshot");
-  await t.rejects(behind.draw("INV"), { code: "NOT_EXECUTED", message: /extends to entry \d+ .* rolled back/ });
-  await behind.stop();
+t.test(
+  "a node reports that its data is older than the archive, and archiving resumes after `folio recover`",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "node", 5);
+    await cp(world.path("node"), world.path("snapshot"), { recursive: true });
+    for (let restarts = 0; restarts < 2; restarts++) await drawAndStop(world, "node", 5);
+    const behind = await world.start("snapshot");
+    await t.rejects(behind.draw("INV"), { code: "NOT_EXECUTED", message: /extends to entry \d+ .* rolled back/ });
+    await behind.stop();
 
-  const options = ["--data-dir", world.path("snapshot"), "--node-id", "1", "--safety-distance", "100", "--yes"];
-  t.match(await folio(["recover", "--new-cluster", ...options]), { code: 0 });
-  t.equal(await drawAndStop(world, "snapshot", 1), 106);
-  await (await world.start("node")).waitsWith(/cluster was replaced/);
-});
-
-t.test("if the archive is unreachable, a node with data warns and an empty node waits", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "node", 5);
-  await rename(world.archive, world.path("unmounted"));
-  const [node, empty] = [await world.start("node"), await world.start("empty", IMPATIENT)];
-  t.equal(await node.draw("INV"), 6);
-  await until(() => node.log.some((line) => /can't be read \(the folder doesn't exist\)/.test(line)));
-  await empty.waitsWith(/can't be read \(the folder doesn't exist\)/);
-  await empty.stop();
-
-  await rename(world.path("unmounted"), world.archive);
-  await until(() => node.log.some((line) => line.includes("is resolved")));
-  await node.stop();
-  t.match(await world.restore(world.archive, "restored", "--safety-distance", "0"), { code: 0 });
-  t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");
-});
+    const options = ["--data-dir", world.path("snapshot"), "--node-id", "1", "--safety-distance", "100", "--yes"];
+    t.match(await folio(["recover", "--new-cluster", ...options]), { code: 0 });
+    t.equal(await drawAndStop(world, "snapshot", 1), 106);
+    await (await world.start("node")).waitsWith(/cluster was replaced/);
+  },
+);
 
 t.test(
-  "an idle cluster writes nothing to the archive, and a draw is archived even if no other request follows",
+  "an unreachable archive blocks startup on an empty node, but only causes a warning on a node with data",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "node", 5);
+    await rename(world.archive, world.path("unmounted"));
+    const [node, empty] = [await world.start("node"), await world.start("empty", IMPATIENT)];
+    t.equal(await node.draw("INV"), 6);
+    await until(() => node.log.some((line) => /can't be read \(the folder doesn't exist\)/.test(line)));
+    await empty.waitsWith(/can't be read \(the folder doesn't exist\)/);
+    await empty.stop();
+
+    await rename(world.path("unmounted"), world.archive);
+    await until(() => node.log.some((line) => line.includes("is resolved")));
+    await node.stop();
+    t.match(await world.restore(world.archive, "restored", "--safety-distance", "0"), { code: 0 });
+    t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");
+  },
+);
+
+t.test(
+  "the last draw is archived without waiting for another request, after which an idle cluster archives nothing",
   async (t) => {
     const world = await archiveWorld(t);
     const node = await world.start("node");

@@ -92,7 +92,7 @@ t.test("the sequences file doesn't change an existing cluster or block startup",
   await second.stop(1000);
 });
 
-t.test("an initial member that joins later doesn't add its sequences to the cluster", async (t) => {
+t.test("an initial member that starts after the cluster was created doesn't apply its sequences file", async (t) => {
   const first = await configOf(t, YEARLY, { ADMIN_API_KEYS: "boss" });
   const oldest = await start(first);
   await drawEagerly(oldest);

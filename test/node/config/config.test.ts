@@ -204,7 +204,7 @@ t.test("brackets around an IPv6 address are optional, and are added when a port 
   t.end();
 });
 
-t.test("an initial member bound to all addresses advertises its PEERS address by default", (t) => {
+t.test("an initial member that listens on all interfaces advertises its PEERS address by default", (t) => {
   const peers = { NODE_ID: "2", PEERS: "1=10.0.0.1:7070,2=[2001:db8::2]:7070" };
   for (const HOST of ["0.0.0.0", "::"]) {
     t.equal(loadConfig({ ...peers, HOST }).advertiseAddress, "2001:db8::2");

@@ -4,7 +4,7 @@ import { loadConfig } from "../../../src/node/config/config.js";
 const joining = { NODE_ID: "4", JOIN: "10.0.0.1:7070", HOST: "10.0.0.4" };
 
 t.test(
-  "with AUTO_REJOIN, initial members and nodes added later can use the same PEERS and JOIN settings",
+  "with AUTO_REJOIN, the same PEERS and JOIN settings work for both initial members and nodes added later",
   async (t) => {
     const shared = { AUTO_REJOIN: "true", PEERS: "1=a:7070,2=b:7070", JOIN: "c:7070", LEARNER_EXPIRY_MS: "0" };
     const founder = loadConfig({ ...shared, NODE_ID: "2" });

@@ -4,7 +4,7 @@ import { founderWarnings } from "../../../src/node/config/single-node-check.js";
 import { fault } from "./config-fault.js";
 
 t.test(
-  "a node that appears to have peers doesn't create a single-node cluster when PEERS or JOIN is missing or misspelt",
+  "a missing or misspelt PEERS or JOIN doesn't create a single-node cluster if other settings suggest that the node has peers",
   (t) => {
     const evidence: readonly [NodeJS.ProcessEnv, string][] = [
       [{ NODE_ID: "2" }, 'NODE_ID is "2"'],
@@ -28,7 +28,7 @@ t.test(
   },
 );
 
-t.test("a node with no peer settings defaults to a single-node cluster on its own peer port, and reports this", (t) => {
+t.test("a node with no peer settings reports that it is running as a single-node cluster", (t) => {
   const alone = [{ NODE_ID: "1" }, { HOST: "localhost" }, { HOST: "0.0.0.0" }, { ADVERTISE_ADDRESS: "::1" }];
   for (const env of [...alone, { PEER_PORT: "0" }, { PORT: "8081", GRPC_PORT: "9091", DATA_DIR: "/data" }]) {
     const config = loadConfig(env);

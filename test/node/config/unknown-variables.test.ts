@@ -117,17 +117,14 @@ t.test("misspelt variable names are reported, and common environment variables a
   t.end();
 });
 
-t.test(
-  "environment variables from the legacy inventory system trigger a hint until their replacements are set",
-  async (t) => {
-    const store = { CENTRAL_API_URL: "http://inventory:8081", PORT: "8083" };
-    t.match(misspeltVariables(store), [{ given: "CENTRAL_API_URL", meant: /STORE_ID.*STORE_PORT.*JOIN/ }]);
-    t.equal(loadConfig(store).port, 8083, "the node still starts");
-    t.same(misspeltVariables({ ...store, STORE_ID: "s1" }), []);
-    const centre = misspeltVariables({ INVENTORY_WORKER_COUNT: "4", DATA_PATH: "data/inventory.json" });
-    t.same(
-      centre.map(({ meant }) => meant),
-      ["INVENTORY_PORT", "DATA_DIR"],
-    );
-  },
-);
+t.test("setting a legacy inventory variable without its replacement produces a hint", async (t) => {
+  const store = { CENTRAL_API_URL: "http://inventory:8081", PORT: "8083" };
+  t.match(misspeltVariables(store), [{ given: "CENTRAL_API_URL", meant: /STORE_ID.*STORE_PORT.*JOIN/ }]);
+  t.equal(loadConfig(store).port, 8083, "the node still starts");
+  t.same(misspeltVariables({ ...store, STORE_ID: "s1" }), []);
+  const centre = misspeltVariables({ INVENTORY_WORKER_COUNT: "4", DATA_PATH: "data/inventory.json" });
+  t.same(
+    centre.map(({ meant }) => meant),
+    ["INVENTORY_PORT", "DATA_DIR"],
+  );
+});

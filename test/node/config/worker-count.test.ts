@@ -3,7 +3,7 @@ import { parseCpuQuota, workerCount, workerCountFor } from "../../../src/node/co
 
 const GIBIBYTE = 2 ** 30;
 
-t.test("worker processes use the CPUs that the node doesn't need", async (t) => {
+t.test("by default, the worker count is based on the CPUs that the main process doesn't need", async (t) => {
   t.strictSame(
     [1, 2, 3.9].map((processors) => workerCountFor(processors)),
     [0, 0, 0],
@@ -22,10 +22,13 @@ t.test("the worker count respects a container's CPU quota", async (t) => {
   t.equal(parseCpuQuota(""), Number.POSITIVE_INFINITY);
 });
 
-t.test("an explicit worker count applies, except on Windows or with rate limits or tracing", async (t) => {
-  const settings = { frontProcesses: 5, rateLimitEnabled: false, tracesEndpoint: "" };
-  t.equal(workerCount(settings, "linux"), 5);
-  t.equal(workerCount(settings, "win32"), 0);
-  t.equal(workerCount({ ...settings, rateLimitEnabled: true }, "linux"), 0);
-  t.equal(workerCount({ ...settings, tracesEndpoint: "http://collector:4318" }, "linux"), 0);
-});
+t.test(
+  "an explicit worker count is honoured, except on Windows or when rate limiting or tracing is enabled",
+  async (t) => {
+    const settings = { frontProcesses: 5, rateLimitEnabled: false, tracesEndpoint: "" };
+    t.equal(workerCount(settings, "linux"), 5);
+    t.equal(workerCount(settings, "win32"), 0);
+    t.equal(workerCount({ ...settings, rateLimitEnabled: true }, "linux"), 0);
+    t.equal(workerCount({ ...settings, tracesEndpoint: "http://collector:4318" }, "linux"), 0);
+  },
+);

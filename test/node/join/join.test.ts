@@ -102,7 +102,7 @@ t.test(
   },
 );
 
-t.test("an assigned id that the node's certificate doesn't cover is released", async (t) => {
+t.test("an assigned node id is released if the node's certificate isn't valid for it", async (t) => {
   const { cluster, dataDir, joining } = joiner(t);
   await t.rejects(claimIdentity({ ...joining, hasCertificate: true }, "auto"), {
     message: /assigned the id 4, which this node's certificate does not cover: upgrade the other nodes first/,
@@ -117,7 +117,7 @@ t.test("an assigned id that the node's certificate doesn't cover is released", a
   t.match(await claimIdentity({ ...joining, hasCertificate: true }, "auto"), { nodeId: 10_000 });
 });
 
-t.test("lost storage is never recreated with the same storage id", async (t) => {
+t.test("a node that loses its storage never reuses its old storage id", async (t) => {
   const dataDir = t.testdir();
   const notice = () => undefined;
   const fresh = { dataDir, nodeId: 4, store: { id: STORE, exists: false }, notice };
@@ -227,20 +227,23 @@ t.test("a leaving node keeps its data directory and retries until its removal is
   t.notOk(existsSync(pathOf(dataDir, "log")));
 });
 
-t.test("a leaving node records its intent first, and is done only when the leader confirms", async (t) => {
-  const store = { nodeId: 4, storeId: STORE };
-  const { cluster, dataDir, joining } = joiner(t);
-  const decide = cluster.answer;
-  cluster.answer = () => reply("refused", { reason: "Another membership change is in progress." });
-  t.equal(await leave(joining, store, 1000), "Another membership change is in progress.");
-  t.same(await readClaim(dataDir), { ...store, stage: "leaving" });
-  cluster.answer = decide;
-  for (const holder of [STORE, undefined, "f".repeat(32)]) {
-    if (holder !== undefined) cluster.members.set(4, holder);
-    t.equal(await leave(joining, store, 1000), undefined, "as a member, as none, and where another store has the id");
-  }
-  t.same([...cluster.members], [[4, "f".repeat(32)]], "nobody else is removed");
-});
+t.test(
+  "a node saves its intent to leave before asking the leader, and finishes leaving only after the leader confirms",
+  async (t) => {
+    const store = { nodeId: 4, storeId: STORE };
+    const { cluster, dataDir, joining } = joiner(t);
+    const decide = cluster.answer;
+    cluster.answer = () => reply("refused", { reason: "Another membership change is in progress." });
+    t.equal(await leave(joining, store, 1000), "Another membership change is in progress.");
+    t.same(await readClaim(dataDir), { ...store, stage: "leaving" });
+    cluster.answer = decide;
+    for (const holder of [STORE, undefined, "f".repeat(32)]) {
+      if (holder !== undefined) cluster.members.set(4, holder);
+      t.equal(await leave(joining, store, 1000), undefined, "as a member, as none, and where another store has the id");
+    }
+    t.same([...cluster.members], [[4, "f".repeat(32)]], "nobody else is removed");
+  },
+);
 
 t.test("clearing the data directory is idempotent, and removes the identity file", async (t) => {
   const dataDir = t.testdir({ log: { CURRENT: "x" }, "other.txt": "x" });
@@ -304,17 +307,20 @@ function membershipOf({ joining }: { readonly joining: Joining }, leaves: boolea
 
 const other = { id: 7, kind: "voter", address: "10.0.0.7:7070" } as const;
 
-t.test("if every JOIN node was replaced, the learner asks the known members for promotion", async (t) => {
-  const node = joiner(t);
-  node.cluster.gone.add("10.0.0.1:7070");
-  const membership = membershipOf(node, false, [{ id: 4, kind: "learner", address: "10.0.0.4:7070" }, other]);
-  membership.start();
-  await until(() => node.cluster.asked.length === 1);
-  membership.stop();
-  t.same(node.cluster.asked, [{ kind: "promote", nodeId: 4 }]);
-});
+t.test(
+  "if every node listed in JOIN has been replaced, a learner requests promotion from the members it knows",
+  async (t) => {
+    const node = joiner(t);
+    node.cluster.gone.add("10.0.0.1:7070");
+    const membership = membershipOf(node, false, [{ id: 4, kind: "learner", address: "10.0.0.4:7070" }, other]);
+    membership.start();
+    await until(() => node.cluster.asked.length === 1);
+    membership.stop();
+    t.same(node.cluster.asked, [{ kind: "promote", nodeId: 4 }]);
+  },
+);
 
-t.test("with LEAVE set, a learner leaves the cluster or confirms that it already has, but a voter stays", async (t) => {
+t.test("LEAVE removes a learner from the cluster, but not a voter", async (t) => {
   const own = (kind: "voter" | "learner") => [{ id: 4, kind, address: "10.0.0.4:7070" }, other] as const;
   const removal = { kind: "remove", nodeId: 4, storeId: STORE };
   for (const members of [own("learner"), [other], []]) {

@@ -71,19 +71,16 @@ t.test("if no leader is found before the deadline, the request is reported as no
   });
 });
 
-t.test(
-  "a request with an unknown outcome is retried until it gets a definite response, or else is reported as unknown",
-  async (t) => {
-    const decided = nodes({ a: [unanswered, reply("unknown"), reply("done")] });
-    t.match(await askLeader(promote, { ask: decided.ask, addresses: ["a"], deadlineMs: 5000 }), { kind: "done" });
-    const never = nodes({ a: [unanswered, reply("notLeader")] });
-    t.match(
-      await askLeader(promote, { ask: never.ask, addresses: ["a"], deadlineMs: 250 }),
-      { kind: "unknown", why: "it did not answer" },
-      "and why is what left it open, not what was heard afterwards",
-    );
-  },
-);
+t.test("a request with an unknown outcome is retried, and is reported as unknown if no retry settles it", async (t) => {
+  const decided = nodes({ a: [unanswered, reply("unknown"), reply("done")] });
+  t.match(await askLeader(promote, { ask: decided.ask, addresses: ["a"], deadlineMs: 5000 }), { kind: "done" });
+  const never = nodes({ a: [unanswered, reply("notLeader")] });
+  t.match(
+    await askLeader(promote, { ask: never.ask, addresses: ["a"], deadlineMs: 250 }),
+    { kind: "unknown", why: "it did not answer" },
+    "and why is what left it open, not what was heard afterwards",
+  );
+});
 
 t.test("a request isn't sent if too little time remains to receive a response", async (t) => {
   const times: number[] = [];
@@ -102,23 +99,26 @@ t.test("a leadership transfer is never performed twice", async (t) => {
   t.same(asked, ["a"]);
 });
 
-t.test("a retried removal that is in effect but not confirmed by a leader has an unknown outcome", async (t) => {
-  const members = [{ id: 1, kind: "voter", storeId: "s", address: "a" }] as const;
-  const underWay = reply("refused", { configuration: { clusterId: "c", members } });
-  const unseen = nodes({ a: [unanswered, underWay] });
-  t.match(await askLeader(remove, { ask: unseen.ask, addresses: ["a"], deadlineMs: 5000 }), {
-    kind: "unknown",
-    why: "it did not answer",
-  });
-  const never = nodes({ a: [underWay] });
-  t.match(
-    await askLeader(remove, { ask: never.ask, addresses: ["a"], deadlineMs: 5000 }),
-    { kind: "refused" },
-    "whoever asked for nothing before has changed nothing",
-  );
-});
+t.test(
+  "a retried member removal has an unknown outcome if the member is gone but no leader confirmed the removal",
+  async (t) => {
+    const members = [{ id: 1, kind: "voter", storeId: "s", address: "a" }] as const;
+    const underWay = reply("refused", { configuration: { clusterId: "c", members } });
+    const unseen = nodes({ a: [unanswered, underWay] });
+    t.match(await askLeader(remove, { ask: unseen.ask, addresses: ["a"], deadlineMs: 5000 }), {
+      kind: "unknown",
+      why: "it did not answer",
+    });
+    const never = nodes({ a: [underWay] });
+    t.match(
+      await askLeader(remove, { ask: never.ask, addresses: ["a"], deadlineMs: 5000 }),
+      { kind: "refused" },
+      "whoever asked for nothing before has changed nothing",
+    );
+  },
+);
 
-t.test("an unexpected error isn't treated as a response", async (t) => {
+t.test("an unexpected exception propagates to the caller", async (t) => {
   const ask = async () => {
     throw new TypeError("a mistake");
   };

@@ -11,7 +11,7 @@ async function withPort() {
 }
 
 t.test(
-  "after a restore, a series missing from the backup skips the safety distance on its first draw, until `folio end-skipping`",
+  "after a restore, the first draw in a series that wasn't in the backup skips ahead, until `folio end-skipping` is run",
   async (t) => {
     const world = await archiveWorld(t);
     const env = await withPort();
@@ -55,20 +55,23 @@ t.test(
   },
 );
 
-t.test("safety distances accumulate when a restored cluster is lost and restored again", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "first", 1);
-  await world.restore(world.archive, "second", "--safety-distance", "1000");
-  await drawAndStop(world, "second", 1);
-  const second = await world.start("second", OFF);
-  t.equal(await second.draw("LOST"), 1001);
-  await second.stop();
-  await world.restore(world.archive, "third", "--safety-distance", "10");
-  t.equal(await (await world.start("third")).draw("LOST"), 1011);
-});
+t.test(
+  "when a restored cluster is lost and restored again, the counters skip ahead by both safety distances",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "first", 1);
+    await world.restore(world.archive, "second", "--safety-distance", "1000");
+    await drawAndStop(world, "second", 1);
+    const second = await world.start("second", OFF);
+    t.equal(await second.draw("LOST"), 1001);
+    await second.stop();
+    await world.restore(world.archive, "third", "--safety-distance", "10");
+    t.equal(await (await world.start("third")).draw("LOST"), 1011);
+  },
+);
 
 t.test(
-  "a restore with --replace is rejected unless the safety distance covers series that exist only in the replaced data",
+  "a restore with --replace is rejected if it could reissue numbers from a series that exists only in the replaced data",
   async (t) => {
     const world = await archiveWorld(t);
     await drawAndStop(world, "node", 1);

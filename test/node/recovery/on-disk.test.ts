@@ -159,7 +159,7 @@ t.test("if the log is lost but the state store exists, the log isn't recreated a
   }
 });
 
-t.test("a log that lost everything but its identity doesn't cause the state to be deleted", async (t) => {
+t.test("the state store isn't deleted when the log has lost everything except its identity record", async (t) => {
   const dataDir = await temporaryFolder(t);
   const parts = await backedUp(join(dataDir, "old"));
   const restored = await openStores(dataDir);
@@ -267,49 +267,52 @@ t.test("a failed restore leaves the data directory unchanged", async (t) => {
   await close(same);
 });
 
-t.test("a failed recovery keeps its marker and its parameters, and a damaged marker blocks startup", async (t) => {
-  const folder = await temporaryFolder(t);
-  const parts = await backedUp(join(folder, "old"));
-  const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
-  await fillStores(place, (fresh) => restore(fresh, inOrder(parts), CLUSTER));
-  const stores = await openToRecover(place);
-  const knownUntil = survey(stores, 1).newestTime;
-  const { log, state } = stores;
-  const full = new StorageFailure("WRITE_FAILED", "no space left on device");
-  const failing: OpenStores = {
-    log: {
-      storeId: log.storeId,
-      recovery: log.recovery,
-      read: (first, last) => log.read(first, last),
-      write: (_, done) => setImmediate(done, full),
-      bootstrap: (_, done) => setImmediate(done, full),
-      close: () => log.close(),
-    },
-    state,
-  };
-  await t.rejects(recoverNewCluster(failing, CLUSTER, await planKeeperIn(place.dataDir)), full);
-  await close(stores);
-  const { code, message } = await failureOf(openStores(place.dataDir));
-  t.equal(code, "DAMAGED");
-  t.match(message, /recovering exists: .*with --safety-distance 100 or more/);
-  const { interrupted } = await planKeeperIn(place.dataDir);
-  t.same(interrupted, { knownUntil, safetyDistance: 100 });
-  await t.rejects(
-    fillStores(place, () => Promise.resolve()),
-    /is not empty/,
-  );
-
-  await writeFile(join(place.dataDir, "recovering"), "folio recovery format=1 known");
-  for (const failure of [
-    failureOf(openStores(place.dataDir)),
-    failureOf(planKeeperIn(place.dataDir).then(() => stores)),
-  ]) {
-    t.match(
-      (await failure).message,
-      /marker file of an interrupted `folio recover --new-cluster` is damaged: "folio recovery format=1 known"/,
+t.test(
+  "a failed recovery leaves a marker file with its parameters, and a corrupt marker file blocks startup",
+  async (t) => {
+    const folder = await temporaryFolder(t);
+    const parts = await backedUp(join(folder, "old"));
+    const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
+    await fillStores(place, (fresh) => restore(fresh, inOrder(parts), CLUSTER));
+    const stores = await openToRecover(place);
+    const knownUntil = survey(stores, 1).newestTime;
+    const { log, state } = stores;
+    const full = new StorageFailure("WRITE_FAILED", "no space left on device");
+    const failing: OpenStores = {
+      log: {
+        storeId: log.storeId,
+        recovery: log.recovery,
+        read: (first, last) => log.read(first, last),
+        write: (_, done) => setImmediate(done, full),
+        bootstrap: (_, done) => setImmediate(done, full),
+        close: () => log.close(),
+      },
+      state,
+    };
+    await t.rejects(recoverNewCluster(failing, CLUSTER, await planKeeperIn(place.dataDir)), full);
+    await close(stores);
+    const { code, message } = await failureOf(openStores(place.dataDir));
+    t.equal(code, "DAMAGED");
+    t.match(message, /recovering exists: .*with --safety-distance 100 or more/);
+    const { interrupted } = await planKeeperIn(place.dataDir);
+    t.same(interrupted, { knownUntil, safetyDistance: 100 });
+    await t.rejects(
+      fillStores(place, () => Promise.resolve()),
+      /is not empty/,
     );
-  }
-  await rm(join(place.dataDir, "recovering"));
-  await writeFile(join(place.dataDir, "restoring"), "");
-  t.match((await failureOf(openToRecover(place))).message, /restoring exists/);
-});
+
+    await writeFile(join(place.dataDir, "recovering"), "folio recovery format=1 known");
+    for (const failure of [
+      failureOf(openStores(place.dataDir)),
+      failureOf(planKeeperIn(place.dataDir).then(() => stores)),
+    ]) {
+      t.match(
+        (await failure).message,
+        /marker file of an interrupted `folio recover --new-cluster` is damaged: "folio recovery format=1 known"/,
+      );
+    }
+    await rm(join(place.dataDir, "recovering"));
+    await writeFile(join(place.dataDir, "restoring"), "");
+    t.match((await failureOf(openToRecover(place))).message, /restoring exists/);
+  },
+);

@@ -140,67 +140,73 @@ function skippedIn(stores: OpenStores): { readonly between: number; readonly kno
   return { between: counterOf("INV", "2026-11-21"), known: counterOf("PO", "") };
 }
 
-t.test("a recovery killed at any point is atomic, and a retry skips the full safety distance", async (t) => {
-  const seen = new Set<string>();
-  for (let work = 0; work < 1000; work++) {
-    const { directory, stores } = await survivor({ daily: true });
-    await close(stores);
-    const { stores: mortal, death } = directory.openUntil(work);
-    const first = { ...CLUSTER, now: CLUSTER.now + 2 * DAY_MS, safetyDistance: 10 };
-    const outcome = await Promise.race([
-      death,
-      recoverNewCluster(mortal, first, directory.planKeeper()).then(() => "done" as const),
-    ]);
-    directory.crash(work % 2 === 0 ? "lost" : "durable");
-    const again = directory.open();
-    const { configuration } = survey(again, 1);
-    t.ok(["c0ffee", "facade"].includes(configuration.clusterId), `after ${work}`);
-    seen.add(`${outcome} ${configuration.clusterId}`);
-    const isMarked = directory.plan !== undefined;
-    t.equal(isMarked, outcome === "died", "nothing starts on what an interrupted run left");
-    // The operator waits a day and asks for a smaller distance. The first run's plan still applies.
-    const later = { ...CLUSTER, now: first.now + DAY_MS, clusterId: "decade", safetyDistance: 3 };
-    const report = await recoverNewCluster(again, later, directory.planKeeper());
-    t.equal(report.configuration.clusterId, "decade");
-    const { between, known } = skippedIn(again);
-    t.ok(between >= 10, `the day between skipped up to ${between}, after ${work}`);
-    t.ok(known >= 11, `known series skipped up to ${known}, after ${work}`);
-    t.equal(directory.plan, undefined);
-    checkChain(again, report.end.index);
-    await close(again);
-    if (outcome === "done") break;
-  }
-  t.same([...seen].sort(), ["died c0ffee", "died facade", "done facade"]);
-});
+t.test(
+  "recovery is atomic if killed at any point, and a retry still advances the counters by the full safety distance",
+  async (t) => {
+    const seen = new Set<string>();
+    for (let work = 0; work < 1000; work++) {
+      const { directory, stores } = await survivor({ daily: true });
+      await close(stores);
+      const { stores: mortal, death } = directory.openUntil(work);
+      const first = { ...CLUSTER, now: CLUSTER.now + 2 * DAY_MS, safetyDistance: 10 };
+      const outcome = await Promise.race([
+        death,
+        recoverNewCluster(mortal, first, directory.planKeeper()).then(() => "done" as const),
+      ]);
+      directory.crash(work % 2 === 0 ? "lost" : "durable");
+      const again = directory.open();
+      const { configuration } = survey(again, 1);
+      t.ok(["c0ffee", "facade"].includes(configuration.clusterId), `after ${work}`);
+      seen.add(`${outcome} ${configuration.clusterId}`);
+      const isMarked = directory.plan !== undefined;
+      t.equal(isMarked, outcome === "died", "nothing starts on what an interrupted run left");
+      // The operator waits a day and asks for a smaller distance. The first run's plan still applies.
+      const later = { ...CLUSTER, now: first.now + DAY_MS, clusterId: "decade", safetyDistance: 3 };
+      const report = await recoverNewCluster(again, later, directory.planKeeper());
+      t.equal(report.configuration.clusterId, "decade");
+      const { between, known } = skippedIn(again);
+      t.ok(between >= 10, `the day between skipped up to ${between}, after ${work}`);
+      t.ok(known >= 11, `known series skipped up to ${known}, after ${work}`);
+      t.equal(directory.plan, undefined);
+      checkChain(again, report.end.index);
+      await close(again);
+      if (outcome === "done") break;
+    }
+    t.same([...seen].sort(), ["died c0ffee", "died facade", "done facade"]);
+  },
+);
 
-t.test("recovery skips the safety distance in every series, and records this in the journal", async (t) => {
-  const { directory, stores } = await survivor();
-  const report = await recoverNewCluster(stores, { ...CLUSTER, safetyDistance: 20 }, directory.planKeeper());
-  t.match(report.series, [
-    {
-      prefix: "INV",
-      period: "2026",
-      scopeKey: "",
-      isKnown: true,
-      outcome: { range: { first: 7, last: 26 }, slots: 20 },
-    },
-    { prefix: "PO", period: "", outcome: { kind: "skipped", range: { first: 2, last: 21 }, isLast: false } },
-  ]);
-  await close(stores);
-  const next = directory.open();
-  const { machine, replicated } = replicatedOf(next);
-  t.equal(machine.tables.series("INV", "2026", "")?.current, 26);
-  t.equal(replicated.applied.index, report.end.index);
-  // The record of the recovery follows the resets.
-  const block = readJournal(next.state, report.end.index - 1);
-  const [outcome] = (block?.commands ?? []).map(({ payload, record, ordinal }) =>
-    machine.outcomeOf(payload, record, { index: block?.index ?? 0, ordinal, time: block?.time ?? 0 }),
-  );
-  t.match(outcome, { kind: "reset", prefix: "PO", skipped: { first: 2, last: 21 } });
-  t.equal(block?.time, CLUSTER.now);
-  await leadAlone(next);
-  await close(next);
-});
+t.test(
+  "recovery advances every series by the safety distance, and records the skipped numbers in the journal",
+  async (t) => {
+    const { directory, stores } = await survivor();
+    const report = await recoverNewCluster(stores, { ...CLUSTER, safetyDistance: 20 }, directory.planKeeper());
+    t.match(report.series, [
+      {
+        prefix: "INV",
+        period: "2026",
+        scopeKey: "",
+        isKnown: true,
+        outcome: { range: { first: 7, last: 26 }, slots: 20 },
+      },
+      { prefix: "PO", period: "", outcome: { kind: "skipped", range: { first: 2, last: 21 }, isLast: false } },
+    ]);
+    await close(stores);
+    const next = directory.open();
+    const { machine, replicated } = replicatedOf(next);
+    t.equal(machine.tables.series("INV", "2026", "")?.current, 26);
+    t.equal(replicated.applied.index, report.end.index);
+    // The record of the recovery follows the resets.
+    const block = readJournal(next.state, report.end.index - 1);
+    const [outcome] = (block?.commands ?? []).map(({ payload, record, ordinal }) =>
+      machine.outcomeOf(payload, record, { index: block?.index ?? 0, ordinal, time: block?.time ?? 0 }),
+    );
+    t.match(outcome, { kind: "reset", prefix: "PO", skipped: { first: 2, last: 21 } });
+    t.equal(block?.time, CLUSTER.now);
+    await leadAlone(next);
+    await close(next);
+  },
+);
 
 t.test("a learner can be recovered too, with a warning that it may be behind", async (t) => {
   const { directory, stores } = await survivor({ kind: "learner" });
@@ -235,7 +241,7 @@ t.test("recovery is rejected without changes if there is nothing to recover", as
   await close(founded);
 });
 
-t.test("recovery doesn't trust a log that lost entries the state has applied", async (t) => {
+t.test("recovery doesn't trust a log that is missing entries that were already applied", async (t) => {
   const { directory, stores } = await survivor({ applied: 7 });
   await new Promise<void>((resolve) => {
     stores.log.write({ truncateFrom: 6, entries: [] }, () => resolve());

@@ -196,7 +196,7 @@ t.test("a restored cluster continues from its backup, with one member and no old
 });
 
 t.test(
-  "a restore skips the safety distance in every known period and scope, and in periods that started after the backup",
+  "a restore advances the counters of all known periods and scopes, and of periods that began after the backup",
   async (t) => {
     const long = "x".repeat(150);
     const site = (name: string) => ({ scope: { ...NOWHERE, site: name } });
@@ -296,7 +296,7 @@ t.test("the audit trail records the skipped range and the reason", async (t) => 
 });
 
 t.test(
-  "neither a reset nor a new reset rule can move a counter back into the skipped range unless forced",
+  "moving a counter back into the range skipped by a restore requires force, whether by a reset or a rule change",
   async (t) => {
     const old = oldCluster([configure("INV", { template: "%s%d-%04d" }), batch("INV", 3), batch("SG", 3)]);
     const directory = new Directory();
@@ -367,7 +367,7 @@ t.test("timestamps don't go backwards if the local clock is earlier than the bac
 });
 
 t.test(
-  "a restore also skips the safety distance in the current period if the cluster clock ran fast and was set back",
+  "a restore skips ahead in the current period even if the cluster clock had run fast and been set back",
   async (t) => {
     const old = oldCluster([configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }), draw("DAY")]);
     const stores = new Directory().open();
@@ -412,20 +412,17 @@ t.test("a restore into a non-empty directory is rejected", async (t) => {
   await close(again);
 });
 
-t.test(
-  "a restore is rejected if the rows don't match the log entry in the backup header, or if the clock is implausible",
-  async (t) => {
-    const old = oldCluster([draw("SG")]);
-    const other = { rows: old.rows, log: oldCluster([draw("SG"), draw("SG")]).log };
-    const stores = new Directory().open();
-    await t.rejects(restore(stores, partsOf(await backupOf(other)), CLUSTER), RecoveryRefused);
-    await close(stores);
-    const next = new Directory().open();
-    const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
-    await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
-    await close(next);
-  },
-);
+t.test("a restore rejects a backup whose rows don't match its header or whose timestamp is implausible", async (t) => {
+  const old = oldCluster([draw("SG")]);
+  const other = { rows: old.rows, log: oldCluster([draw("SG"), draw("SG")]).log };
+  const stores = new Directory().open();
+  await t.rejects(restore(stores, partsOf(await backupOf(other)), CLUSTER), RecoveryRefused);
+  await close(stores);
+  const next = new Directory().open();
+  const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
+  await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
+  await close(next);
+});
 
 t.test("a restore killed at any point leaves an empty directory or a complete cluster", async (t) => {
   const bytes = await backupOf(oldCluster([draw("SG"), draw("PO"), draw("QUO")]));

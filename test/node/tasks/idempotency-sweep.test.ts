@@ -2,7 +2,7 @@ import { pino } from "pino";
 import t from "tap";
 import { startKeySweep } from "../../../src/node/tasks/idempotency-sweep.js";
 
-t.test("the idempotency key sweep only runs again after a new log entry is applied", async (t) => {
+t.test("the cleanup of expired idempotency keys doesn't run again until a new log entry is applied", async (t) => {
   let looks = 0;
   // The first round takes three sweeps, and the fourth finds nothing new.
   const replica = {

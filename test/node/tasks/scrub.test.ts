@@ -37,7 +37,7 @@ async function damageTable(directory: string): Promise<void> {
   await writeFile(join(directory, name), bytes);
 }
 
-t.test("tables are scrubbed while the node runs, and a flipped bit stops the node", async (t) => {
+t.test("a background integrity check detects a flipped bit in a table file and stops the node", async (t) => {
   const directories = await storesWithTables(t);
   let runs = 0;
   let sound = () => {};
@@ -69,7 +69,7 @@ t.test("tables are scrubbed while the node runs, and a flipped bit stops the nod
 });
 
 t.test(
-  "replacing a directory during a scrub isn't reported as corruption, and an interval of 0 hours disables scrubbing",
+  "the background integrity check tolerates a replaced directory, and is disabled when its interval is 0",
   async (t) => {
     const [log = ""] = await storesWithTables(t);
     let directories = [join(log, "gone")];

@@ -35,31 +35,34 @@ async function sample(registry: Registry, line: string): Promise<number | undefi
   return found === undefined ? undefined : Number(found.slice(line.length + 1));
 }
 
-t.test("metrics count successful draws by numbers issued, and failed draws by requests", async (t) => {
-  const { backend, edge, registry } = measured();
-  const outcomes: readonly (() => Promise<CommandResult>)[] = [
-    async () => ({ ...drawn, count: 5 }),
-    async () => ({ ...drawn, replayed: true }),
-    async () => ({ kind: "refused", code: "CONFLICT", detail: "", field: "" }),
-    async () => ({ kind: "refused", code: "NOT_EXECUTED", detail: "", field: "" }),
-    () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "")),
-    () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "")),
-    () => Promise.reject(new Error("bug")),
-  ];
-  for (const outcome of outcomes) {
-    backend.result = outcome;
-    await edge.propose(draw).catch(() => undefined);
-  }
-  const counted = async (status: string) =>
-    sample(registry, `sequential_ids_generated_total{prefix="SG",status="${status}"}`);
-  t.equal(await counted("success"), 5);
-  t.equal(await counted("replayed"), 1);
-  t.equal(await counted("refused"), 1);
-  t.equal(await counted("not_executed"), 2);
-  t.equal(await counted("outcome_unknown"), 1);
-  t.equal(await counted("failed"), 1);
-  t.equal(await sample(registry, 'sequential_id_generation_duration_seconds_count{prefix="SG"}'), 7);
-});
+t.test(
+  "draw metrics count the numbers issued for successful draws, and the number of requests for failed ones",
+  async (t) => {
+    const { backend, edge, registry } = measured();
+    const outcomes: readonly (() => Promise<CommandResult>)[] = [
+      async () => ({ ...drawn, count: 5 }),
+      async () => ({ ...drawn, replayed: true }),
+      async () => ({ kind: "refused", code: "CONFLICT", detail: "", field: "" }),
+      async () => ({ kind: "refused", code: "NOT_EXECUTED", detail: "", field: "" }),
+      () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "")),
+      () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "")),
+      () => Promise.reject(new Error("bug")),
+    ];
+    for (const outcome of outcomes) {
+      backend.result = outcome;
+      await edge.propose(draw).catch(() => undefined);
+    }
+    const counted = async (status: string) =>
+      sample(registry, `sequential_ids_generated_total{prefix="SG",status="${status}"}`);
+    t.equal(await counted("success"), 5);
+    t.equal(await counted("replayed"), 1);
+    t.equal(await counted("refused"), 1);
+    t.equal(await counted("not_executed"), 2);
+    t.equal(await counted("outcome_unknown"), 1);
+    t.equal(await counted("failed"), 1);
+    t.equal(await sample(registry, 'sequential_id_generation_duration_seconds_count{prefix="SG"}'), 7);
+  },
+);
 
 t.test("only the first 100 configured sequences get their own metric label", async (t) => {
   const { backend, edge, registry } = measured();

@@ -91,7 +91,7 @@ t.test("each response tells a worker process whether its node is the leader", as
   }
 });
 
-t.test("a caller's API key is encrypted before it is used as the principal", (t) => {
+t.test("a caller's API key is encrypted before it is recorded as the caller's identity", (t) => {
   const credentials = new SealedCredentials(true);
   holds(
     t,

@@ -16,7 +16,7 @@ t.test("a commit is announced immediately if no other message is due, without st
   t.end();
 });
 
-t.test("if no caller waits for an entry, its commit is announced with the next request", (t) => {
+t.test("if no caller is waiting for an entry, followers learn of its commit from the next append or heartbeat", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   const commits = () => cluster.nodes.map(({ core }) => core.commitIndex);
@@ -49,7 +49,7 @@ t.test("heartbeats slow down when every peer is fully caught up", (t) => {
   t.end();
 });
 
-t.test("a peer's reply triggers work only if it commits an entry or a read is waiting", (t) => {
+t.test("an append reply wakes the leader only if it commits an entry or a read is pending", (t) => {
   const cluster = led();
   const leader = cluster.node(1);
   const { core } = leader;

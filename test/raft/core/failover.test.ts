@@ -19,7 +19,7 @@ t.test("when two followers start a PreVote simultaneously, one is elected withou
   t.end();
 });
 
-t.test("a follower defers only once to a candidate that cannot win", (t) => {
+t.test("a follower yields at most once to a candidate that cannot win the election", (t) => {
   const { cluster, followers } = killedUnderLoad();
   for (const role of ["follower", "preCandidate"]) {
     for (const follower of followers) cluster.timeOut(follower);
@@ -29,7 +29,7 @@ t.test("a follower defers only once to a candidate that cannot win", (t) => {
   t.end();
 });
 
-t.test("a stall does not postpone the election once the leader's connection has broken", (t) => {
+t.test("once the connection to the leader has broken, an event loop stall doesn't postpone the election", (t) => {
   const { cluster } = killedUnderLoad();
   cluster.node(3).core.resume(cluster.now);
   cluster.tick(cluster.node(3));

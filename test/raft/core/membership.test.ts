@@ -105,7 +105,7 @@ t.test("a learner can be removed whether or not the voters respond", (t) => {
 
 // Found by the simulator, like the story "a leader that is new counts on nobody …" (seeds 401464 and 301298).
 t.test(
-  "a responsive voter that still needs a snapshot doesn't count towards the majority for a membership change (seed 302512)",
+  "a voter that still needs a snapshot isn't counted as healthy when a membership change is validated (seed 302512)",
   (t) => {
     const cluster = led(3);
     const leader = cluster.node(1);
@@ -162,7 +162,7 @@ t.test("a learner that lags by an election timeout isn't considered caught up", 
   t.end();
 });
 
-t.test("a leader replicates to members, and to a removed node until it learns of its removal", (t) => {
+t.test("a leader keeps replicating to a removed node until that node learns of its removal", (t) => {
   const cluster = led(3, 0, 1);
   const leader = cluster.node(1);
   t.same(leader.core.peers, [2, 3]);
@@ -193,32 +193,29 @@ t.test("re-adding a node that is being removed cancels its departure and resets 
   t.end();
 });
 
-t.test(
-  "once its own removal commits, a leader rejects proposals and transfers leadership after processing the current input",
-  (t) => {
-    const cluster = led(3);
-    const leader = cluster.node(1);
-    t.equal(answer(cluster, { kind: "remove", id: 1 }), "appended");
-    t.equal(cluster.propose(leader, "still taken"), true);
-    for (const id of [2, 3]) {
-      for (const message of cluster.take(1, id)) cluster.deliver(message);
-      cluster.completeWrite(cluster.node(id));
-      cluster.completeWrite(cluster.node(id));
-    }
-    for (const message of [...cluster.take(2, 1), ...cluster.take(3, 1)]) leader.core.receive(message, cluster.now);
-    t.equal(leader.core.commitIndex, 3);
-    t.equal(leader.core.roleName, "leader");
-    t.equal(leader.core.acceptsProposals, false);
-    t.same(leader.core.changeMembers({ kind: "remove", id: 2 }, cluster.now), { kind: "refused", reason: "notLeader" });
-    cluster.turn(leader);
-    t.equal(leader.core.roleName, "follower");
-    const told = cluster.mail.filter(({ type }) => type === "timeoutNow");
-    t.equal(told.length, 1, "one voter is told to stand");
-    cluster.settle();
-    t.equal(cluster.leader?.id, told[0]?.to);
-    t.end();
-  },
-);
+t.test("a leader whose own removal has committed rejects proposals and transfers leadership", (t) => {
+  const cluster = led(3);
+  const leader = cluster.node(1);
+  t.equal(answer(cluster, { kind: "remove", id: 1 }), "appended");
+  t.equal(cluster.propose(leader, "still taken"), true);
+  for (const id of [2, 3]) {
+    for (const message of cluster.take(1, id)) cluster.deliver(message);
+    cluster.completeWrite(cluster.node(id));
+    cluster.completeWrite(cluster.node(id));
+  }
+  for (const message of [...cluster.take(2, 1), ...cluster.take(3, 1)]) leader.core.receive(message, cluster.now);
+  t.equal(leader.core.commitIndex, 3);
+  t.equal(leader.core.roleName, "leader");
+  t.equal(leader.core.acceptsProposals, false);
+  t.same(leader.core.changeMembers({ kind: "remove", id: 2 }, cluster.now), { kind: "refused", reason: "notLeader" });
+  cluster.turn(leader);
+  t.equal(leader.core.roleName, "follower");
+  const told = cluster.mail.filter(({ type }) => type === "timeoutNow");
+  t.equal(told.length, 1, "one voter is told to stand");
+  cluster.settle();
+  t.equal(cluster.leader?.id, told[0]?.to);
+  t.end();
+});
 
 t.test("a leader removed during a transfer doesn't pick a second successor", (t) => {
   const cluster = led(3);

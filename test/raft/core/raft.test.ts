@@ -114,7 +114,7 @@ t.test("a deposed leader learns the new term from the reply to its heartbeat", (
   t.end();
 });
 
-t.test("an append below the compaction point is acknowledged with the committed, durable index", (t) => {
+t.test("a follower acknowledges an append below its compaction point with its durable commit index", (t) => {
   const core = coreAfterSnapshot();
   const request: AppendRequest = {
     type: "appendRequest",
@@ -213,7 +213,7 @@ t.test("the end of a leadership transfer is reported, whatever the outcome", (t)
   t.end();
 });
 
-t.test("a commit-only announcement gets no reply unless it is rejected", (t) => {
+t.test("a follower doesn't reply to a commit index update unless it rejects the update", (t) => {
   const cluster = led();
   const { core } = cluster.node(2);
   const announcement: AppendRequest = {
@@ -328,23 +328,20 @@ t.test("a voter can campaign again soon after a temporary disk stall", (t) => {
 });
 
 // Found by the simulator (seed 2237): the process stood still, and the disk's answer was read before the leader's words.
-t.test(
-  "a node that learns a newer term from a PreVote reply persists it and processes pending input before retrying",
-  (t) => {
-    for (const isLed of [true, false]) {
-      const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
-      const node = cluster.node(1);
-      cluster.timeOut(node);
-      cluster.mail = [];
-      cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
-      cluster.completeWrite(node);
-      t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
-      t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
-      const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
-      if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
-      cluster.tick(node);
-      t.equal(node.core.roleName, isLed ? "follower" : "preCandidate");
-    }
-    t.end();
-  },
-);
+t.test("a node that learns of a newer term from a PreVote reply persists the term before campaigning again", (t) => {
+  for (const isLed of [true, false]) {
+    const cluster = new CoreCluster({ voters: 3, learners: 0, seed: 1, clusterId: "c" });
+    const node = cluster.node(1);
+    cluster.timeOut(node);
+    cluster.mail = [];
+    cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
+    cluster.completeWrite(node);
+    t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
+    t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
+    const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
+    if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
+    cluster.tick(node);
+    t.equal(node.core.roleName, isLed ? "follower" : "preCandidate");
+  }
+  t.end();
+});

@@ -82,7 +82,7 @@ function written(core: RaftCore): LogWrite | undefined {
   return write?.log;
 }
 
-t.test("a follower that is offered a snapshot it needs starts fetching it and tells the leader", (t) => {
+t.test("a follower that needs an offered snapshot starts fetching it and notifies the leader", (t) => {
   const core = coreWith([1, 3], { hardState: { term: 3, votedFor: 2 } });
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -107,24 +107,21 @@ t.test("a follower doesn't report that it is fetching a snapshot until the term 
   t.end();
 });
 
-t.test(
-  "a follower that already has the snapshot's last entry skips the snapshot and replies with its durable match index",
-  (t) => {
-    const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
-    core.receive(told(2, 1), 1);
-    t.equal(core.commitIndex, 2, "the leader has committed what it has cut away");
-    t.match(core.takeEffects(1), { snapshotWanted: undefined, send: [{ round: 7, outcome: { matchIndex: 2 } }] });
-    core.receive(appended({ index: 3, term: 3 }, [command(4, 3)]), 1);
-    core.receive(told(4, 3), 1);
-    t.equal(core.commitIndex, 4);
-    t.match(
-      core.takeEffects(1).send,
-      [{ round: 7, outcome: { matchIndex: 3 } }],
-      "entry 4 is not on disk, and the heartbeat is answered all the same",
-    );
-    t.end();
-  },
-);
+t.test("a follower skips a snapshot whose last entry it already has, and replies with its durable match index", (t) => {
+  const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
+  core.receive(told(2, 1), 1);
+  t.equal(core.commitIndex, 2, "the leader has committed what it has cut away");
+  t.match(core.takeEffects(1), { snapshotWanted: undefined, send: [{ round: 7, outcome: { matchIndex: 2 } }] });
+  core.receive(appended({ index: 3, term: 3 }, [command(4, 3)]), 1);
+  core.receive(told(4, 3), 1);
+  t.equal(core.commitIndex, 4);
+  t.match(
+    core.takeEffects(1).send,
+    [{ round: 7, outcome: { matchIndex: 3 } }],
+    "entry 4 is not on disk, and the heartbeat is answered all the same",
+  );
+  t.end();
+});
 
 t.test("a follower fetches the snapshot if its entry at the snapshot's index has a different term", (t) => {
   const core = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined } });
@@ -134,7 +131,7 @@ t.test("a follower fetches the snapshot if its entry at the snapshot's index has
   t.end();
 });
 
-t.test("a snapshot offer from a deposed leader gets only the current term in reply", (t) => {
+t.test("a follower responds to a deposed leader's snapshot offer with nothing but the current term", (t) => {
   const core = coreWith([1], { hardState: { term: 4, votedFor: undefined } });
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
@@ -190,7 +187,7 @@ t.test("entries after a matching snapshot are kept, whether on disk, in flight o
   t.end();
 });
 
-t.test("a pending truncation is written before the compaction, or dropped with the replaced log", (t) => {
+t.test("a pending truncation is written before a compaction, and is discarded if a snapshot replaces the log", (t) => {
   const tail = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined } });
   tail.receive(appended({ index: 1, term: 1 }, [command(2, 3), command(3, 3), command(4, 3)]), 1);
   tail.installSnapshot(snapshotAt(3, 3), 1);
@@ -290,18 +287,15 @@ t.test("a snapshot's configuration takes effect at once and is reported", (t) =>
   t.end();
 });
 
-t.test(
-  "installing a snapshot reports divergent entries as truncated, but reports no truncation if the log is merely shorter",
-  (t) => {
-    const longer = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
-    longer.installSnapshot(snapshotAt(2, 2), 1);
-    t.match(longer.takeEffects(1).transitions, [{ kind: "truncated", from: 2, to: 3 }]);
-    const shorter = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
-    shorter.installSnapshot(snapshotAt(4, 2), 1);
-    t.same(shorter.takeEffects(1).transitions, []);
-    t.end();
-  },
-);
+t.test("installing a snapshot reports a truncation only if the log had divergent entries", (t) => {
+  const longer = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
+  longer.installSnapshot(snapshotAt(2, 2), 1);
+  t.match(longer.takeEffects(1).transitions, [{ kind: "truncated", from: 2, to: 3 }]);
+  const shorter = coreWith([1, 1, 1], { hardState: { term: 3, votedFor: undefined }, commitIndex: 1 });
+  shorter.installSnapshot(snapshotAt(4, 2), 1);
+  t.same(shorter.takeEffects(1).transitions, []);
+  t.end();
+});
 
 t.test("a snapshot that contradicts the log's configuration or its own term stops the node", (t) => {
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
@@ -313,7 +307,7 @@ t.test("a snapshot that contradicts the log's configuration or its own term stop
   t.end();
 });
 
-t.test("the log is compacted only once, up to the index that is both applied and durable", (t) => {
+t.test("log compaction is idempotent, and only covers entries that are committed and durable", (t) => {
   const core = coreWith([1, 1, 3, 3], { commitIndex: 3 });
   const bytes = core.logBytes;
   core.compact(2, 1);
@@ -331,30 +325,27 @@ t.test("the log is compacted only once, up to the index that is both applied and
   t.end();
 });
 
-t.test(
-  "pending compactions are merged into one write that keeps the later index, the later generation and any truncation",
-  (t) => {
-    const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
-    cut.compact(1, 1);
-    cut.compact(3, 1);
-    t.match(written(cut), { base: { position: { index: 3 }, keepsTail: true } });
-    const kept = coreWith([1, 1, 3, 3], { commitIndex: 1, hardState: { term: 3, votedFor: undefined } });
-    kept.installSnapshot(snapshotAt(2, 1, { stateGeneration: 4 }), 1);
-    kept.receive(told(4, 3), 1);
-    kept.compact(3, 1);
-    t.match(written(kept), { base: { position: { index: 3 }, keepsTail: true, stateGeneration: 4 } });
-    const replaced = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
-    replaced.installSnapshot(snapshotAt(5, 3), 1);
-    replaced.compact(5, 1);
-    replaced.receive(appended({ index: 5, term: 3 }, [command(6, 3), command(7, 3)]), 1);
-    replaced.installSnapshot(snapshotAt(6, 3, { stateGeneration: 2 }), 1);
-    t.match(written(replaced), {
-      base: { position: { index: 6 }, keepsTail: false, stateGeneration: 2 },
-      entries: [command(7, 3)],
-    });
-    t.end();
-  },
-);
+t.test("multiple pending compactions are merged into a single write without losing a truncation", (t) => {
+  const cut = coreWith([1, 1, 3, 3], { commitIndex: 4 });
+  cut.compact(1, 1);
+  cut.compact(3, 1);
+  t.match(written(cut), { base: { position: { index: 3 }, keepsTail: true } });
+  const kept = coreWith([1, 1, 3, 3], { commitIndex: 1, hardState: { term: 3, votedFor: undefined } });
+  kept.installSnapshot(snapshotAt(2, 1, { stateGeneration: 4 }), 1);
+  kept.receive(told(4, 3), 1);
+  kept.compact(3, 1);
+  t.match(written(kept), { base: { position: { index: 3 }, keepsTail: true, stateGeneration: 4 } });
+  const replaced = coreWith([1], { hardState: { term: 3, votedFor: undefined } });
+  replaced.installSnapshot(snapshotAt(5, 3), 1);
+  replaced.compact(5, 1);
+  replaced.receive(appended({ index: 5, term: 3 }, [command(6, 3), command(7, 3)]), 1);
+  replaced.installSnapshot(snapshotAt(6, 3, { stateGeneration: 2 }), 1);
+  t.match(written(replaced), {
+    base: { position: { index: 6 }, keepsTail: false, stateGeneration: 2 },
+    entries: [command(7, 3)],
+  });
+  t.end();
+});
 
 t.test("after a restart the log starts at the compaction point", (t) => {
   const core = coreWith([3], { base: { index: 7, term: 2 }, commitIndex: 8 });

@@ -36,7 +36,7 @@ for (const [voters, runToEnd] of [
 }
 
 t.test(
-  "a stalled follower delays one entry by 10 ms, and then the other follower replaces it in the fast majority",
+  "a stalled follower delays only one entry by 10 ms, after which the leader sends to the other follower first",
   async (t) => {
     const { cluster, leader } = started(3);
     const startedAt = cluster.now;
@@ -62,7 +62,7 @@ t.test("entries are sent without delay to a follower that has a pending write or
 });
 
 t.test(
-  "if a follower outside the fast majority detects leader failure first, the up-to-date follower campaigns immediately",
+  "if a follower that gets delayed batches detects leader failure first, the up-to-date follower campaigns immediately",
   async (t) => {
     const { cluster, leader } = started(3);
     cluster.propose(leader, "a", AT_LEADER);

@@ -105,7 +105,7 @@ t.test(
 );
 
 t.test(
-  "an unconfirmed command failure survives a restart, and is confirmed when another voter applies the same command",
+  "a command's failure stays unconfirmed across a restart until another voter applies the same command",
   async (t) => {
     const cluster = await clusterOf(3, {});
     const [node, away] = cluster.followers as [VirtualNode, VirtualNode];
@@ -125,7 +125,7 @@ t.test(
 );
 
 t.test(
-  "when peers run an older version, a command failure is confirmed or refuted at the next 64-entry boundary",
+  "when peers run an older version, a command's failure is checked against their state at the next multiple of 64 entries",
   async (t) => {
     for (const isEverywhere of [true, false]) {
       const cluster = await clusterOf(3, {});
@@ -220,7 +220,7 @@ t.test("a diverged node still replicates its log if no other node can win an ele
 });
 
 t.test(
-  "two nodes with different states both reject requests, even after a restart, until the third breaks the tie",
+  "two nodes whose states disagree both reject requests, even after a restart, until a third node breaks the tie",
   async (t) => {
     const { cluster, leader, wrong, third } = await tie();
     await wrong.crash();
@@ -234,7 +234,7 @@ t.test(
 );
 
 t.test(
-  "an operator can break a tie between two states when the third node needs a snapshot and can't break it",
+  "an operator can choose between two conflicting states when the third node is too far behind to break the tie",
   async (t) => {
     const { cluster, leader, wrong, third } = await tie(SMALL);
     await third.start();
@@ -264,7 +264,7 @@ t.test("an incorrect state that was copied by snapshot doesn't outvote the corre
   cluster.time.until(() => right.isReady && [wrong, copy].every((node) => OUT.test(reasonOf(node))));
 });
 
-t.test("a voter whose state was copied from a confirmed state counts like any other voter", async (t) => {
+t.test("a voter that installed a snapshot of a verified state gets a full vote in divergence checks", async (t) => {
   const cluster = await clusterOf(3, SMALL);
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   await copy.crash();
@@ -278,7 +278,7 @@ t.test("a voter whose state was copied from a confirmed state counts like any ot
 });
 
 t.test(
-  "if an operator trusts both of two conflicting states, they are tied again until the operator's next decision",
+  "if an operator marks both conflicting states as trusted, the tie remains until the operator chooses again",
   async (t) => {
     const { cluster, leader, wrong } = await tie();
     cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
@@ -309,23 +309,20 @@ t.test("`members trust` is rejected on a node that can't reach a majority", asyn
   t.match(call(cluster, leader, "next"), { result: 2 });
 });
 
-t.test(
-  "a majority on an older version overrules even a trusted node, because that majority keeps serving",
-  async (t) => {
-    const cluster = await clusterOf(3, {});
-    const { leader } = cluster;
-    const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
-    makeOld(cluster, [leader, third]);
-    await third.crash();
-    miscount(cluster, wrong);
-    new Load(cluster).run([leader], 64);
-    cluster.time.until(() => TIE.test(reasonOf(wrong)));
-    t.match(trust(cluster, wrong), { outcome: "done" });
-    await third.start();
-    cluster.time.advance(3000);
-    t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
-  },
-);
+t.test("a majority running an older version overrules a node that an operator marked as trusted", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const { leader } = cluster;
+  const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
+  makeOld(cluster, [leader, third]);
+  await third.crash();
+  miscount(cluster, wrong);
+  new Load(cluster).run([leader], 64);
+  cluster.time.until(() => TIE.test(reasonOf(wrong)));
+  t.match(trust(cluster, wrong), { outcome: "done" });
+  await third.start();
+  cluster.time.advance(3000);
+  t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
+});
 
 t.test("`folio recover` warns if the surviving node's state has diverged or is unconfirmed", async (t) => {
   const lossOf = async (node: VirtualNode) => {
@@ -388,31 +385,28 @@ t.test("the row digest detects a corrupt row that no command ever reads", async 
   t.equal(cluster.nodes.filter(({ isReady }) => isReady).length, 2);
 });
 
-t.test(
-  "corrupt rows copied by snapshot don't outvote intact rows, even though the log entries are confirmed",
-  async (t) => {
-    const cluster = await clusterOf(3, SMALL);
-    const wrong = cluster.leader;
-    const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
-    await copy.crash();
-    new Load(cluster).run([wrong], 300);
-    wrong.machine?.spoil(3);
-    call(cluster, wrong, "saves the damage");
-    await copy.start();
-    cluster.untilReady();
-    cluster.time.advance(1000);
-    for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
-    cluster.time.advance(5000);
-    t.type(call(cluster, cluster.leader, "the next day").result, "number");
-    cluster.time.advance(5000);
-    t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
-    trust(cluster, right);
-    cluster.time.advance(2000);
-    t.match([right, wrong, copy].map(reasonOf), [/^$/, OUT, OUT]);
-  },
-);
+t.test("corrupt rows that were copied by a snapshot don't outvote intact rows in divergence checks", async (t) => {
+  const cluster = await clusterOf(3, SMALL);
+  const wrong = cluster.leader;
+  const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
+  await copy.crash();
+  new Load(cluster).run([wrong], 300);
+  wrong.machine?.spoil(3);
+  call(cluster, wrong, "saves the damage");
+  await copy.start();
+  cluster.untilReady();
+  cluster.time.advance(1000);
+  for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
+  cluster.time.advance(5000);
+  t.type(call(cluster, cluster.leader, "the next day").result, "number");
+  cluster.time.advance(5000);
+  t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
+  trust(cluster, right);
+  cluster.time.advance(2000);
+  t.match([right, wrong, copy].map(reasonOf), [/^$/, OUT, OUT]);
+});
 
-t.test("rows installed from a snapshot count as confirmed once all voters agree on them", async (t) => {
+t.test("rows installed from a snapshot count in divergence checks once all voters agree on them", async (t) => {
   const cluster = await clusterOf(3, { ...SMALL, ...ROWS });
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   const load = new Load(cluster);
@@ -450,31 +444,28 @@ t.test("on a low-traffic cluster, row digests are compared at the first log entr
   t.equal(divergences().length, 4, "it differs from both, and both from it");
 });
 
-t.test(
-  "a node that was offline at midnight compares row digests at that day's first entry when it catches up",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const load = new Load(cluster);
-    load.run(cluster.nodes, 10);
-    const [away] = cluster.followers;
-    away?.machine?.spoil(3);
-    cluster.time.advance(1000);
-    await away?.crash();
-    for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
-    load.run(
-      cluster.nodes.filter((node) => node !== away),
-      100,
-    );
-    await away?.start();
-    cluster.time.until(() => away?.divergences.length === 2);
-    t.same(
-      away?.divergences.map(({ what }) => what),
-      ["rows", "rows"],
-      "it differs from both",
-    );
-  },
-);
+t.test("a node that was offline at midnight runs the daily row digest comparison when it catches up", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const load = new Load(cluster);
+  load.run(cluster.nodes, 10);
+  const [away] = cluster.followers;
+  away?.machine?.spoil(3);
+  cluster.time.advance(1000);
+  await away?.crash();
+  for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
+  load.run(
+    cluster.nodes.filter((node) => node !== away),
+    100,
+  );
+  await away?.start();
+  cluster.time.until(() => away?.divergences.length === 2);
+  t.same(
+    away?.divergences.map(({ what }) => what),
+    ["rows", "rows"],
+    "it differs from both",
+  );
+});
 
 t.test("nodes that restart, fall behind and install snapshots reach the same digests", async (t) => {
   const cluster = new VirtualCluster(3);

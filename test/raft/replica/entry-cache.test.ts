@@ -74,18 +74,15 @@ t.test("a divergent tail is dropped from the cache, even while it is still being
   t.same(told(cache.range(6, 9)), told([...entries(6, 7), ...entries(8, 9, 2)]));
 });
 
-t.test(
-  "the log tail can be replaced from an index before the first cached entry, which happens after a restart",
-  async (t) => {
-    const { log, disk } = newLog();
-    log.write({ hardState: { term: 1, votedFor: 1 }, entries: entries(1, 10) }, written);
-    disk();
-    const cache = new EntryCache(log, { nextIndex: 11, bytesMax: 3 * BYTES });
-    cache.add(entryOf(11));
-    for (const entry of entries(6, 7, 3)) cache.add(entry);
-    log.write({ hardState: { term: 3, votedFor: 1 }, truncateFrom: 6, entries: entries(6, 7, 3) }, written);
-    t.same(told(cache.range(4, 7)), told([...entries(4, 5), ...entries(6, 7, 3)]));
-    t.throws(() => cache.add(entryOf(9)), { name: "InvariantViolation" });
-    t.throws(() => cache.range(6, 8), { name: "InvariantViolation" });
-  },
-);
+t.test("after a restart, the log tail can be replaced starting at an index below the first cached entry", async (t) => {
+  const { log, disk } = newLog();
+  log.write({ hardState: { term: 1, votedFor: 1 }, entries: entries(1, 10) }, written);
+  disk();
+  const cache = new EntryCache(log, { nextIndex: 11, bytesMax: 3 * BYTES });
+  cache.add(entryOf(11));
+  for (const entry of entries(6, 7, 3)) cache.add(entry);
+  log.write({ hardState: { term: 3, votedFor: 1 }, truncateFrom: 6, entries: entries(6, 7, 3) }, written);
+  t.same(told(cache.range(4, 7)), told([...entries(4, 5), ...entries(6, 7, 3)]));
+  t.throws(() => cache.add(entryOf(9)), { name: "InvariantViolation" });
+  t.throws(() => cache.range(6, 8), { name: "InvariantViolation" });
+});

@@ -5,42 +5,39 @@ import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual
 
 const FULL = new Error("no space left on device");
 
-t.test(
-  "after a failed log write, the node stops responding, sending and applying, and the process must exit",
-  async (t) => {
-    for (const fate of ["lost", "durable"] as const) {
-      const cluster = await new VirtualCluster(3).start();
-      cluster.untilReady();
-      const { leader } = cluster;
-      const answers: Answer[] = [leader.propose("before")];
-      cluster.time.until(() => answers[0]?.result !== undefined);
-      leader.logDisk.failWrites(FULL, fate);
-      answers.push(leader.propose("during"));
-      cluster.time.until(() => leader.failure !== undefined);
-      const applied = leader.replica?.appliedIndex;
-      const sent: number[] = [];
-      cluster.filter = (from, _to, messages) => {
-        sent.push(from);
-        return messages;
-      };
-      // Messages sent before the failure are still in flight.
-      cluster.time.advance(1);
-      sent.length = 0;
-      answers.push(leader.propose("after"));
-      cluster.time.advance(3000);
-      t.same(
-        answers.map(({ failure }) => failure),
-        [undefined, "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
-      );
-      t.equal(leader.failures.length, 1);
-      t.match(leader.failure, { code: "WRITE_FAILED" });
-      t.notOk(sent.includes(leader.id), "it is silent");
-      t.equal(leader.replica?.appliedIndex, applied);
-      await leader.crash();
-      cluster.untilReady();
-    }
-  },
-);
+t.test("a failed log write halts all activity on the node and requires the process to exit", async (t) => {
+  for (const fate of ["lost", "durable"] as const) {
+    const cluster = await new VirtualCluster(3).start();
+    cluster.untilReady();
+    const { leader } = cluster;
+    const answers: Answer[] = [leader.propose("before")];
+    cluster.time.until(() => answers[0]?.result !== undefined);
+    leader.logDisk.failWrites(FULL, fate);
+    answers.push(leader.propose("during"));
+    cluster.time.until(() => leader.failure !== undefined);
+    const applied = leader.replica?.appliedIndex;
+    const sent: number[] = [];
+    cluster.filter = (from, _to, messages) => {
+      sent.push(from);
+      return messages;
+    };
+    // Messages sent before the failure are still in flight.
+    cluster.time.advance(1);
+    sent.length = 0;
+    answers.push(leader.propose("after"));
+    cluster.time.advance(3000);
+    t.same(
+      answers.map(({ failure }) => failure),
+      [undefined, "OUTCOME_UNKNOWN", "NOT_EXECUTED"],
+    );
+    t.equal(leader.failures.length, 1);
+    t.match(leader.failure, { code: "WRITE_FAILED" });
+    t.notOk(sent.includes(leader.id), "it is silent");
+    t.equal(leader.replica?.appliedIndex, applied);
+    await leader.crash();
+    cluster.untilReady();
+  }
+});
 
 t.test("a failed checkpoint stops the node, just as a failed log write does", async (t) => {
   const cluster = await new VirtualCluster(3).start();

@@ -2,7 +2,7 @@ import t from "tap";
 import { aFollower, clusterOf } from "./harness/lagging-node.js";
 
 t.test(
-  "a leader that is closed to writes rejects its own clients' writes, but still serves reads and forwarded writes",
+  "a leader with writes disabled rejects writes from its own clients, but still serves reads and forwarded writes",
   async (t) => {
     const cluster = await clusterOf(3, {});
     const { leader } = cluster;
@@ -22,7 +22,7 @@ t.test(
 );
 
 t.test(
-  "while the request gate is paused, results and reads are held until it reopens, and each command executes once",
+  "while request handling is paused, responses are held until it resumes, and each command executes once",
   async (t) => {
     const cluster = await clusterOf(3, {});
     const node = aFollower(cluster);
@@ -39,7 +39,7 @@ t.test(
   },
 );
 
-t.test("a node that is closed to all callers serves no command results, reads or backups", async (t) => {
+t.test("a node with all requests disabled returns no command results, reads or backups", async (t) => {
   const cluster = await clusterOf(3, {});
   const node = aFollower(cluster);
   const inFlight = node.propose("in flight");

@@ -30,7 +30,7 @@ t.test("the timer fires at its interval, and less often when idle", async (t) =>
   t.same(idle.calls, [100, 600, 1100]);
 });
 
-t.test("when a request starts waiting, the idle timer fires once within the shorter interval", async (t) => {
+t.test("an idle timer switches to its shorter interval when a request starts waiting", async (t) => {
   const { time, calls, timer } = timerOf({ isIdle: true });
   time.advance(150);
   timer.hasten();

@@ -182,7 +182,7 @@ t.test("no requests fail during a leadership transfer", async (t) => {
 });
 
 t.test(
-  'without a majority, a draw fails as "not executed" if it was never sent, and as "outcome unknown" if it was',
+  'without a majority, an unsent draw fails as "not executed" and a sent draw fails as "outcome unknown"',
   async (t) => {
     const cluster = await new VirtualCluster(3).start();
     cluster.untilReady();

@@ -133,7 +133,7 @@ story(
 );
 
 story(
-  "an append is acknowledged once it is durable, but a heartbeat is acknowledged immediately with the durable index",
+  "an append is acknowledged only once it is durable, but a heartbeat is acknowledged immediately",
   `
   3 nodes
   1 times out
@@ -219,7 +219,7 @@ story(
 );
 
 story(
-  "a compaction write in flight during a truncation marks neither the old nor the new tail as durable",
+  "when a truncation overlaps a compaction write, neither the old nor the new entries are marked as durable",
   `
   3 nodes
   disk of 1: 1 1 3, term 3
@@ -275,7 +275,7 @@ story(
 );
 
 story(
-  "when the leader's disk is slow, two followers are enough to commit, but the leader only applies durable entries",
+  "two followers can commit an entry before the leader's slow disk has it, but the leader waits to apply it",
   `
   3 nodes
   1 times out

@@ -77,7 +77,7 @@ story(
 );
 
 story(
-  "a rejection of an old term's request doesn't confirm a read in the same leader's later term",
+  "a rejected request from an earlier term doesn't count as a read confirmation after the leader is re-elected",
   `
   3 nodes
   1 times out

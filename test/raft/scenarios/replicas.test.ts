@@ -6,34 +6,37 @@ import { type Answer, VirtualCluster } from "../replica/harness/virtual-cluster.
 // Stories about whole replicas: commands with tags, sessions, forwarding. The cluster is
 // test/raft/replica/harness/virtual-cluster.ts; time is virtual.
 
-t.test("when two leaders bootstrap the cluster, the one whose entry was lost rejoins", async (t) => {
-  const cluster = new VirtualCluster(3);
-  // The first leader is heard by nobody: its founding entry stays its own.
-  let first = 0;
-  cluster.filter = (from, to, messages) => {
-    const leader = cluster.nodes.find((node) => node.replica?.isLeader === true);
-    if (first === 0 && leader !== undefined) first = leader.id;
-    return first !== 0 && (from === first || to === first) ? [] : messages;
-  };
-  await cluster.start();
-  cluster.time.until(() => first !== 0);
-  const lonely = cluster.node(first);
-  cluster.time.until(() => (lonely.replica?.core?.durableIndex ?? 0) >= 1);
-  const others = cluster.nodes.filter((node) => node !== lonely);
-  // The others elect a leader of their own, who names the cluster.
-  cluster.time.until(() => others.every((node) => node.isReady));
-  const clusterId = others[0]?.replica?.view().clusterId;
-  t.not(lonely.replica?.view().clusterId, clusterId);
-  // The network mends; the streams are new, so both sides say who they are.
-  for (const other of others) cluster.network.cut(first, other.id);
-  cluster.time.advance(10);
-  cluster.filter = (_from, _to, messages) => messages;
-  for (const other of others) cluster.network.heal(first, other.id);
-  cluster.time.until(() => lonely.isReady, 20_000);
-  t.equal(lonely.replica?.view().clusterId, clusterId);
-  const answer = lonely.propose("heard again");
-  cluster.time.until(() => answer.result !== undefined);
-});
+t.test(
+  "when two leaders both try to bootstrap the cluster, the one whose bootstrap entry is overwritten rejoins",
+  async (t) => {
+    const cluster = new VirtualCluster(3);
+    // The first leader is heard by nobody: its founding entry stays its own.
+    let first = 0;
+    cluster.filter = (from, to, messages) => {
+      const leader = cluster.nodes.find((node) => node.replica?.isLeader === true);
+      if (first === 0 && leader !== undefined) first = leader.id;
+      return first !== 0 && (from === first || to === first) ? [] : messages;
+    };
+    await cluster.start();
+    cluster.time.until(() => first !== 0);
+    const lonely = cluster.node(first);
+    cluster.time.until(() => (lonely.replica?.core?.durableIndex ?? 0) >= 1);
+    const others = cluster.nodes.filter((node) => node !== lonely);
+    // The others elect a leader of their own, who names the cluster.
+    cluster.time.until(() => others.every((node) => node.isReady));
+    const clusterId = others[0]?.replica?.view().clusterId;
+    t.not(lonely.replica?.view().clusterId, clusterId);
+    // The network mends; the streams are new, so both sides say who they are.
+    for (const other of others) cluster.network.cut(first, other.id);
+    cluster.time.advance(10);
+    cluster.filter = (_from, _to, messages) => messages;
+    for (const other of others) cluster.network.heal(first, other.id);
+    cluster.time.until(() => lonely.isReady, 20_000);
+    t.equal(lonely.replica?.view().clusterId, clusterId);
+    const answer = lonely.propose("heard again");
+    cluster.time.until(() => answer.result !== undefined);
+  },
+);
 
 t.test("a deposed leader's entry may still commit, so its outcome is unknown, not rejected", async (t) => {
   const cluster = await new VirtualCluster(3).start();
@@ -82,7 +85,7 @@ function passageOf(message: PeerMessage, from: number, to: number): Passage | un
   return { from, to, forwardId: message.forwardId, tags: commands.map(({ request }) => `${session}/${request}`) };
 }
 
-t.test("a command forwarded to a non-leader is returned with its tag, never forwarded again", async (t) => {
+t.test("a non-leader returns a forwarded command to its sender instead of forwarding it again", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader: former, followers } = cluster;

@@ -79,7 +79,7 @@ t.test(
 );
 
 t.test(
-  "setting the clock back preserves idempotency key lifetimes, and expired keys stay expired even if not yet swept",
+  "setting the clock back doesn't change the remaining lifetime of idempotency keys or revive expired ones",
   async (t) => {
     const cluster = new Cluster();
     cluster.drawn("P", "before");

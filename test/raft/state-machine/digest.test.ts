@@ -56,7 +56,7 @@ t.test("a digest is the same after a restart, and on a node that installed a sna
   }
 });
 
-t.test("a single difference changes every later digest", async (t) => {
+t.test("a single difference between two nodes' states changes every later digest", async (t) => {
   const straight = digests(history());
   const elsewhere = { ...MEMBER, address: "elsewhere:1" };
   const others: readonly (readonly [number, Entry])[] = [

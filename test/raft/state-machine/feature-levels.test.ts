@@ -27,19 +27,16 @@ function draw(session: number, request: number): Uint8Array {
   return group(session, 1, [[request, "draw"]], 8);
 }
 
-t.test(
-  "commands use the old feature level before it is raised and the new level afterwards, even within one log entry",
-  async (t) => {
-    const { machine, levels } = witness();
-    const world = new World({ machines: [machine] });
-    t.equal(world.replicated.level, FIRST_LEVEL);
-    world.apply(entry(1, 100, registrationOf(1, "this life")));
-    world.apply(entry(2, 100, draw(1, 1), levelRaise(2), draw(1, 2)));
-    world.apply(entry(3, 100, draw(1, 3)));
-    t.same(levels, [1, 2, 2]);
-    t.equal(world.replicated.level, 2);
-  },
-);
+t.test("a feature level change takes effect at the next command, even within the same log entry", async (t) => {
+  const { machine, levels } = witness();
+  const world = new World({ machines: [machine] });
+  t.equal(world.replicated.level, FIRST_LEVEL);
+  world.apply(entry(1, 100, registrationOf(1, "this life")));
+  world.apply(entry(2, 100, draw(1, 1), levelRaise(2), draw(1, 2)));
+  world.apply(entry(3, 100, draw(1, 3)));
+  t.same(levels, [1, 2, 2]);
+  t.equal(world.replicated.level, 2);
+});
 
 t.test("a restarted node replays each log entry at its original feature level", async (t) => {
   const before = new World();

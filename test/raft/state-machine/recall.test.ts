@@ -31,7 +31,7 @@ t.test("looking up an executed command returns its original result", async (t) =
 });
 
 t.test(
-  "a result lookup distinguishes commands that are below the low-water mark, still pending, or from a closed session",
+  "a result lookup reports whether a command was already acknowledged, is still pending or belongs to a closed session",
   async (t) => {
     const { replicated } = told();
     t.same(replicated.recall(1, 2), { kind: "finished" });

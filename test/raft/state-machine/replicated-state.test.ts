@@ -36,7 +36,7 @@ t.test("when an entry is applied, a node gets results only for the commands that
 });
 
 t.test(
-  "duplicate commands, commands below the low-water mark and commands without a session have no effect",
+  "a command has no effect if it is a duplicate, is below its session's low-water mark or has no session",
   async (t) => {
     const world = new World();
     world.apply(entry(1, 100, registrationOf(1, "this life")));

@@ -28,7 +28,7 @@ t.test("a duplicate registration returns the session that it originally opened",
   t.equal(table.admit(5, 3).kind, "repeated");
 });
 
-t.test("a late registration from before a restart closes the newer session", async (t) => {
+t.test("a delayed session registration from before a restart closes the node's newer session", async (t) => {
   const table = new SessionTable([]);
   table.register(registration(5, 1, "first life"));
   table.register(registration(6, 1, "second life"));
@@ -41,21 +41,24 @@ t.test("a late registration from before a restart closes the newer session", asy
   );
 });
 
-t.test("a request executes once, even out of order, and never below the low-water mark", async (t) => {
-  const table = new SessionTable([]);
-  table.register(registration(5, 1, "a"));
-  t.equal(table.admit(5, 2).kind, "execute");
-  table.recordApplied(5, 2, { index: 6, ordinal: 1 });
-  t.same(table.admit(5, 2), { kind: "repeated", position: { index: 6, ordinal: 1 } });
-  t.equal(table.admit(5, 1).kind, "execute", "an earlier number may come later");
-  table.raiseLowWater(5, 2);
-  t.equal(table.admit(5, 1).kind, "finished", "given up before it came");
-  t.equal(table.admit(5, 2).kind, "repeated");
-  table.raiseLowWater(5, 3);
-  t.equal(table.admit(5, 2).kind, "finished");
-  table.raiseLowWater(5, 1);
-  t.equal(table.admit(5, 2).kind, "finished", "the mark never goes back");
-});
+t.test(
+  "a request executes at most once, even if it arrives out of order or below its session's low-water mark",
+  async (t) => {
+    const table = new SessionTable([]);
+    table.register(registration(5, 1, "a"));
+    t.equal(table.admit(5, 2).kind, "execute");
+    table.recordApplied(5, 2, { index: 6, ordinal: 1 });
+    t.same(table.admit(5, 2), { kind: "repeated", position: { index: 6, ordinal: 1 } });
+    t.equal(table.admit(5, 1).kind, "execute", "an earlier number may come later");
+    table.raiseLowWater(5, 2);
+    t.equal(table.admit(5, 1).kind, "finished", "given up before it came");
+    t.equal(table.admit(5, 2).kind, "repeated");
+    table.raiseLowWater(5, 3);
+    t.equal(table.admit(5, 2).kind, "finished");
+    table.raiseLowWater(5, 1);
+    t.equal(table.admit(5, 2).kind, "finished", "the mark never goes back");
+  },
+);
 
 t.test("a closed or unknown session accepts no commands", async (t) => {
   const table = new SessionTable([]);

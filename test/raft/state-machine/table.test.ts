@@ -48,7 +48,7 @@ test("a dirty row is never evicted before it is flushed", async (t) => {
   t.equal(stored.size, 50);
 });
 
-test("a removed row is gone, and a cleared table reads everything again", async (t) => {
+test("a deleted row can't be read, and clearing a table's cache makes it reload its rows", async (t) => {
   const { table, stored, loaded } = tableOf(10);
   table.put("a", { value: 1 });
   table.put("b", { value: 2 });

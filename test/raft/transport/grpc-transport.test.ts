@@ -195,7 +195,7 @@ t.test("a peer whose address changes is dialled at the new one", async (t) => {
 });
 
 t.test(
-  "a joining node with a lower id can connect before the member knows about it, and stays connected afterwards",
+  "a joining node with a lower id can connect to a member that doesn't know it yet, and stays connected",
   async (t) => {
     const world = worldOf(t);
     const [joiner, member] = [await world.start(2, new Witness()), await world.start(3, new Witness())];
@@ -210,20 +210,17 @@ t.test(
   },
 );
 
-t.test(
-  "when the member with the lower id changes address, it dials its peers and they update its address",
-  async (t) => {
-    const world = worldOf(t);
-    const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
-    three.transport.setPeers([{ id: 1, address: "127.0.0.1:1" }]);
-    one.transport.setPeers([three]);
-    await Promise.all([one.witness.untilSaw("connected 3"), three.witness.untilSaw("connected 1")]);
-    three.transport.setPeers([one]);
-    three.transport.send(1, [forward(1)]);
-    await one.witness.untilSaw("frame 3");
-    t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
-  },
-);
+t.test("a member whose address changes dials even its higher-id peers, which then update its address", async (t) => {
+  const world = worldOf(t);
+  const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];
+  three.transport.setPeers([{ id: 1, address: "127.0.0.1:1" }]);
+  one.transport.setPeers([three]);
+  await Promise.all([one.witness.untilSaw("connected 3"), three.witness.untilSaw("connected 1")]);
+  three.transport.setPeers([one]);
+  three.transport.send(1, [forward(1)]);
+  await one.witness.untilSaw("frame 3");
+  t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
+});
 
 t.test("a member whose address changed keeps its new stream when its peers learn the new address", async (t) => {
   const world = worldOf(t);

@@ -143,7 +143,7 @@ t.test("calls fail if the link is down, or if they are interrupted or lost in fl
 });
 
 t.test(
-  "under any message loss, cancellation or shutdown, a snapshot source is closed once and its sink ends at most once",
+  "a snapshot source is closed exactly once and its sink ends at most once, despite message loss, cancellation or shutdown",
   async (t) => {
     const fault = fc.constantFrom("none", "cancel", "cut", "lose", "stopSender", "stopReceiver");
     const property = fc.property(

@@ -68,33 +68,36 @@ t.test("a node whose id doesn't match its certificate is rejected", async (t) =>
   t.equal(one.witness.count("connected 3"), 0);
 });
 
-t.test("a client certificate, no certificate, a foreign CA and plaintext are all rejected", async (t) => {
-  const { start } = await world(t);
-  const one = await start(1);
-  const other = await testAuthority();
-  const caller = await watched(t, "caller", await certify(authority, "erp.example"), ca);
-  const stranger = await watched(t, "stranger", await certifyNode(other.authority, 2), ca);
-  for (const { watch } of [caller, stranger]) {
-    const peers = new SecurePeers({ certificates: watch, isChangingOver: false });
-    t.match(await exchange(one.address, peers, { as: 2, to: 1 }), { code: status.UNAVAILABLE });
-  }
-  t.match(await exchange(one.address, PLAIN_PEERS, { as: 2, to: 1 }), { code: status.UNAVAILABLE });
-  const [host, port] = one.address.split(":");
-  const closed = await new Promise<string>((resolve) => {
-    const socket = connectTls({
-      host,
-      port: Number(port),
-      ca,
-      ALPNProtocols: ["h2"],
-      checkServerIdentity: () => undefined,
+t.test(
+  "a peer connection is rejected if it uses plaintext, no certificate, an API client's certificate or an untrusted CA",
+  async (t) => {
+    const { start } = await world(t);
+    const one = await start(1);
+    const other = await testAuthority();
+    const caller = await watched(t, "caller", await certify(authority, "erp.example"), ca);
+    const stranger = await watched(t, "stranger", await certifyNode(other.authority, 2), ca);
+    for (const { watch } of [caller, stranger]) {
+      const peers = new SecurePeers({ certificates: watch, isChangingOver: false });
+      t.match(await exchange(one.address, peers, { as: 2, to: 1 }), { code: status.UNAVAILABLE });
+    }
+    t.match(await exchange(one.address, PLAIN_PEERS, { as: 2, to: 1 }), { code: status.UNAVAILABLE });
+    const [host, port] = one.address.split(":");
+    const closed = await new Promise<string>((resolve) => {
+      const socket = connectTls({
+        host,
+        port: Number(port),
+        ca,
+        ALPNProtocols: ["h2"],
+        checkServerIdentity: () => undefined,
+      });
+      socket.on("error", (error: NodeJS.ErrnoException) => resolve(String(error.code)));
+      socket.on("close", () => resolve("closed"));
+      socket.resume();
     });
-    socket.on("error", (error: NodeJS.ErrnoException) => resolve(String(error.code)));
-    socket.on("close", () => resolve("closed"));
-    socket.resume();
-  });
-  t.match(closed, /CERTIFICATE_REQUIRED|ECONNRESET|closed/);
-  t.strictSame(one.witness.log, []);
-});
+    t.match(closed, /CERTIFICATE_REQUIRED|ECONNRESET|closed/);
+    t.strictSame(one.witness.log, []);
+  },
+);
 
 t.test("a dialling node rejects a peer that presents another node's certificate", async (t) => {
   const { files, start } = await world(t);
@@ -125,7 +128,7 @@ t.test("a joining node's certificate is valid only for automatically assigned no
   }
 });
 
-t.test("new certificate files apply to the next connection, and a partial update keeps the old ones", async (t) => {
+t.test("new certificate files are used for the next connection, but an incomplete update is ignored", async (t) => {
   const { files, start } = await world(t);
   const one = await start(1);
   const first = files.get(1);

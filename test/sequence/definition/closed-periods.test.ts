@@ -44,18 +44,21 @@ t.test(
   },
 );
 
-t.test("a closed period still replays earlier draws, but rejects new draws and reservations", (t) => {
-  const world = new World();
-  t.equal(world.number("INV", { documentRef: "A" }), "INV000001");
-  const ticket = world.apply(reserve("INV", DAY_MS, { late: true }));
-  const reservation = ticket.kind === "reserved" ? ticket.messageId : "";
-  world.apply(closePeriod("INV", "2026-11-20", "soft"));
-  t.equal(world.number("INV", { documentRef: "A" }), "INV000001");
-  t.match(world.refused(reserve("INV", DAY_MS)), { code: "CONFLICT", field: "documentDate" });
-  t.match(world.refused(confirm({ prefix: "INV", reservation })), { code: "CONFLICT", field: "documentDate" });
-  t.match(world.apply(confirm({ prefix: "INV", reservation, provenance: ADMINISTRATOR })), { kind: "confirmed" });
-  t.end();
-});
+t.test(
+  "a closed period rejects new draws and reservations, but retries of earlier draws still return their numbers",
+  (t) => {
+    const world = new World();
+    t.equal(world.number("INV", { documentRef: "A" }), "INV000001");
+    const ticket = world.apply(reserve("INV", DAY_MS, { late: true }));
+    const reservation = ticket.kind === "reserved" ? ticket.messageId : "";
+    world.apply(closePeriod("INV", "2026-11-20", "soft"));
+    t.equal(world.number("INV", { documentRef: "A" }), "INV000001");
+    t.match(world.refused(reserve("INV", DAY_MS)), { code: "CONFLICT", field: "documentDate" });
+    t.match(world.refused(confirm({ prefix: "INV", reservation })), { code: "CONFLICT", field: "documentDate" });
+    t.match(world.apply(confirm({ prefix: "INV", reservation, provenance: ADMINISTRATOR })), { kind: "confirmed" });
+    t.end();
+  },
+);
 
 t.test("the counter of a hard-closed period can't be reset", (t) => {
   const world = new World();

@@ -120,7 +120,7 @@ t.test("a draw is rejected if its number would exceed the country profile's limi
   t.end();
 });
 
-t.test("gap-free country profiles forbid skipping, repeating, reusing or reserving numbers in advance", (t) => {
+t.test("gap-free country profiles don't allow numbers to be skipped, repeated, reused or reserved in advance", (t) => {
   const world = new World();
   world.configured("F", { profile: "france", ...DATED });
   t.match(world.apply(reset("F", 12)), { kind: "reset" }, "it goes on behind the numbers of the system before");
@@ -138,7 +138,7 @@ t.test("gap-free country profiles forbid skipping, repeating, reusing or reservi
 });
 
 t.test(
-  "an authorized number range ends at its last number or expiry date, and the next range begins at its configured start",
+  "an authorized number range ends when it is exhausted or expires, and the next range starts at its own first number",
   (t) => {
     const world = new World();
     world.configured("CL", { template: "{SEQ}", ...GRANT, maximum: 502, validFrom: "2026-07-01", profile: "granted" });

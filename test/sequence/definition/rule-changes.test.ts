@@ -55,19 +55,16 @@ t.test("after the reset rule changes, numbers drawn under the old rule aren't re
   }
 });
 
-t.test(
-  "after the start or step changes, numbers that were never meant to be issued aren't reported as gaps",
-  async (t) => {
-    const world = new World();
-    world.configured("P", { start: 100 });
-    world.drawn(batch("P", 2));
-    world.configured("P", { start: 1, step: 10 });
-    t.same(await gaps(world), []);
-    world.drawn(draw("P"));
-    t.same(await gaps(world), []);
-    t.equal(await skipped(world), 0);
-  },
-);
+t.test("changing a sequence's start or step doesn't cause false gaps to be reported", async (t) => {
+  const world = new World();
+  world.configured("P", { start: 100 });
+  world.drawn(batch("P", 2));
+  world.configured("P", { start: 1, step: 10 });
+  t.same(await gaps(world), []);
+  world.drawn(draw("P"));
+  t.same(await gaps(world), []);
+  t.equal(await skipped(world), 0);
+});
 
 t.test("numbers skipped by a reset remain a gap, before and after a rule change", async (t) => {
   const world = new World();

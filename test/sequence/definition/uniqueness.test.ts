@@ -57,7 +57,7 @@ t.test("the collision check for a new template considers only the counter values
 });
 
 t.test(
-  "when the reset rule changes but the template doesn't, numbering continues above the numbers already issued",
+  "after the reset rule changes without a template change, numbering continues above the numbers already issued",
   (t) => {
     const world = new World();
     world.configured("INV", { template: "%s%d-%04d" });
@@ -111,22 +111,19 @@ t.test("a reset can't go below the numbers issued under an earlier reset rule un
   t.end();
 });
 
-t.test(
-  "numbers that a reset marks as possibly issued are treated as issued by later resets and by other series",
-  (t) => {
-    const world = new World();
-    world.configured("INV", { template: "%s%d-%04d" });
-    world.drawn(batch("INV", 3));
-    t.match(world.reset("INV", 1003, { mayBeIssued: true }), { skipped: { first: 4, last: 1003 } });
-    t.match(world.refused(reset("INV", 3)), { code: "CONFLICT", detail: /up to 1003/ });
-    t.match(world.refused(configure("INV", { maximum: 1000 })), { code: "CONFLICT" });
-    world.configured("INV", { resetRule: "yearly" });
-    t.equal(world.number("INV"), "INV2026-1004", "though nobody drew in between");
-    t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-1004");
-    t.equal(world.number("INV", { documentDate: "2027-03-01" }), "INV2027-1004", "a lost document may be dated ahead");
-    t.end();
-  },
-);
+t.test("later resets and other series never reuse numbers that a reset marked as possibly issued", (t) => {
+  const world = new World();
+  world.configured("INV", { template: "%s%d-%04d" });
+  world.drawn(batch("INV", 3));
+  t.match(world.reset("INV", 1003, { mayBeIssued: true }), { skipped: { first: 4, last: 1003 } });
+  t.match(world.refused(reset("INV", 3)), { code: "CONFLICT", detail: /up to 1003/ });
+  t.match(world.refused(configure("INV", { maximum: 1000 })), { code: "CONFLICT" });
+  world.configured("INV", { resetRule: "yearly" });
+  t.equal(world.number("INV"), "INV2026-1004", "though nobody drew in between");
+  t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-1004");
+  t.equal(world.number("INV", { documentDate: "2027-03-01" }), "INV2027-1004", "a lost document may be dated ahead");
+  t.end();
+});
 
 t.test("numbers marked as possibly issued affect only their own period", (t) => {
   const world = new World();

@@ -57,12 +57,15 @@ t.test("an update sets the given fields, keeps the rest, and increments the vers
   t.end();
 });
 
-t.test("a no-op update doesn't create a new version, except when it first configures an auto-created sequence", (t) => {
-  const first = changed({ template: "%s%06d" });
-  t.equal(changeDefinition("INV", first, { template: "%s%06d", padding: 6, step: 1 }, 2000), first);
-  t.match(changed({}, defaultDefinition("INV", 0)), { version: 2, explicit: true });
-  t.end();
-});
+t.test(
+  "a no-op update doesn't create a new version, unless it is the first explicit configuration of an auto-created sequence",
+  (t) => {
+    const first = changed({ template: "%s%06d" });
+    t.equal(changeDefinition("INV", first, { template: "%s%06d", padding: 6, step: 1 }, 2000), first);
+    t.match(changed({}, defaultDefinition("INV", 0)), { version: 2, explicit: true });
+    t.end();
+  },
+);
 
 t.test("padding always equals the width of the template's counter", (t) => {
   t.match(changed({ template: "%s%04d" }), { padding: 4 });

@@ -45,24 +45,21 @@ t.test(
   },
 );
 
-t.test(
-  "a reset keeps the replay records of other series, and keeps all records if no number will be reissued",
-  async (t) => {
-    const world = new World();
-    world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
-    t.equal(world.number("INV", { documentRef: "old", documentDate: "2025-05-05" }), "INV2025-0001");
-    t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0001");
-    world.apply(reset("INV", 10));
-    t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0001");
-    world.apply(reset("INV", 0, { force: true }));
-    t.equal(world.number("INV", { documentRef: "old" }), "INV2025-0001");
-    t.equal(world.number("INV", { documentRef: "other" }), "INV2026-0001");
-    t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0002");
-  },
-);
+t.test("a reset only deletes the idempotency records of numbers that will be reissued", async (t) => {
+  const world = new World();
+  world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  t.equal(world.number("INV", { documentRef: "old", documentDate: "2025-05-05" }), "INV2025-0001");
+  t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0001");
+  world.apply(reset("INV", 10));
+  t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0001");
+  world.apply(reset("INV", 0, { force: true }));
+  t.equal(world.number("INV", { documentRef: "old" }), "INV2025-0001");
+  t.equal(world.number("INV", { documentRef: "other" }), "INV2026-0001");
+  t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0002");
+});
 
 t.test(
-  "at feature level 1, a retry for a document must have the same date, and is replayed even after a forced reset",
+  "at feature level 1, a retried draw needs the same document date, and returns its number even after a forced reset",
   async (t) => {
     const world = new World();
     world.level = 1;

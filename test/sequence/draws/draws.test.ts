@@ -172,7 +172,7 @@ t.test("scope fields that the sequence doesn't use have no effect on its numbers
   t.end();
 });
 
-t.test("a changed step applies from the last issued number, and a changed start affects only new series", (t) => {
+t.test("a new step takes effect after the last issued number, but a new start value only affects new series", (t) => {
   const world = new World();
   world.configured("INV", { template: "%s%d-%d", resetRule: "yearly" });
   world.number("INV");

@@ -9,7 +9,7 @@ function key(lane: number, turn: number, nonce = "nonce-01"): { readonly idempot
 }
 
 t.test(
-  "a delayed duplicate request consumes no number after its idempotency lane has advanced or its number was released",
+  "a delayed duplicate request consumes no number, even if the client has since sent newer requests or released the number",
   (t) => {
     const world = new World();
     const first = world.drawn(draw("SG", key(1, 1)));
@@ -26,18 +26,15 @@ t.test(
   },
 );
 
-t.test(
-  "when two clients share an idempotency lane, only one can use each position, and a rejected draw doesn't use it up",
-  (t) => {
-    const world = new World();
-    world.number("SG", key(1, 1));
-    world.refused(draw("SG", { ...key(1, 2, "rejected"), documentDate: "1900-01-01" }));
-    t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
-    t.match(world.apply(draw("SG", key(1, 2, "the-copy"))), TOO_LATE);
-    t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
-    t.end();
-  },
-);
+t.test("if two clients send the same idempotency lane position, only the first successful draw gets a number", (t) => {
+  const world = new World();
+  world.number("SG", key(1, 1));
+  world.refused(draw("SG", { ...key(1, 2, "rejected"), documentDate: "1900-01-01" }));
+  t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
+  t.match(world.apply(draw("SG", key(1, 2, "the-copy"))), TOO_LATE);
+  t.equal(world.number("SG", key(1, 2, "original")), "SG000002");
+  t.end();
+});
 
 t.test("an idempotency lane stays with its caller even after the caller is renamed", (t) => {
   const world = new World();
@@ -56,7 +53,7 @@ t.test("an idempotency lane stays with its caller even after the caller is renam
 });
 
 t.test(
-  "a draw made at feature level 5 is replayed at feature level 6, and its idempotency lane remains usable",
+  "a draw made at feature level 5 can be retried at feature level 6, and its idempotency lane remains usable",
   async (t) => {
     const world = new World();
     world.level = 5;
@@ -77,7 +74,7 @@ t.test(
 );
 
 t.test(
-  "at feature level 6, an out-of-order request on an idempotency lane is rejected even if ordinary keys are stored",
+  "at feature level 6, an out-of-order request on an idempotency lane is rejected even if non-lane keys exist",
   (t) => {
     const world = new World();
     world.number("SG", { idempotencyKey: "mine" });

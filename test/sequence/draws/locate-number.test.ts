@@ -7,7 +7,7 @@ import { numberRenderer } from "../../../src/sequence/format/render.js";
 
 const NOWHERE = { site: "", partition: "", documentType: "" };
 
-t.test("parsing a full number gives the latest date that would render the same number", (t) => {
+t.test("parsing a full number returns the last day of the date range that the number encodes", (t) => {
   for (const [template, settings, day, last] of [
     ["N-{SEQ:3}", {}, "2025-03-05", ""],
     ["N{YYYY}-{SEQ:3}", { resetRule: "yearly" }, "2025-03-05", "2025-12-31"],

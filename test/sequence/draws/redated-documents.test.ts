@@ -33,7 +33,7 @@ for (const level of [3, 6, 7]) {
   );
 
   t.test(
-    `after a redated document is voided, a retry with its key from feature level ${level} draws the new year's next number`,
+    `after a redated document is voided, a retry with its feature level ${level} idempotency key draws a number in the new year`,
     async (t) => {
       const world = redatedAndVoided(level);
       world.apply(voided("A", 1, { period: "2026" }));
@@ -42,7 +42,7 @@ for (const level of [3, 6, 7]) {
   );
 
   t.test(
-    `after a redated document is voided, its key from feature level ${level} returns its new number or can be reused`,
+    `after a redated document is voided, its feature level ${level} idempotency key either returns the new number or is reusable`,
     async (t) => {
       const world = redatedAndVoided(level);
       t.equal(world.number("A", { ...JANUARY, documentRef: "x" }), "A2026-2");

@@ -34,7 +34,7 @@ t.test("a replay is byte-identical, even after the definition changed", (t) => {
 });
 
 t.test(
-  "reusing an idempotency key for a different request is rejected, but the client id and request id may differ",
+  "reusing an idempotency key for a different request is rejected, unless only the client id or request id differs",
   (t) => {
     const world = new World();
     const key = { idempotencyKey: "k" };
@@ -96,7 +96,7 @@ t.test("an idempotency key can be reused after its numbers are released", (t) =>
 });
 
 t.test(
-  "before feature level 4, idempotency keys are scoped by operation and prefix, and they still replay after the upgrade",
+  "idempotency keys stored before feature level 4 are scoped by operation and prefix, and still work after the upgrade",
   (t) => {
     const world = new World();
     const key = { idempotencyKey: "k" };
@@ -245,26 +245,29 @@ t.test("a rejection isn't stored, so the request can be retried with the same id
   t.end();
 });
 
-t.test("at the idempotency key limit, new keys are rejected and replays still work until older keys expire", (t) => {
-  const world = new World();
-  world.apply(seed({ keysMax: 2, retentionMs: HOUR_MS }));
-  world.number("A", { idempotencyKey: "1" });
-  world.number("A", { idempotencyKey: "2" });
-  t.match(world.refused(draw("A", { idempotencyKey: "3" })), { code: "NOT_EXECUTED", field: "idempotencyKey" });
-  t.match(world.refused(draw("NEW", { idempotencyKey: "3" })), { code: "NOT_EXECUTED" });
-  t.match(world.drawn(draw("A", { idempotencyKey: "1" })), { replayed: true });
-  t.equal(world.number("A"), "A000003", "without a key nothing is in the way");
-  t.match(world.drawn(draw("NEW")), { created: true }, "the refusal created nothing");
-  world.time += HOUR_MS;
-  t.match(
-    world.refused(draw("A", { idempotencyKey: "3" })),
-    { code: "NOT_EXECUTED" },
-    "both expired, but within this hour",
-  );
-  world.time += HOUR_MS;
-  t.match(world.drawn(draw("A", { idempotencyKey: "3" })), { replayed: false });
-  t.end();
-});
+t.test(
+  "at the idempotency key limit, new keys are rejected until older ones expire, but retries still succeed",
+  (t) => {
+    const world = new World();
+    world.apply(seed({ keysMax: 2, retentionMs: HOUR_MS }));
+    world.number("A", { idempotencyKey: "1" });
+    world.number("A", { idempotencyKey: "2" });
+    t.match(world.refused(draw("A", { idempotencyKey: "3" })), { code: "NOT_EXECUTED", field: "idempotencyKey" });
+    t.match(world.refused(draw("NEW", { idempotencyKey: "3" })), { code: "NOT_EXECUTED" });
+    t.match(world.drawn(draw("A", { idempotencyKey: "1" })), { replayed: true });
+    t.equal(world.number("A"), "A000003", "without a key nothing is in the way");
+    t.match(world.drawn(draw("NEW")), { created: true }, "the refusal created nothing");
+    world.time += HOUR_MS;
+    t.match(
+      world.refused(draw("A", { idempotencyKey: "3" })),
+      { code: "NOT_EXECUTED" },
+      "both expired, but within this hour",
+    );
+    world.time += HOUR_MS;
+    t.match(world.drawn(draw("A", { idempotencyKey: "3" })), { replayed: false });
+    t.end();
+  },
+);
 
 t.test("a document reference always returns the same number, regardless of the caller or the operation", (t) => {
   const world = new World();

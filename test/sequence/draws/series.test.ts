@@ -20,7 +20,7 @@ import { holds } from "../holds.js";
 const LAST = Number.MAX_SAFE_INTEGER;
 
 t.test(
-  "the next counter is the first step-aligned value above the floor, or undefined if that exceeds the maximum",
+  "the next counter value is the first step-aligned value above the series' floor, or undefined beyond the maximum",
   (t) => {
     const small = fc.nat(60);
     holds(
@@ -146,7 +146,7 @@ t.test("a reset that jumped too far ahead can be undone if no number has been dr
   t.end();
 });
 
-t.test("a reset below an issued number requires force, and starts a new epoch", (t) => {
+t.test("resetting a counter below an issued number requires force, and starts a new numbering epoch", (t) => {
   const run = new Run();
   run.draw(10);
   t.match(run.reset(9, false), { code: "CONFLICT" });
@@ -165,7 +165,7 @@ t.test("a forced reset doesn't start a new epoch if force wasn't needed", (t) =>
   t.end();
 });
 
-t.test("after the step changes, numbering continues from the last number in a new range", (t) => {
+t.test("after a sequence's step changes, the next number is the last issued number plus the new step", (t) => {
   const run = new Run();
   run.draw(2);
   run.slots.step = 10;

@@ -3,26 +3,29 @@ import { configure, draw, seed, World } from "../world.js";
 
 // What is most often a slip of a key is rejected, and says what to do where it is meant.
 
-t.test("a draw doesn't create a sequence that differs from another only in letter case", async (t) => {
-  const world = new World();
-  world.configured("INV", {});
-  world.number("Mixed-Case.1");
-  t.match(world.refused(draw("inv")), {
-    code: "NOT_FOUND",
-    field: "prefix",
-    detail: /no sequence inv\. Did you mean INV/,
-  });
-  t.match(world.refused(draw("MIXED-case.1")), { detail: /Did you mean Mixed-Case\.1/ });
-  await world.restart();
-  t.match(world.refused(draw("Inv")), { detail: /Did you mean INV/ });
-  t.match(world.apply(configure("inv", {})), { created: true }, "whoever defines it means it");
-  t.equal(world.number("inv"), "inv000001", "and then both go on");
-  t.equal(world.number("INV"), "INV000001");
-  t.equal(world.number("INVOICE"), "INVOICE000001");
-});
+t.test(
+  "a draw doesn't auto-create a sequence whose prefix differs from an existing one only in letter case",
+  async (t) => {
+    const world = new World();
+    world.configured("INV", {});
+    world.number("Mixed-Case.1");
+    t.match(world.refused(draw("inv")), {
+      code: "NOT_FOUND",
+      field: "prefix",
+      detail: /no sequence inv\. Did you mean INV/,
+    });
+    t.match(world.refused(draw("MIXED-case.1")), { detail: /Did you mean Mixed-Case\.1/ });
+    await world.restart();
+    t.match(world.refused(draw("Inv")), { detail: /Did you mean INV/ });
+    t.match(world.apply(configure("inv", {})), { created: true }, "whoever defines it means it");
+    t.equal(world.number("inv"), "inv000001", "and then both go on");
+    t.equal(world.number("INV"), "INV000001");
+    t.equal(world.number("INVOICE"), "INVOICE000001");
+  },
+);
 
 t.test(
-  "the letter case check covers sequences created before the upgrade, and existing case variants keep working",
+  "the check for prefixes that differ only in case covers pre-upgrade sequences, without breaking existing ones",
   async (t) => {
     const world = new World();
     world.level = 1;
@@ -57,13 +60,16 @@ t.test("a document dated years from today is rejected unless the sequence allows
   t.equal(world.number("OLD", { documentDate: "1926-11-20" }), "OLD000001");
 });
 
-t.test("date and letter case checks are off until all members are upgraded", async (t) => {
-  const world = new World();
-  world.level = 1;
-  world.configured("INV", { anyDate: true });
-  t.equal(world.number("inv", { documentDate: "2062-12-18" }), "inv000001");
-  const { answer } = { answer: await world.query({ kind: "definition", prefix: "INV" }) };
-  t.match(answer, { definition: { anyDate: false } }, "members of an earlier version do not see the setting");
-  world.level = 2;
-  t.match(world.refused(draw("INV", { documentDate: "2062-12-18" })), { field: "documentDate" });
-});
+t.test(
+  "the checks for implausible dates and for prefixes that differ only in case are off until all members are upgraded",
+  async (t) => {
+    const world = new World();
+    world.level = 1;
+    world.configured("INV", { anyDate: true });
+    t.equal(world.number("inv", { documentDate: "2062-12-18" }), "inv000001");
+    const { answer } = { answer: await world.query({ kind: "definition", prefix: "INV" }) };
+    t.match(answer, { definition: { anyDate: false } }, "members of an earlier version do not see the setting");
+    world.level = 2;
+    t.match(world.refused(draw("INV", { documentDate: "2062-12-18" })), { field: "documentDate" });
+  },
+);

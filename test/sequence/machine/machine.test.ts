@@ -39,26 +39,29 @@ t.test(
   },
 );
 
-t.test("many draws from one series write one series record per flush and one index row per log entry", async (t) => {
-  const world = new World();
-  const draws = Array.from({ length: 50 }, () => draw("SG"));
-  world.entry(draws);
-  world.entry(draws);
-  const keys = (await world.rows()).map(({ key: name }) => name);
-  const series = newSeries("SG", "", "");
-  t.same(keys, [
-    "m1/a/SG/0000000000000001",
-    "m1/a/SG/0000000000000002",
-    "m1/c/sg",
-    "m1/d/SG",
-    "m1/h/SG",
-    slotKey(series, 1),
-    slotKey(series, 51),
-    "m1/s/SG//",
-    "m1/t/SG",
-    "m1/w/SG/2026-11/0000000000000001",
-  ]);
-});
+t.test(
+  "repeated draws from one series write its record only once per flush, and only one index row per log entry",
+  async (t) => {
+    const world = new World();
+    const draws = Array.from({ length: 50 }, () => draw("SG"));
+    world.entry(draws);
+    world.entry(draws);
+    const keys = (await world.rows()).map(({ key: name }) => name);
+    const series = newSeries("SG", "", "");
+    t.same(keys, [
+      "m1/a/SG/0000000000000001",
+      "m1/a/SG/0000000000000002",
+      "m1/c/sg",
+      "m1/d/SG",
+      "m1/h/SG",
+      slotKey(series, 1),
+      slotKey(series, 51),
+      "m1/s/SG//",
+      "m1/t/SG",
+      "m1/w/SG/2026-11/0000000000000001",
+    ]);
+  },
+);
 
 t.test("storage keys are printable ASCII and limited in length, regardless of caller input", async (t) => {
   const world = new World();
@@ -83,19 +86,22 @@ t.test("each completed range of a series is stored in its own row", async (t) =>
   t.same(keys, ["m1/g/P///0000000000000000/0000000000000000", "m1/g/P///0000000000000000/0000000000000001"]);
 });
 
-t.test("a sweep deletes expired keys in batches, and wraps around when it reaches the end", async (t) => {
-  const world = new World();
-  world.apply(seed({ retentionMs: 1000 }));
-  for (const name of ["a", "b", "c", "d", "e"]) world.number("P", { idempotencyKey: name });
-  world.time += 1000;
-  for (const name of ["c", "f"]) world.number("P", { idempotencyKey: name });
-  t.same(await world.machine.sweep(4), { examined: 4, deleted: 3, wrapped: false });
-  t.same(await world.machine.sweep(4), { examined: 2, deleted: 1, wrapped: true });
-  t.same(await world.machine.sweep(4), { examined: 2, deleted: 0, wrapped: true });
-  t.equal((await world.scan("m1/k/", "m1/k0")).length, 2);
-});
+t.test(
+  "the cleanup of expired idempotency keys runs in batches, and wraps around at the end of the table",
+  async (t) => {
+    const world = new World();
+    world.apply(seed({ retentionMs: 1000 }));
+    for (const name of ["a", "b", "c", "d", "e"]) world.number("P", { idempotencyKey: name });
+    world.time += 1000;
+    for (const name of ["c", "f"]) world.number("P", { idempotencyKey: name });
+    t.same(await world.machine.sweep(4), { examined: 4, deleted: 3, wrapped: false });
+    t.same(await world.machine.sweep(4), { examined: 2, deleted: 1, wrapped: true });
+    t.same(await world.machine.sweep(4), { examined: 2, deleted: 0, wrapped: true });
+    t.equal((await world.scan("m1/k/", "m1/k0")).length, 2);
+  },
+);
 
-t.test("a sweep doesn't delete a row that is replaced while the sweep is running", async (t) => {
+t.test("the cleanup of expired idempotency keys doesn't delete a row that is replaced while it runs", async (t) => {
   const world = new World();
   world.apply(seed({ retentionMs: 1000 }));
   world.number("P", { idempotencyKey: "a" });
@@ -153,7 +159,7 @@ t.test("a table's cache never evicts unflushed rows", (t) => {
   t.end();
 });
 
-t.test("time that elapsed before a rejected command still counts toward key expiry after a restart", async (t) => {
+t.test("after a restart, idempotency key expiry still accounts for the timestamp of a rejected command", async (t) => {
   const steady = new World();
   const shaken = new World();
   for (const world of [steady, shaken]) {

@@ -104,7 +104,7 @@ t.test("concurrent lookups of numbers in the same log entry share a single read"
   t.ok(pauses <= 200, "none waits for those before it");
 });
 
-t.test("a number's current holder is found without reading all earlier holders", async (t) => {
+t.test("the current holder of a reissued number is found without reading all of its earlier holders", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse" });
   for (let hands = 0; hands < 50; hands++) {
@@ -123,7 +123,7 @@ t.test("a number's current holder is found without reading all earlier holders",
   t.match(numbersIn(await readsFor(world, { ...question, drawsMost: 2 })), [{}, { draw: { documentRef: "last" } }]);
 });
 
-t.test("draws from the reuse pool don't rescan reserved numbers each time", async (t) => {
+t.test("draws that reuse released numbers don't rescan the reserved numbers each time", async (t) => {
   const world = new World();
   world.configured("P", { gapPolicy: "reuse" });
   world.entry(Array.from({ length: 1000 }, (_, index) => reserve("P", DAY_MS + index)));
@@ -204,7 +204,7 @@ t.test("an export page ends at the size limit, and the next page resumes where i
 });
 
 t.test(
-  "a preview matches the next draws: it lists released numbers first, and is empty if the draw would be rejected",
+  "a preview lists released numbers first, as a draw would, and is empty if the draw would be rejected",
   async (t) => {
     const world = new World();
     world.configured("P", { gapPolicy: "reuse", maximum: 7 });

@@ -99,21 +99,24 @@ t.test("status, preview and definition queries reflect an installed snapshot imm
   });
 });
 
-t.test("a sweep that overlaps a snapshot install doesn't delete keys that are live in the snapshot", async (t) => {
-  const world = new World();
-  const other = new World();
-  for (const each of [world, other]) {
-    each.apply(seed({ retentionMs: 1000 }));
-    each.number("P", { idempotencyKey: "a" });
-    each.time += 1000;
-    each.number("P");
-  }
-  // The key was used again since.
-  const again = other.drawn(draw("P", { idempotencyKey: "a" }));
-  const sweep = world.machine.sweep(10);
-  const installed = world.install(other);
-  await sweep;
-  await installed;
-  await world.machine.sweep(10);
-  t.match(world.drawn(draw("P", { idempotencyKey: "a" })), { replayed: true, messageId: again.messageId });
-});
+t.test(
+  "an idempotency key cleanup that overlaps a snapshot install doesn't delete keys that are still valid in the snapshot",
+  async (t) => {
+    const world = new World();
+    const other = new World();
+    for (const each of [world, other]) {
+      each.apply(seed({ retentionMs: 1000 }));
+      each.number("P", { idempotencyKey: "a" });
+      each.time += 1000;
+      each.number("P");
+    }
+    // The key was used again since.
+    const again = other.drawn(draw("P", { idempotencyKey: "a" }));
+    const sweep = world.machine.sweep(10);
+    const installed = world.install(other);
+    await sweep;
+    await installed;
+    await world.machine.sweep(10);
+    t.match(world.drawn(draw("P", { idempotencyKey: "a" })), { replayed: true, messageId: again.messageId });
+  },
+);

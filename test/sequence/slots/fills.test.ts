@@ -78,13 +78,16 @@ t.test("after a restore, an import can't claim a number that Folio has drawn sin
   );
 });
 
-t.test("after a restore, importing numbers beyond the safety margin advances the counter", async (t) => {
-  const world = restored();
-  t.match(world.apply(takeOver("A", 1, { count: 15 })), { count: 12 });
-  t.match(world.apply(takeOver("A", 18, { behind: 15 })), { count: 1 });
-  t.same(await gapsOf(world), ["16-17 skipped"]);
-  t.equal(world.number("A"), "A-19");
-});
+t.test(
+  "after a restore, importing numbers beyond the range that the restore skipped advances the counter",
+  async (t) => {
+    const world = restored();
+    t.match(world.apply(takeOver("A", 1, { count: 15 })), { count: 12 });
+    t.match(world.apply(takeOver("A", 18, { behind: 15 })), { count: 1 });
+    t.same(await gapsOf(world), ["16-17 skipped"]);
+    t.equal(world.number("A"), "A-19");
+  },
+);
 
 t.test("importing a released number is rejected, because it may be drawn again", async (t) => {
   const world = restored();
@@ -108,18 +111,21 @@ t.test("an import is rejected if another series or epoch may have issued its num
   t.match(forced.refused(takeOver("A", 3)).detail, /may have been issued/);
 });
 
-t.test("an import can fill gaps in a re-created sequence, and validation reports duplicates", async (t) => {
-  const world = new World();
-  world.configured("A", PLAIN);
-  world.number("A");
-  world.apply({ kind: "delete", prefix: "A", provenance: NOBODY, force: true, reason: "tests" });
-  world.configured("A", PLAIN);
-  world.apply(takeOver("A", 5, { expectedVersion: 2 }));
-  t.match(world.apply(takeOver("A", 1, { count: 4, expectedVersion: 2 })), { count: 4 });
-  t.match(await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 }), {
-    series: [{ states: { issued: 5, skipped: 0 }, repeated: [{ fullNumber: "A-1" }] }],
-  });
-});
+t.test(
+  "an import can fill gaps in a sequence that was deleted and re-created, and validation reports duplicates",
+  async (t) => {
+    const world = new World();
+    world.configured("A", PLAIN);
+    world.number("A");
+    world.apply({ kind: "delete", prefix: "A", provenance: NOBODY, force: true, reason: "tests" });
+    world.configured("A", PLAIN);
+    world.apply(takeOver("A", 5, { expectedVersion: 2 }));
+    t.match(world.apply(takeOver("A", 1, { count: 4, expectedVersion: 2 })), { count: 4 });
+    t.match(await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 }), {
+      series: [{ states: { issued: 5, skipped: 0 }, repeated: [{ fullNumber: "A-1" }] }],
+    });
+  },
+);
 
 t.test("importing a number that isn't aligned with the step of an existing range is rejected", async (t) => {
   const world = new World();
@@ -131,7 +137,7 @@ t.test("importing a number that isn't aligned with the step of an existing range
 });
 
 t.test(
-  "when the limit on filled ranges is reached, only imports that would add a new range are rejected",
+  "once the limit on backfilled ranges is reached, an import is rejected only if it would add another range",
   async (t) => {
     const world = new World();
     world.configured("A", PLAIN);
@@ -167,7 +173,7 @@ t.test("an import can't insert a number between two consecutive numbers when the
 });
 
 t.test(
-  "a number made unreachable by an import at feature level 6 is found with its document after the upgrade",
+  "a number that lookups missed after an import at feature level 6 is found with its document after the upgrade",
   async (t) => {
     const world = offStep(6);
     t.match(world.apply(takeOver("A", 30)), { repeated: false });
@@ -198,20 +204,23 @@ t.test(
   },
 );
 
-t.test("importing numbers that Folio drew after a reset is rejected unless the documents match", async (t) => {
-  const world = new World();
-  world.configured("A", PLAIN);
-  world.reset("A", 100);
-  for (const documentRef of ["d1", "d2"]) world.number("A", { documentRef });
-  const list = takeOver("A", 99, { count: 4, documentDate: "2026-10-01" });
-  t.match(world.refused(list), { code: "CONFLICT", detail: /^A-101 was already drawn from Folio/ });
-  t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
-  world.apply(voided("A", 101));
-  t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
-  for (const documentRef of ["old", "d2", ""]) t.match(world.refused(takeOver("A", 101, { documentRef })), CONFLICT);
-  world.level = 6;
-  t.match(world.apply(list), { count: 2 }, "as it was decided at level 6");
-});
+t.test(
+  "importing a number that Folio issued after a reset is rejected unless it is for the same document",
+  async (t) => {
+    const world = new World();
+    world.configured("A", PLAIN);
+    world.reset("A", 100);
+    for (const documentRef of ["d1", "d2"]) world.number("A", { documentRef });
+    const list = takeOver("A", 99, { count: 4, documentDate: "2026-10-01" });
+    t.match(world.refused(list), { code: "CONFLICT", detail: /^A-101 was already drawn from Folio/ });
+    t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
+    world.apply(voided("A", 101));
+    t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
+    for (const documentRef of ["old", "d2", ""]) t.match(world.refused(takeOver("A", 101, { documentRef })), CONFLICT);
+    world.level = 6;
+    t.match(world.apply(list), { count: 2 }, "as it was decided at level 6");
+  },
+);
 
 t.test("a voided number can be re-imported only for its original document", async (t) => {
   const world = restored();
@@ -253,7 +262,7 @@ function cutPool(more: { readonly date?: string }): World {
 }
 
 t.test(
-  "draws continue from a reuse pool that was split at a misaligned number at feature level 6, leaving gaps",
+  "draws still work, but leave gaps, if feature level 6 split the released numbers at a value not aligned with the step",
   async (t) => {
     const world = cutPool({ date: "2026-11-01" });
     t.same([world.number("A"), world.number("A")], ["A-15", "A-40"]);
@@ -287,7 +296,7 @@ t.test("a gap keeps its recorded reason when `start` is changed and a lower numb
   t.same(await skippedAgain(6, 7), { first: 2, last: 3 }, "as it was decided at level 7");
 });
 
-t.test("after `start` is raised, numbers below it that a reset skips are still listed as gaps", async (t) => {
+t.test("after `start` is raised, skipped numbers below the new `start` are still listed as gaps", async (t) => {
   const gapsAt = (level: number) => {
     const world = new World();
     world.level = level;
@@ -317,16 +326,19 @@ t.test("in a deleted and re-created sequence, resets don't record numbers below 
   t.same(await gapsAt(7), [0, ["100-108 skipped"]], "level 7 still records too many, but they aren't listed");
 });
 
-t.test("a lookup finds a number even if its batch spans a reset that was undone", async (t) => {
-  const world = new World();
-  world.configured("A", { ...PLAIN, start: 10 });
-  for (const value of [10, 8]) world.reset("A", value);
-  const { messageId } = world.drawn(batch("A", 2));
-  const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-10" });
-  t.match(await lookUp(), { numbers: [{ draw: { messageId } }] });
-  world.reset("A", 5, { force: true });
-  t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "also after a forced reset");
-});
+t.test(
+  "a lookup finds a number even if its batch includes numbers skipped by a reset that was later undone",
+  async (t) => {
+    const world = new World();
+    world.configured("A", { ...PLAIN, start: 10 });
+    for (const value of [10, 8]) world.reset("A", value);
+    const { messageId } = world.drawn(batch("A", 2));
+    const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-10" });
+    t.match(await lookUp(), { numbers: [{ draw: { messageId } }] });
+    world.reset("A", 5, { force: true });
+    t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "also after a forced reset");
+  },
+);
 
 t.test(
   "after a reset that skipped no numbers, importing a lower number reports the whole gap up to the first draw",
@@ -345,21 +357,18 @@ t.test(
   },
 );
 
-t.test(
-  "at feature level 7, a series' first reset writes the same row as the release that introduced that level",
-  async (t) => {
-    const world = new World();
-    world.level = 7;
-    world.configured("A", { ...PLAIN, step: 10 });
-    world.reset("A", 45);
-    const rows = await world.rows();
-    // The dated range begins at -8, one above the counter before the first draw.
-    t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
-  },
-);
+t.test("at feature level 7, a series' first reset stores exactly the same row as older releases did", async (t) => {
+  const world = new World();
+  world.level = 7;
+  world.configured("A", { ...PLAIN, step: 10 });
+  world.reset("A", 45);
+  const rows = await world.rows();
+  // The dated range begins at -8, one above the counter before the first draw.
+  t.match(rows.find(({ key }) => key.startsWith("m1/q/"))?.value, /^0a08080f105a/);
+});
 
 t.test(
-  "a misaligned number within a range imported at feature level 6 is never reported as already imported",
+  "a number that falls between the steps of a range imported at feature level 6 isn't reported as already imported",
   async (t) => {
     const importAt = (level: number) => {
       const world = new World();

@@ -82,7 +82,7 @@ t.test("imported numbers of any date don't block chronological draws", (t) => {
 });
 
 t.test(
-  "a document's numbers from a previous series don't let it import the same counter values into a new series",
+  "an import is rejected if its numbers belong to another document, even if this document had them in an earlier series",
   async (t) => {
     const world = new World();
     world.configured("A", { template: "OLD-{SEQ}" });
@@ -96,7 +96,7 @@ t.test(
 );
 
 t.test(
-  "after a restore, re-importing a range succeeds if an imported number was released, but not if a drawn one was",
+  "after a restore, repeating an import is rejected if it includes a number that Folio drew and then released",
   async (t) => {
     const world = new World();
     world.configured("A", { template: "A-{SEQ}" });

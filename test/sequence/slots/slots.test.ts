@@ -46,7 +46,7 @@ t.test("released numbers are reissued lowest first under the `reuse` gap policy,
   t.end();
 });
 
-t.test("a contiguous batch skips released numbers; a non-contiguous one uses them first", (t) => {
+t.test("a contiguous batch skips released numbers, while a non-contiguous batch reuses them first", (t) => {
   const world = reusing();
   world.drawn(batch("INV", 3));
   world.apply(release({ prefix: "INV", counter: 2 }));
@@ -83,7 +83,7 @@ t.test("retrying a partly released batch is rejected, and the error lists the re
   t.end();
 });
 
-t.test("a release that names the original draw doesn't affect a later holder of the same number", (t) => {
+t.test("releasing a number on behalf of its original draw has no effect once the number has been reissued", (t) => {
   const world = reusing();
   const first = world.drawn(draw("INV"));
   const mine = release({ prefix: "INV", counter: 1, messageId: first.messageId });

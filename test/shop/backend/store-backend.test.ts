@@ -114,24 +114,21 @@ t.test("two nodes can't act as the same store while it has allocated stock", asy
   await two.stop();
 });
 
-t.test(
-  "a store can sync its sales to a different cluster, even though its journal no longer starts at 1",
-  async (t) => {
-    const directory = t.testdir();
-    for (const lifetime of ["the first cluster", "another one"]) {
-      const centre = await centralNodeWith(4);
-      const store = await openStore(t, centre, directory);
-      await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
-      store.line.cut();
-      t.match(await store.sell(1, 2, lifetime), { status: 200, body: { newQuantity: 3 } });
-      store.line.mend();
-      await until(() => Promise.resolve(store.backend.unsettledSales === 0));
-      t.equal(left(centre), 9, lifetime);
-      t.match(await store.sell(1, 3, "b"), { status: 200, body: { newVersion: 4 } });
-      await store.stop();
-    }
-  },
-);
+t.test("a store can sync its sales to a new cluster after having synced earlier sales to another one", async (t) => {
+  const directory = t.testdir();
+  for (const lifetime of ["the first cluster", "another one"]) {
+    const centre = await centralNodeWith(4);
+    const store = await openStore(t, centre, directory);
+    await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+    store.line.cut();
+    t.match(await store.sell(1, 2, lifetime), { status: 200, body: { newQuantity: 3 } });
+    store.line.mend();
+    await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+    t.equal(left(centre), 9, lifetime);
+    t.match(await store.sell(1, 3, "b"), { status: 200, body: { newVersion: 4 } });
+    await store.stop();
+  }
+});
 
 t.test("a sale that is retried while being written isn't confirmed until it is on disk", async (t) => {
   const centre = await centralNodeWith(4);

@@ -38,19 +38,16 @@ t.test("a new leader whose clock is ahead doesn't use that clock to timestamp en
   t.notOk(answers.some(({ failure }) => failure === "OUTCOME_UNKNOWN"));
 });
 
-t.test(
-  "when a leader's clock jumps ahead, the leader stops using it for timestamps, starting with the next entry",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const { leader } = cluster;
-    load(cluster, 3000);
-    leader.time.wallOffsetMs = HOUR_MS;
-    load(cluster, 1500);
-    t.not(cluster.leader, leader, "it handed over");
-    t.ok(newestTime(cluster) <= soundWall(leader), "no entry is stamped with the time to come");
-  },
-);
+t.test("a leader whose clock jumps ahead immediately stops using that clock to timestamp entries", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const { leader } = cluster;
+  load(cluster, 3000);
+  leader.time.wallOffsetMs = HOUR_MS;
+  load(cluster, 1500);
+  t.not(cluster.leader, leader, "it handed over");
+  t.ok(newestTime(cluster) <= soundWall(leader), "no entry is stamped with the time to come");
+});
 
 t.test("a peer's clock is estimated from the sample with the lowest latency", async (t) => {
   const watch = new ClockOffsets({ windowMs: 1600 });

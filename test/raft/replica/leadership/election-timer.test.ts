@@ -62,18 +62,21 @@ function handDriven() {
   return { timer, loop };
 }
 
-t.test("after a stall, input is read twice before a due election timer fires (seeds 2001177, 2003288)", (t) => {
-  const { timer, loop } = handDriven();
-  timer.arm(300);
-  loop.now = 310;
-  loop.fire();
-  for (let round = 1; round <= 2; round++) {
-    t.equal(loop.isBelieved, false, `not before round ${round} of reading`);
-    loop.rounds.shift()?.();
-  }
-  t.equal(loop.isBelieved, true);
-  t.end();
-});
+t.test(
+  "after an event loop stall, a node polls for messages twice before its election timer fires (seeds 2001177, 2003288)",
+  (t) => {
+    const { timer, loop } = handDriven();
+    timer.arm(300);
+    loop.now = 310;
+    loop.fire();
+    for (let round = 1; round <= 2; round++) {
+      t.equal(loop.isBelieved, false, `not before round ${round} of reading`);
+      loop.rounds.shift()?.();
+    }
+    t.equal(loop.isBelieved, true);
+    t.end();
+  },
+);
 
 t.test("when its deadline has been postponed, the election timer is rearmed instead of firing", (t) => {
   const { timer, loop } = handDriven();
@@ -90,7 +93,7 @@ t.test("when its deadline has been postponed, the election timer is rearmed inst
 });
 
 t.test(
-  "if a node stalls between reading input and checking its timers, it reads input again (seeds 20000283, 20010370)",
+  "a node that stalls just before checking its timers polls for messages again (seeds 20000283, 20010370)",
   async (t) => {
     const cluster = await new VirtualCluster(3).start();
     cluster.untilReady();

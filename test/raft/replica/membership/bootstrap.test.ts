@@ -289,7 +289,7 @@ t.test("a single node bootstraps its own cluster", async (t) => {
 });
 
 t.test(
-  "a cluster's only initial member, once wiped, isn't let back into the cluster that has since grown (seed 101627)",
+  "the sole initial member of a cluster that has since grown isn't readmitted after its disk is wiped (seed 101627)",
   async (t) => {
     const cluster = await new VirtualCluster(1).start();
     cluster.untilReady();

@@ -52,7 +52,7 @@ t.test("during a rolling upgrade under load, the feature level rises once the la
 });
 
 t.test(
-  "a member that pins the feature level keeps rollback possible until it restarts without that setting",
+  "pinning the feature level on one member keeps a version rollback possible until the pin is removed",
   async (t) => {
     const cluster = await mixedCluster(3, 3);
     const [first, second, third] = cluster.nodes as [VirtualNode, VirtualNode, VirtualNode];
@@ -173,7 +173,7 @@ t.test(
 );
 
 t.test(
-  "a node on an old version can join while the cluster is at its feature level, and keeps the level from rising",
+  "a node on an old version can join a cluster whose feature level it supports, and then blocks feature level upgrades",
   async (t) => {
     const cluster = await mixedCluster(3, 1);
     const joiner = cluster.joiner(4);

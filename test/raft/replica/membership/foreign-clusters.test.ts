@@ -248,18 +248,21 @@ async function strangerTo(cluster: VirtualCluster) {
   return { call, hangUp: () => stranger.stop() };
 }
 
-t.test("a peer from another cluster stops blocking a node once the peer reconnects with no cluster id", async (t) => {
-  const cluster = await clusterOf(1);
-  const node = cluster.node(1);
-  const members = [{ id: 1, kind: "voter", storeId: "other", address: "node-1:7070" }] as const;
-  const { call } = await strangerTo(cluster);
-  call("theirs", { clusterId: "theirs", members: [] });
-  t.ok(node.isReady, "it is none of theirs");
-  call("theirs", { clusterId: "theirs", members });
-  t.notOk(node.isReady);
-  call("");
-  t.ok(node.isReady);
-});
+t.test(
+  "a node blocked by a peer from another cluster becomes ready once that peer reconnects without a cluster id",
+  async (t) => {
+    const cluster = await clusterOf(1);
+    const node = cluster.node(1);
+    const members = [{ id: 1, kind: "voter", storeId: "other", address: "node-1:7070" }] as const;
+    const { call } = await strangerTo(cluster);
+    call("theirs", { clusterId: "theirs", members: [] });
+    t.ok(node.isReady, "it is none of theirs");
+    call("theirs", { clusterId: "theirs", members });
+    t.notOk(node.isReady);
+    call("");
+    t.ok(node.isReady);
+  },
+);
 
 t.test("a peer in PEERS isn't probed for its cluster id while its stream is open", async (t) => {
   const cluster = await clusterOf(1);
@@ -279,7 +282,7 @@ t.test("a peer in PEERS isn't probed for its cluster id while its stream is open
 });
 
 t.test(
-  "a node with another cluster's data directory that can't reach a majority reports the cluster id mismatch",
+  "a node started with another cluster's data directory reports the cluster id mismatch when it can't reach a majority",
   async (t) => {
     const { cluster, node } = await swapped(await clusterOf(2));
     node.replica?.noteCluster("node-2:7070", "theirs");

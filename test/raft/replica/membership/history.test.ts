@@ -61,7 +61,7 @@ async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number
 
 for (const olderLevel of [8, 9]) {
   t.test(
-    `a cluster that started empty stops when it discovers an older cluster at feature level ${olderLevel}, until that cluster is dismissed`,
+    `a new cluster that discovers an older one at feature level ${olderLevel} rejects writes until \`folio members dismiss\` is run`,
     async (t) => {
       const { cluster, founders, survivor, older } = await afterLostVolumes({ olderLevel });
       const writeAll = () => founders.map((node) => write(cluster, node));

@@ -92,10 +92,13 @@ t.test("a node that uses a member's id with a different storage id never counts 
   });
 });
 
-t.test("a leader outside this node's configuration is accepted, but its replies don't count (§4.1)", async (t) => {
-  const grown = configuration([...THREE.members, member(4)]);
-  t.same(heardOf(identitiesOf(THREE), hello(4, { configuration: grown })), { asks: true, counts: false });
-});
+t.test(
+  "messages from a leader that isn't in this node's configuration are accepted, but don't count towards a quorum (§4.1)",
+  async (t) => {
+    const grown = configuration([...THREE.members, member(4)]);
+    t.same(heardOf(identitiesOf(THREE), hello(4, { configuration: grown })), { asks: true, counts: false });
+  },
+);
 
 t.test("messages from a leader that is removing itself are accepted until it steps down", async (t) => {
   const shrunk = configuration([member(1), member(3)]);
@@ -133,21 +136,24 @@ t.test(
   },
 );
 
-t.test("a node unaware that its cluster id has committed accepts a leader that joined later", async (t) => {
-  const grown = configuration([...THREE.members, member(4)]);
-  const leader = hello(4, { configuration: grown });
-  t.same(
-    heardOf(identitiesOf(THREE, { isNamed: false }), leader),
-    { asks: true, counts: false },
-    "the name that has committed there stands in this log",
-  );
-  const late = identitiesOf(configuration(THREE.members, ""), { isNamed: false });
-  t.same(heardOf(late, leader), { asks: false, counts: false }, "anybody could say so");
-  late.received(hello(2));
-  t.same(heardOf(late, leader), { asks: true, counts: false }, "a member of its founding says so");
-  late.received(hello(3, { clusterId: "c2" }));
-  t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
-});
+t.test(
+  "a node that doesn't yet know that its cluster id has committed still accepts a leader that joined later",
+  async (t) => {
+    const grown = configuration([...THREE.members, member(4)]);
+    const leader = hello(4, { configuration: grown });
+    t.same(
+      heardOf(identitiesOf(THREE, { isNamed: false }), leader),
+      { asks: true, counts: false },
+      "the name that has committed there stands in this log",
+    );
+    const late = identitiesOf(configuration(THREE.members, ""), { isNamed: false });
+    t.same(heardOf(late, leader), { asks: false, counts: false }, "anybody could say so");
+    late.received(hello(2));
+    t.same(heardOf(late, leader), { asks: true, counts: false }, "a member of its founding says so");
+    late.received(hello(3, { clusterId: "c2" }));
+    t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
+  },
+);
 
 t.test("a cluster recovered under a new id ignores the original cluster from the moment it starts", async (t) => {
   const identities = identitiesOf(configuration([member(1)], "new name"));
@@ -197,7 +203,7 @@ t.test("a node counts towards a peer's quorum only if the peer's configuration l
 });
 
 t.test(
-  "replies from a former member are accepted but not counted if its storage id matches, and are ignored otherwise",
+  "a former member's replies never count towards a quorum, and are ignored entirely if its storage id doesn't match",
   async (t) => {
     const identities = new Identities({
       self: { nodeId: 1, storeId: "store-1", address: "node-1:7070", version: "test", level: 1 },

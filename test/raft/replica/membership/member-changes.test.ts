@@ -65,17 +65,14 @@ t.test(
   },
 );
 
-t.test(
-  "a new node id is higher than all known ids, or is the lowest free id once the range is exhausted",
-  async (t) => {
-    t.equal(freeId([1, 2, 3], 0), 4);
-    t.equal(freeId([1, 2, 3], 9), 10);
-    t.equal(freeId([0, 1, 2, 65_535], 3), 3);
-    t.equal(freeId([1, 2, 3], 0, 10_000), 10_000);
-    t.equal(freeId([1, 10_004], 10_007, 10_000), 10_008);
-    t.equal(freeId([1, 10_000, 65_535], 3, 10_000), 10_001);
-  },
-);
+t.test("a new node gets an id above all known ids, or the lowest free id if no higher one is available", async (t) => {
+  t.equal(freeId([1, 2, 3], 0), 4);
+  t.equal(freeId([1, 2, 3], 9), 10);
+  t.equal(freeId([0, 1, 2, 65_535], 3), 3);
+  t.equal(freeId([1, 2, 3], 0, 10_000), 10_000);
+  t.equal(freeId([1, 10_004], 10_007, 10_000), 10_008);
+  t.equal(freeId([1, 10_000, 65_535], 3, 10_000), 10_001);
+});
 
 t.test("an invalid membership change is rejected with a clear message", async (t) => {
   const cluster = await readyCluster(3);
@@ -155,7 +152,7 @@ t.test("concurrent membership changes run one at a time", async (t) => {
 });
 
 t.test(
-  "a membership change that doesn't commit in time has an unknown outcome, and one that never started is rejected",
+  "a timed-out membership change has an unknown outcome if it was proposed, and is rejected if it wasn't",
   async (t) => {
     const cluster = await readyCluster(3);
     const { leader } = cluster;
@@ -223,7 +220,7 @@ t.test("when a member advertises a new address, the address is recorded in the c
 });
 
 t.test(
-  "connection attempts alternate between the PEERS address and the address in the cluster configuration, starting with PEERS",
+  "a node dials a peer at its PEERS address first, then alternates with the address in the cluster configuration",
   async (t) => {
     const cluster = await readyCluster(3);
     const node = cluster.node(3);
@@ -295,35 +292,32 @@ t.test("a stopping node responds to callers that are waiting for a membership ch
   t.match(leader.change({ kind: "remove", nodeId: 2 }).reply, { outcome: "refused", reason: /shutting down/ });
 });
 
-t.test(
-  "the outcome of a membership change whose entry was overwritten stays undecided until another entry commits",
-  async (t) => {
-    const cluster = await readyCluster(5);
-    const { leader } = cluster;
-    const [bystander, usurper] = cluster.followers as [VirtualNode, VirtualNode];
-    let [candidate, hearers] = [usurper.id, [bystander.id]];
-    cluster.filter = (from, to, messages) =>
-      messages.filter((message) => {
-        if (message.type === "voteRequest") return from === candidate;
-        return message.type !== "appendRequest" || hearers.includes(to);
-      });
-    const asked = leader.change({ kind: "add", nodeId: 9, storeId: "new", address: "x:1" });
-    const [left, right] = [leader.replica?.core, bystander.replica?.core];
-    if (left === undefined || right === undefined) throw new Error("both are members");
-    cluster.time.until(() => right.configuration.members.length === 6);
-    // The entry is on two of five nodes when another leader, which only the old one hears, replaces it there.
-    cluster.time.until(() => usurper.replica?.isLeader === true);
-    hearers = [leader.id];
-    cluster.time.until(() => left.configuration.members.length === 5);
-    cluster.time.advance(10);
-    t.equal(asked.reply, undefined, "it is gone here, and not lost");
-    await usurper.crash();
-    [candidate, hearers] = [bystander.id, cluster.nodes.map(({ id }) => id)];
-    cluster.time.until(() => asked.reply !== undefined);
-    t.equal(asked.reply?.outcome, "done");
-    t.equal(left.configuration.members.length, 6);
-  },
-);
+t.test("a membership change whose log entry was overwritten stays pending until another entry commits", async (t) => {
+  const cluster = await readyCluster(5);
+  const { leader } = cluster;
+  const [bystander, usurper] = cluster.followers as [VirtualNode, VirtualNode];
+  let [candidate, hearers] = [usurper.id, [bystander.id]];
+  cluster.filter = (from, to, messages) =>
+    messages.filter((message) => {
+      if (message.type === "voteRequest") return from === candidate;
+      return message.type !== "appendRequest" || hearers.includes(to);
+    });
+  const asked = leader.change({ kind: "add", nodeId: 9, storeId: "new", address: "x:1" });
+  const [left, right] = [leader.replica?.core, bystander.replica?.core];
+  if (left === undefined || right === undefined) throw new Error("both are members");
+  cluster.time.until(() => right.configuration.members.length === 6);
+  // The entry is on two of five nodes when another leader, which only the old one hears, replaces it there.
+  cluster.time.until(() => usurper.replica?.isLeader === true);
+  hearers = [leader.id];
+  cluster.time.until(() => left.configuration.members.length === 5);
+  cluster.time.advance(10);
+  t.equal(asked.reply, undefined, "it is gone here, and not lost");
+  await usurper.crash();
+  [candidate, hearers] = [bystander.id, cluster.nodes.map(({ id }) => id)];
+  cluster.time.until(() => asked.reply !== undefined);
+  t.equal(asked.reply?.outcome, "done");
+  t.equal(left.configuration.members.length, 6);
+});
 
 t.test(
   "the leader keeps replicating to a lagging node that was removed until the node learns of its removal",

@@ -102,7 +102,7 @@ t.test("a node that leaves on shutdown logs no warning about its removal", async
 });
 
 t.test(
-  "a removed follower reports its removal, fails pending calls as not executed, and doesn't disrupt other nodes",
+  "a removed follower reports its removal and fails its pending calls without disrupting the cluster",
   async (t) => {
     const cluster = await readyCluster(3);
     const [removed] = cluster.followers;

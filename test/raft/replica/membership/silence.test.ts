@@ -25,25 +25,22 @@ async function restartEmpty(node: VirtualNode): Promise<void> {
   await node.start();
 }
 
-t.test(
-  "a wiped node takes over its previous membership only after the previous instance has become unreachable",
-  async (t) => {
-    const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
-    const lost = cluster.leader;
-    cluster.time.advance(2000);
-    await restartEmpty(lost);
-    cluster.time.advance(5000);
-    t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /unreachable for 10 s/ });
-    const listed = cluster.leader.replica?.view().members.find(({ id }) => id === lost.id);
-    t.match(listed, { role: "unknown", reachable: false });
+t.test("a wiped node can replace its previous instance only after that instance has become unreachable", async (t) => {
+  const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
+  const lost = cluster.leader;
+  cluster.time.advance(2000);
+  await restartEmpty(lost);
+  cluster.time.advance(5000);
+  t.match(ask(cluster, replacement(lost)), { outcome: "refused", reason: /unreachable for 10 s/ });
+  const listed = cluster.leader.replica?.view().members.find(({ id }) => id === lost.id);
+  t.match(listed, { role: "unknown", reachable: false });
 
-    cluster.changed(replacement(lost));
-    cluster.time.until(() => /waiting to become a voter/.test(lost.replica?.view().reason ?? ""));
-    cluster.changed({ kind: "promote", nodeId: lost.id });
-    cluster.untilReady();
-    t.equal(members(cluster), "1v 2v 3v");
-  },
-);
+  cluster.changed(replacement(lost));
+  cluster.time.until(() => /waiting to become a voter/.test(lost.replica?.view().reason ?? ""));
+  cluster.changed({ kind: "promote", nodeId: lost.id });
+  cluster.untilReady();
+  t.equal(members(cluster), "1v 2v 3v");
+});
 
 t.test("a connected member is never replaced, even after the leader has stalled", async (t) => {
   const cluster = await clusterOf(3, {});
@@ -66,7 +63,7 @@ t.test("an unreachable learner isn't replaced by a node at a different address",
   t.match(ask(cluster, { ...request, address: "till:7070" }), { outcome: "done" });
 });
 
-t.test("only unreachable learners with automatically assigned ids expire", async (t) => {
+t.test("a learner expires only if it is unreachable and its id was assigned automatically", async (t) => {
   const cluster = await clusterOf(3, { learnerExpiry: { leastId: 5, silenceMs: LONG_MS } });
   for (const id of [4, 5, 6, 7]) {
     const node = cluster.joiner(id);

@@ -68,45 +68,42 @@ t.test("commands near the entry size limit are sent one at a time, from any node
   t.equal(cluster.settledLines().length, 15);
 });
 
-t.test(
-  "if a delayed registration from before a restart closes the session, a new one is opened and pending commands run once",
-  async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
-    const [node] = cluster.followers;
-    if (node === undefined) throw new Error("there is no follower");
-    const { leader } = cluster;
-    // The registration of its first life is kept back, and comes again in the middle of the second life.
-    let keptBack: readonly Parameters<typeof cluster.filter>[2][number][] = [];
-    cluster.filter = (from, _to, messages) => {
-      const forwards = messages.filter(({ type }) => type === "forward");
-      if (from === node.id && keptBack.length === 0 && forwards.length > 0) keptBack = forwards;
-      return messages;
-    };
-    await node.crash();
-    await node.start();
-    cluster.untilReady();
-    await node.crash();
-    await node.start();
-    cluster.untilReady();
-    t.equal(keptBack.length, 1);
-    let isPlayed = false;
-    cluster.filter = (from, to, messages) => {
-      if (isPlayed || from !== node.id || to !== leader.id) return messages;
-      isPlayed = true;
-      return [...keptBack, ...messages];
-    };
-    const answers: Answer[] = [];
-    for (let round = 0; round < 40; round++) {
-      answers.push(node.propose(`line ${round}`));
-      cluster.time.advance(0.4);
-    }
-    cluster.time.until(() => settledOnce(answers));
-    t.notOk(answers.some(({ failure }) => failure !== undefined));
-    t.same(cluster.settledLines().toSorted(), answers.map((_, round) => `line ${round}`).toSorted());
-    t.equal(isPlayed, true);
-  },
-);
+t.test("pending commands run exactly once even if a stale session registration closes their session", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const [node] = cluster.followers;
+  if (node === undefined) throw new Error("there is no follower");
+  const { leader } = cluster;
+  // The registration of its first life is kept back, and comes again in the middle of the second life.
+  let keptBack: readonly Parameters<typeof cluster.filter>[2][number][] = [];
+  cluster.filter = (from, _to, messages) => {
+    const forwards = messages.filter(({ type }) => type === "forward");
+    if (from === node.id && keptBack.length === 0 && forwards.length > 0) keptBack = forwards;
+    return messages;
+  };
+  await node.crash();
+  await node.start();
+  cluster.untilReady();
+  await node.crash();
+  await node.start();
+  cluster.untilReady();
+  t.equal(keptBack.length, 1);
+  let isPlayed = false;
+  cluster.filter = (from, to, messages) => {
+    if (isPlayed || from !== node.id || to !== leader.id) return messages;
+    isPlayed = true;
+    return [...keptBack, ...messages];
+  };
+  const answers: Answer[] = [];
+  for (let round = 0; round < 40; round++) {
+    answers.push(node.propose(`line ${round}`));
+    cluster.time.advance(0.4);
+  }
+  cluster.time.until(() => settledOnce(answers));
+  t.notOk(answers.some(({ failure }) => failure !== undefined));
+  t.same(cluster.settledLines().toSorted(), answers.map((_, round) => `line ${round}`).toSorted());
+  t.equal(isPlayed, true);
+});
 
 t.test("a rejection addressed to a node before it restarted is ignored after the restart", async (t) => {
   const cluster = await new VirtualCluster(3).start();

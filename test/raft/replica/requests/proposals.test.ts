@@ -51,33 +51,36 @@ t.test("a command larger than the batch limit is sent on its own", async (t) => 
   t.same(desk.pack({ commands: 10, bytes: 100 }).requests, [2]);
 });
 
-t.test("a command's parts are sent together regardless of size, and retried under the same tag", async (t) => {
-  const desk = new Desk();
-  desk.submit("a");
-  const part = (machine: number, text: string) => ({ machine, payload: new TextEncoder().encode(text) });
-  desk.proposals.submit({ ...part(7, "b"), joined: [part(8, "c"), part(9, "d")] }, 10_000, UNHEARD);
-  const partsIn = (bytes: number) => {
-    const packed = desk.proposals.pack(SESSION, { commands: 10, bytes }, 0);
-    const { commands } = Group.decode(packed?.bytes ?? NOTHING);
-    t.equal(packed?.commandCount, commands.length);
-    return {
-      attempt: packed?.attempt ?? 0,
-      parts: commands.map(({ request, machine, joined }) => [request, machine, joined]),
+t.test(
+  "the parts of a multi-part command are sent together regardless of size, and keep their request tag on retry",
+  async (t) => {
+    const desk = new Desk();
+    desk.submit("a");
+    const part = (machine: number, text: string) => ({ machine, payload: new TextEncoder().encode(text) });
+    desk.proposals.submit({ ...part(7, "b"), joined: [part(8, "c"), part(9, "d")] }, 10_000, UNHEARD);
+    const partsIn = (bytes: number) => {
+      const packed = desk.proposals.pack(SESSION, { commands: 10, bytes }, 0);
+      const { commands } = Group.decode(packed?.bytes ?? NOTHING);
+      t.equal(packed?.commandCount, commands.length);
+      return {
+        attempt: packed?.attempt ?? 0,
+        parts: commands.map(({ request, machine, joined }) => [request, machine, joined]),
+      };
     };
-  };
-  t.same(partsIn(40).parts, [[1, 7, undefined]]);
-  const together = [
-    [2, 7, undefined],
-    [2, 8, true],
-    [2, 9, true],
-  ];
-  const { attempt, parts } = partsIn(40);
-  t.same(parts, together);
-  desk.proposals.rejected(attempt);
-  t.same(partsIn(1000).parts, together);
-});
+    t.same(partsIn(40).parts, [[1, 7, undefined]]);
+    const together = [
+      [2, 7, undefined],
+      [2, 8, true],
+      [2, 9, true],
+    ];
+    const { attempt, parts } = partsIn(40);
+    t.same(parts, together);
+    desk.proposals.rejected(attempt);
+    t.same(partsIn(1000).parts, together);
+  },
+);
 
-t.test("the low-water mark doesn't advance past the oldest pending request", async (t) => {
+t.test("a session's low-water mark never advances past its oldest pending request", async (t) => {
   const desk = new Desk();
   for (const name of ["a", "b", "c"]) desk.submit(name);
   desk.pack();
@@ -113,19 +116,22 @@ t.test("a command fails as not executed if all its attempts are rejected", async
   t.same(desk.calls, ["a: NOT_EXECUTED"]);
 });
 
-t.test("one attempt with an unknown outcome makes the result unknown, despite later rejections", async (t) => {
-  const desk = new Desk();
-  desk.submit("a", 500);
-  desk.pack();
-  desk.proposals.repeatAll();
-  const { attempt } = desk.pack();
-  desk.proposals.failRejected(attempt, "overloaded", 1000);
-  t.same(desk.calls, [], "it waits on: the first attempt may still act");
-  desk.proposals.failQueued("no clock");
-  t.same(desk.calls, []);
-  desk.proposals.expire(500, { repeatUnanswered: true });
-  t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
-});
+t.test(
+  "a command's outcome is unknown if any attempt's outcome is unknown, even if later attempts are rejected",
+  async (t) => {
+    const desk = new Desk();
+    desk.submit("a", 500);
+    desk.pack();
+    desk.proposals.repeatAll();
+    const { attempt } = desk.pack();
+    desk.proposals.failRejected(attempt, "overloaded", 1000);
+    t.same(desk.calls, [], "it waits on: the first attempt may still act");
+    desk.proposals.failQueued("no clock");
+    t.same(desk.calls, []);
+    desk.proposals.expire(500, { repeatUnanswered: true });
+    t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
+  },
+);
 
 t.test("a duplicate rejection, or a rejection of an attempt that was already retried, is ignored", async (t) => {
   const desk = new Desk();
@@ -142,16 +148,19 @@ t.test("a duplicate rejection, or a rejection of an attempt that was already ret
   t.same(desk.calls, ["a: OUTCOME_UNKNOWN"]);
 });
 
-t.test("when an attempt is rejected, commands with no other attempt fail and the rest are retried", async (t) => {
-  const desk = new Desk();
-  desk.submit("old");
-  desk.pack();
-  desk.proposals.repeatAll();
-  desk.submit("new");
-  desk.proposals.failRejected(desk.pack().attempt, "overloaded", 1000);
-  t.same(desk.calls, ["new: NOT_EXECUTED"]);
-  t.same(desk.pack().requests, [1]);
-});
+t.test(
+  "when an attempt is rejected, its commands fail if it was their only attempt, and are retried otherwise",
+  async (t) => {
+    const desk = new Desk();
+    desk.submit("old");
+    desk.pack();
+    desk.proposals.repeatAll();
+    desk.submit("new");
+    desk.proposals.failRejected(desk.pack().attempt, "overloaded", 1000);
+    t.same(desk.calls, ["new: NOT_EXECUTED"]);
+    t.same(desk.pack().requests, [1]);
+  },
+);
 
 t.test("unanswered commands are retried with exponential backoff", async (t) => {
   const desk = new Desk();
@@ -169,37 +178,37 @@ t.test("unanswered commands are retried with exponential backoff", async (t) => 
   t.same(desk.pack(ROOM, 3000).requests, [1]);
 });
 
-t.test(
-  "a command that is pending when its session closes gets a new request number, and its outcome is no longer in doubt",
-  async (t) => {
-    const desk = new Desk();
-    for (const name of ["a", "b"]) desk.submit(name, 500);
-    desk.pack();
-    desk.proposals.settled(1, "one");
-    desk.proposals.retagAll();
-    t.same(desk.pack(), { attempt: 2, requests: [3], lowWater: 3 });
-    desk.proposals.rejected(2);
-    desk.proposals.expire(500, { repeatUnanswered: true });
-    t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
-  },
-);
-
-t.test("a long leaderless period doesn't block the node, because finished request numbers are released", async (t) => {
+t.test("a command that is pending when its session closes is renumbered and treated as not yet executed", async (t) => {
   const desk = new Desk();
-  const burst = LIMITS.waitersMax;
-  for (let submitted = 0; submitted < LIMITS.requestSpanMax + burst; submitted += burst) {
-    for (let place = 0; place < burst; place++) desk.submitUnheard(1);
-    desk.proposals.expire(1, { repeatUnanswered: true });
-  }
-  t.equal(desk.proposals.waitingCount, 0);
-  desk.calls.length = 0;
-  desk.submit("after the outage");
-  t.same(desk.calls, [], "it is taken");
-  t.equal(desk.pack().requests.length, 1);
+  for (const name of ["a", "b"]) desk.submit(name, 500);
+  desk.pack();
+  desk.proposals.settled(1, "one");
+  desk.proposals.retagAll();
+  t.same(desk.pack(), { attempt: 2, requests: [3], lowWater: 3 });
+  desk.proposals.rejected(2);
+  desk.proposals.expire(500, { repeatUnanswered: true });
+  t.same(desk.calls, ["a: one", "b: NOT_EXECUTED"]);
 });
 
 t.test(
-  "new commands are rejected if too many are pending, or if one stuck request holds the low-water mark too far back",
+  "failed requests free their request numbers, so a long period without a leader doesn't block new commands",
+  async (t) => {
+    const desk = new Desk();
+    const burst = LIMITS.waitersMax;
+    for (let submitted = 0; submitted < LIMITS.requestSpanMax + burst; submitted += burst) {
+      for (let place = 0; place < burst; place++) desk.submitUnheard(1);
+      desk.proposals.expire(1, { repeatUnanswered: true });
+    }
+    t.equal(desk.proposals.waitingCount, 0);
+    desk.calls.length = 0;
+    desk.submit("after the outage");
+    t.same(desk.calls, [], "it is taken");
+    t.equal(desk.pack().requests.length, 1);
+  },
+);
+
+t.test(
+  "new commands are rejected when too many are pending or the oldest pending request is too far behind",
   async (t) => {
     const desk = new Desk();
     for (let place = 0; place < LIMITS.waitersMax; place++) desk.submit("x");
@@ -237,7 +246,7 @@ t.test("a command that is resubmitted from its own callback isn't processed in t
   t.equal(ended.length, 2);
 });
 
-t.test("no command is lost when thousands of attempts are rejected with 30,000 pending", async (t) => {
+t.test("no command is lost when thousands of attempts are rejected while 30,000 commands are pending", async (t) => {
   const desk = new Desk();
   const attempts: number[] = [];
   for (let place = 0; place < 30_000; place++) {
@@ -249,7 +258,7 @@ t.test("no command is lost when thousands of attempts are rejected with 30,000 p
 });
 
 t.test(
-  "pending commands covered by an installed snapshot get their result, are retried, or are reported as unknown",
+  "after a snapshot is installed, each pending command is completed, retried or reported as having an unknown outcome",
   async (t) => {
     const desk = new Desk();
     for (const name of ["acted", "open", "closed"]) desk.submit(name, 500);

@@ -37,7 +37,7 @@ t.test(
   },
 );
 
-t.test("a read index only serves reads made before it was requested", async (t) => {
+t.test("a read never uses a read index that was requested before the read arrived", async (t) => {
   const desk = new Desk();
   desk.add("a");
   const first = desk.reads.nextRequest(0) ?? 0;

@@ -92,7 +92,7 @@ function chunks(header = HEADER): [Uint8Array, Uint8Array, Uint8Array] {
   return [encoder.header(header), encoder.rows(ROWS), encoder.end()];
 }
 
-t.test("a complete snapshot is built and reported once", async (t) => {
+t.test("a fully received snapshot is stored, and its completion is reported exactly once", async (t) => {
   const receiving = new Receiving().give(...chunks());
   receiving.sink.ended(undefined);
   receiving.sink.ended(undefined);

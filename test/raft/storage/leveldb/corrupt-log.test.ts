@@ -171,23 +171,20 @@ t.test("a directory without LevelDB's CURRENT file isn't mistaken for a new one"
   t.same(await readdir(directory), before, "LevelDB did not get to see it");
 });
 
-t.test(
-  "LevelDB honours the configured write buffer size, and keeps a single write-ahead log until it is full",
-  async (t) => {
-    const directory = join(await temporaryDirectory(t), "log");
-    const store = await open(directory);
-    await fillLog(store, 1);
-    for (let index = 2; index <= 11; index++) {
-      await writeLog(store, { entries: [command(index, 1, "x".repeat(1024 * 1024))] });
-    }
-    t.same(
-      (await readdir(directory)).filter((name) => /\.(log|ldb)$/.test(name)),
-      ["000003.log"],
-      "10 MiB are more than LevelDB's own default holds",
-    );
-    await store.close();
-  },
-);
+t.test("LevelDB keeps a single write-ahead log until the configured write buffer is full", async (t) => {
+  const directory = join(await temporaryDirectory(t), "log");
+  const store = await open(directory);
+  await fillLog(store, 1);
+  for (let index = 2; index <= 11; index++) {
+    await writeLog(store, { entries: [command(index, 1, "x".repeat(1024 * 1024))] });
+  }
+  t.same(
+    (await readdir(directory)).filter((name) => /\.(log|ldb)$/.test(name)),
+    ["000003.log"],
+    "10 MiB are more than LevelDB's own default holds",
+  );
+  await store.close();
+});
 
 t.test("a directory whose creation was interrupted still counts as new", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");
@@ -249,7 +246,7 @@ t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as corr
 });
 
 t.test(
-  "a compaction record lost from the middle of the write-ahead log is detected from any later write",
+  "a compaction record missing from the middle of the write-ahead log is detected as long as a later write exists",
   async (t) => {
     const directory = join(await temporaryDirectory(t), "log");
     const store = await open(directory);
@@ -305,23 +302,20 @@ t.test(
   },
 );
 
-t.test(
-  "a vote whose write was lost from the write-ahead log survives in the head record of later writes",
-  async (t) => {
-    const directory = join(await temporaryDirectory(t), "log");
-    const store = await open(directory);
-    for (let term = 1; term <= 1000; term++) {
-      await writeLog(store, { hardState: { term, votedFor: (term % 3) + 1 }, entries: [] });
-    }
-    const copy = `${directory}-damaged`;
-    await cp(directory, copy, { recursive: true });
-    await store.close();
-    for (let lost = 0; lost < 20; lost++) await loseBatch(copy, 700 + lost);
-    const again = await open(copy);
-    t.same(again.recovery.hardState, { term: 1000, votedFor: (1000 % 3) + 1 });
-    await again.close();
-  },
-);
+t.test("the latest vote is recovered even if earlier writes are missing from the write-ahead log", async (t) => {
+  const directory = join(await temporaryDirectory(t), "log");
+  const store = await open(directory);
+  for (let term = 1; term <= 1000; term++) {
+    await writeLog(store, { hardState: { term, votedFor: (term % 3) + 1 }, entries: [] });
+  }
+  const copy = `${directory}-damaged`;
+  await cp(directory, copy, { recursive: true });
+  await store.close();
+  for (let lost = 0; lost < 20; lost++) await loseBatch(copy, 700 + lost);
+  const again = await open(copy);
+  t.same(again.recovery.hardState, { term: 1000, votedFor: (1000 % 3) + 1 });
+  await again.close();
+});
 
 t.test("a read detects a record that was damaged after the store was opened", async (t) => {
   const directory = join(await temporaryDirectory(t), "log");

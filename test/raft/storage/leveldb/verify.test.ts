@@ -88,16 +88,19 @@ t.test("the Snappy decoder handles every element type", (t) => {
   t.end();
 });
 
-t.test("an intact directory passes verification, open or closed, including compressed indexes", async (t) => {
-  const directory = await tables(t);
-  const found = await verifyLevel(directory);
-  const names = (await readdir(directory)).filter((name) => name.endsWith(".ldb"));
-  t.equal(found.tables, names.length);
-  t.ok(found.tables >= 2 && found.bytes > 1_000_000, `${found.tables} tables, ${found.bytes} bytes`);
-  const level = await openLevel(directory);
-  t.ok((await verifyTables(directory, { pause: noPause })).tables >= 2);
-  await level.close();
-});
+t.test(
+  "an intact store passes verification whether it is open or closed, even with compressed index blocks",
+  async (t) => {
+    const directory = await tables(t);
+    const found = await verifyLevel(directory);
+    const names = (await readdir(directory)).filter((name) => name.endsWith(".ldb"));
+    t.equal(found.tables, names.length);
+    t.ok(found.tables >= 2 && found.bytes > 1_000_000, `${found.tables} tables, ${found.bytes} bytes`);
+    const level = await openLevel(directory);
+    t.ok((await verifyTables(directory, { pause: noPause })).tables >= 2);
+    await level.close();
+  },
+);
 
 t.test("a flipped bit anywhere in a table file is detected", async (t) => {
   const table = await oneTable(await tables(t));

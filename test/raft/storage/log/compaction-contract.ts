@@ -176,7 +176,7 @@ function installing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
   });
 
   t.test(
-    "a snapshot at an index within the log keeps later entries and switches to the new state generation",
+    "installing a snapshot whose index is within the log keeps the later entries and switches to the new state",
     async (t) => {
       const place = await makePlace(t);
       const store = await filled(place, 5);

@@ -55,7 +55,7 @@ function numbered(count: number, value: string): string[] {
 
 function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
   t.test(
-    "a view shows the last checkpoint, complete and in order, despite later changes and checkpoints",
+    "a read view returns all rows as of the last checkpoint in key order, and is unaffected by later writes",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       const rows = numbered(500, "old");
@@ -95,7 +95,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
   });
 
   t.test(
-    "view reads are asynchronous, and are rejected if they overlap, run during a checkpoint or follow the view's end",
+    "a read view is asynchronous, and rejects concurrent reads, reads after close and opening during a checkpoint",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       put(store, "a", "1");
@@ -169,7 +169,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await store.close();
   });
 
-  t.test("an unfinished, missing or wrong-generation state is never opened", async (t) => {
+  t.test("opening fails if the state generation that the log refers to is incomplete or missing", async (t) => {
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");

@@ -19,33 +19,33 @@ t.test("checkpoint markers are kept only as long as a corrupt write-ahead log co
   t.end();
 });
 
+t.test("after a reopen, old checkpoint markers are gradually removed until only the newest remains", (t) => {
+  const disk = new MemoryDisk();
+  const before = resumed(disk);
+  for (let checkpoint = 1; checkpoint <= 200; checkpoint++) disk.apply(before.advance(10));
+  t.equal(disk.size, 200);
+  const after = resumed(disk);
+  for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
+  t.equal(disk.size, 203 - 3 * 64);
+  for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
+  t.equal(disk.size, 1 + 6, "the newest at the open, and those since");
+  resumed(disk);
+  t.end();
+});
+
 t.test(
-  "after reopening flushes the write-ahead log, all checkpoint markers except the newest are gradually removed",
+  "a lost write batch is detected from the gap in checkpoint markers, even if that batch also deleted markers",
   (t) => {
     const disk = new MemoryDisk();
-    const before = resumed(disk);
-    for (let checkpoint = 1; checkpoint <= 200; checkpoint++) disk.apply(before.advance(10));
-    t.equal(disk.size, 200);
-    const after = resumed(disk);
-    for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
-    t.equal(disk.size, 203 - 3 * 64);
-    for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
-    t.equal(disk.size, 1 + 6, "the newest at the open, and those since");
-    resumed(disk);
+    const trail = resumed(disk);
+    for (let checkpoint = 1; checkpoint <= 100; checkpoint++) disk.apply(trail.advance(10));
+    const again = resumed(disk);
+    again.advance(10);
+    disk.apply(again.advance(10));
+    t.throws(() => resumed(disk), {
+      code: "DAMAGED",
+      message: /checkpoint 65 was lost, but the later checkpoint 100 exists/,
+    });
     t.end();
   },
 );
-
-t.test("a lost batch is detected as a gap, even if it would have removed markers", (t) => {
-  const disk = new MemoryDisk();
-  const trail = resumed(disk);
-  for (let checkpoint = 1; checkpoint <= 100; checkpoint++) disk.apply(trail.advance(10));
-  const again = resumed(disk);
-  again.advance(10);
-  disk.apply(again.advance(10));
-  t.throws(() => resumed(disk), {
-    code: "DAMAGED",
-    message: /checkpoint 65 was lost, but the later checkpoint 100 exists/,
-  });
-  t.end();
-});

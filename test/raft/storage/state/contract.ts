@@ -41,7 +41,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await store.close();
   });
 
-  t.test("the overlay's size counts the keys and newest values that aren't checkpointed yet", async (t) => {
+  t.test("the reported size of uncheckpointed changes includes each key and only its latest value", async (t) => {
     const store = await (await makePlace(t)).open();
     t.equal(store.overlayBytes, 0);
     put(store, "key", "12345");
@@ -206,37 +206,34 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
 }
 
 function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test(
-    "a scan merges on-disk rows with checkpointing and uncheckpointed changes, and respects bounds, limit and direction",
-    async (t) => {
-      const store = await (await makePlace(t)).open();
-      for (const key of ["a", "b", "c", "d", "e", "f"]) put(store, key, "disk");
-      await checkpoint(store);
-      put(store, "b", "frozen");
-      store.delete("c");
-      put(store, "cc", "frozen");
-      put(store, "g", "frozen");
-      const writing = checkpoint(store);
-      store.delete("a");
-      put(store, "d", "active");
-      put(store, "cc", "active");
-      store.delete("g");
-      put(store, "h", "active");
-      const all = ["b=frozen", "cc=active", "d=active", "e=disk", "f=disk", "h=active"];
-      t.same(await page(store), all);
-      t.same(await page(store, { reverse: true }), [...all].reverse());
-      for (let limit = 1; limit <= all.length + 1; limit++) {
-        t.same(await page(store, { limit }), all.slice(0, limit), `the first ${limit}`);
-        t.same(await page(store, { limit, reverse: true }), [...all].reverse().slice(0, limit), `the last ${limit}`);
-      }
-      t.same(await page(store, { gte: "b", lt: "f" }), all.slice(0, 4), "gte belongs to the range, lt does not");
-      t.same(await page(store, { gte: "b", lt: "f", reverse: true }), all.slice(0, 4).reverse());
-      t.same(await page(store, { gte: "x", lt: "a" }), []);
-      await writing;
-      t.same(await page(store), all, "the same after the checkpoint");
-      await store.close();
-    },
-  );
+  t.test("a scan merges stored rows with pending changes, and respects its bounds, limit and direction", async (t) => {
+    const store = await (await makePlace(t)).open();
+    for (const key of ["a", "b", "c", "d", "e", "f"]) put(store, key, "disk");
+    await checkpoint(store);
+    put(store, "b", "frozen");
+    store.delete("c");
+    put(store, "cc", "frozen");
+    put(store, "g", "frozen");
+    const writing = checkpoint(store);
+    store.delete("a");
+    put(store, "d", "active");
+    put(store, "cc", "active");
+    store.delete("g");
+    put(store, "h", "active");
+    const all = ["b=frozen", "cc=active", "d=active", "e=disk", "f=disk", "h=active"];
+    t.same(await page(store), all);
+    t.same(await page(store, { reverse: true }), [...all].reverse());
+    for (let limit = 1; limit <= all.length + 1; limit++) {
+      t.same(await page(store, { limit }), all.slice(0, limit), `the first ${limit}`);
+      t.same(await page(store, { limit, reverse: true }), [...all].reverse().slice(0, limit), `the last ${limit}`);
+    }
+    t.same(await page(store, { gte: "b", lt: "f" }), all.slice(0, 4), "gte belongs to the range, lt does not");
+    t.same(await page(store, { gte: "b", lt: "f", reverse: true }), all.slice(0, 4).reverse());
+    t.same(await page(store, { gte: "x", lt: "a" }), []);
+    await writing;
+    t.same(await page(store), all, "the same after the checkpoint");
+    await store.close();
+  });
 
   t.test("a page of scan results reflects the state at the time of the call", async (t) => {
     const store = await (await makePlace(t)).open();

@@ -109,7 +109,7 @@ t.test("the key filter has no false negatives across loads, checkpoints, crashes
   fc.assert(property, { numRuns: 300 });
 });
 
-t.test("a lookup of a new document skips the disk, unless the filter could not be loaded", async (t) => {
+t.test("looking up a new document needs no disk read, unless the key filter failed to load", async (t) => {
   const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
   for (const isDamaged of [false, true]) {
     const disk = new MemoryDisk();
@@ -127,31 +127,34 @@ t.test("a lookup of a new document skips the disk, unless the filter could not b
   }
 });
 
-t.test("a filter that is loaded at the start serves the first lookup, and a failed load still ends", async (t) => {
-  const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
-  for (const isDamaged of [false, true]) {
-    const disk = new MemoryDisk();
-    const pending: (() => void)[] = [];
-    const open = () =>
-      openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
-    const before = open();
-    put(before, known, "1");
-    before.checkpoint(() => {});
-    while (pending.length > 0) pending.shift()?.();
-    await before.close();
-    if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
-    const store = open();
-    let ends = 0;
-    store.loadFilter(() => ends++);
-    while (pending.length > 0) pending.shift()?.();
-    const reads = t.capture(disk, "get", disk.get.bind(disk));
-    t.equal(store.get(fresh), undefined);
-    t.equal(textOf(store.get(known)), "1");
-    t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
-    await store.close();
-    t.equal(ends, 1);
-  }
-});
+t.test(
+  "a key filter preloaded at startup is used for the first lookup, and preloading completes even if a row is corrupt",
+  async (t) => {
+    const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
+    for (const isDamaged of [false, true]) {
+      const disk = new MemoryDisk();
+      const pending: (() => void)[] = [];
+      const open = () =>
+        openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
+      const before = open();
+      put(before, known, "1");
+      before.checkpoint(() => {});
+      while (pending.length > 0) pending.shift()?.();
+      await before.close();
+      if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
+      const store = open();
+      let ends = 0;
+      store.loadFilter(() => ends++);
+      while (pending.length > 0) pending.shift()?.();
+      const reads = t.capture(disk, "get", disk.get.bind(disk));
+      t.equal(store.get(fresh), undefined);
+      t.equal(textOf(store.get(known)), "1");
+      t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
+      await store.close();
+      t.equal(ends, 1);
+    }
+  },
+);
 
 t.test("at 16 bits per key, the false positive rate is below 1 in 500, and deleted keys are dropped", async (t) => {
   const count = 32_768;

@@ -99,7 +99,7 @@ t.test("a large state is rewritten in batches, and the rewrite starts over if it
   t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location).mayReadStale, false);
 });
 
-t.test("the stale row repair rewrites only mutable rows", (t) => {
+t.test("repairing stale rows doesn't rewrite immutable rows", (t) => {
   const isRenewed = (key: string) => CHANGING_RANGES.some(({ gte, lt }) => key >= gte && key < lt);
   const series = newSeries("INV", "2026", "");
   const keyed = { prefix: "INV", operation: "draw", principal: "till", key: "order-1" } as const;

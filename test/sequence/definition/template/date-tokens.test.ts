@@ -77,7 +77,7 @@ const start = fc.constantFrom(
 const FIRST_DAY = daysFromCivil({ year: 1972, month: 1, day: 1 });
 const LAST_DAY = daysFromCivil({ year: 2067, month: 12, day: 31 });
 
-t.test("any date tokens accepted for a reset rule render each period differently", (t) => {
+t.test("a template that is valid for a reset rule renders a different date part for each period", (t) => {
   let accepted = 0;
   let rejected = 0;
   holds(

@@ -53,7 +53,7 @@ t.test("stock changes work the same over gRPC as over HTTP, and can draw a docum
 });
 
 t.test(
-  "an API key restricted to certain sequences can change stock only if the change also draws a number",
+  "an API key restricted to certain sequences can only make stock changes that also draw a document number",
   async (t) => {
     const limits = { prefixes: ["DN"], sites: [], callsPerMinute: 0 };
     const holder = { name: "shop", role: "operator", formerNames: [], limits };
@@ -86,7 +86,7 @@ t.test(
 );
 
 t.test(
-  "once the first API key is created, stock changes require a key, even on a node that hasn't seen it yet",
+  "once the cluster has an API key, stock changes require one, even on a node that doesn't know about the key yet",
   async (t) => {
     const replica = new LoneReplica(NEWEST_LEVEL);
     const { address } = await startTestServer(t, { plugins: [stockService(stockOf(replica))] });

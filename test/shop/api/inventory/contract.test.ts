@@ -29,7 +29,7 @@ t.test("a single update returns its non-empty fields as compact JSON with a trai
 });
 
 t.test(
-  "a rejected update gives its reason in errorType, and its HTTP status depends on the version sent",
+  "a rejected stock update gives the reason in errorType, and its HTTP status depends on the product version sent",
   async (t) => {
     const edge = await startStockServer(t);
     await create(edge, ["A", 5]);

@@ -30,31 +30,28 @@ t.test("a stock count accounts for an order that commits just before it", async 
   t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2 } });
 });
 
-t.test(
-  "a transfer requires known stores, needs force to reduce a store's allocation, and is recorded with both stores",
-  async (t) => {
-    const { change, history, stock } = await openShop(t);
-    const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
-    await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
-    const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
-    t.match(await change(move), refused(409, /may have sold some of them offline: use force/));
-    t.match(
-      await change({ ...move, to_store: undefined }),
-      refused(409, /may have sold some of them offline: use force/),
-    );
-    t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
-    t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
-    t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));
-    t.match(await change({ ...move, force: true }), { status: 200 });
-    t.match(await history(), [
-      { moved: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" },
-      { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "berlin" },
-    ]);
-  },
-);
+t.test("a stock transfer rejects unknown stores, and requires force to reduce a store's allocation", async (t) => {
+  const { change, history, stock } = await openShop(t);
+  const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));
+  await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
+  const move = { pieces: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" };
+  t.match(await change(move), refused(409, /may have sold some of them offline: use force/));
+  t.match(
+    await change({ ...move, to_store: undefined }),
+    refused(409, /may have sold some of them offline: use force/),
+  );
+  t.match(await change({ ...move, force: true, to_store: "berlim" }), refused(404, /no store berlim/));
+  t.match(await change({ ...move, force: true, from_store: "hamburk" }), refused(404, /no store hamburk/));
+  t.match(await change({ pieces: 1, force: true }), refused(400, /^force/));
+  t.match(await change({ ...move, force: true }), { status: 200 });
+  t.match(await history(), [
+    { moved: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" },
+    { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "berlin" },
+  ]);
+});
 
 t.test(
-  "before feature level 6, transfers aren't validated, and a count that must subtract unshipped units is rejected",
+  "before feature level 6, stock transfers aren't validated, and stock counts can't subtract unshipped units",
   async (t) => {
     const { change, history, place } = await openShop(t, { level: 5 });
     t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });

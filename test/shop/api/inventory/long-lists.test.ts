@@ -62,26 +62,23 @@ t.test("chunks of large batches are interleaved and don't block other changes", 
   }
 });
 
-t.test(
-  "a large batch gets a longer overall deadline, and each chunk gets the full deadline of a single change",
-  async (t) => {
-    const node = new LoneReplica(NEWEST_LEVEL);
-    let now = performance.now();
-    t.intercept(performance, "now", { value: () => now });
-    const deadlines: number[] = [];
-    const stock = stockOf(node, {
-      level: node.level,
-      read: (deadlineMs, waiter) => node.read(deadlineMs, waiter),
-      propose: (command, deadlineMs, waiter) => {
-        deadlines.push(deadlineMs);
-        now += 150;
-        node.propose(command, deadlineMs, waiter);
-      },
-    });
-    const products = Array.from({ length: 1200 }, (_, place) => {
-      return { productId: `${place}`, name: "A", available: 1, price: 1, version: 0 };
-    });
-    await stock.change({ author: undefined, body: { $case: "create", value: { products } } });
-    t.same(deadlines, [1000, 1000, 1000, 1000, 1000, 1000, 1000, 950, 800, 650, 500, 350]);
-  },
-);
+t.test("each chunk of a large batch gets the same timeout as a single stock change", async (t) => {
+  const node = new LoneReplica(NEWEST_LEVEL);
+  let now = performance.now();
+  t.intercept(performance, "now", { value: () => now });
+  const deadlines: number[] = [];
+  const stock = stockOf(node, {
+    level: node.level,
+    read: (deadlineMs, waiter) => node.read(deadlineMs, waiter),
+    propose: (command, deadlineMs, waiter) => {
+      deadlines.push(deadlineMs);
+      now += 150;
+      node.propose(command, deadlineMs, waiter);
+    },
+  });
+  const products = Array.from({ length: 1200 }, (_, place) => {
+    return { productId: `${place}`, name: "A", available: 1, price: 1, version: 0 };
+  });
+  await stock.change({ author: undefined, body: { $case: "create", value: { products } } });
+  t.same(deadlines, [1000, 1000, 1000, 1000, 1000, 1000, 1000, 950, 800, 650, 500, 350]);
+});

@@ -42,7 +42,7 @@ t.test("a stock count doesn't overwrite a concurrent sale", async (t) => {
   t.match(await count({ productId: "MUG", available: 6 }), [{ success: true }], "nobody has to send one");
 });
 
-t.test("a field that would be ignored is rejected with a suggestion", async (t) => {
+t.test("a request field that would have no effect is rejected, and the error suggests a fix", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["MUG", 5]);
   const one = { productId: "MUG", version: 1, idempotencyKey: "1" };

@@ -57,7 +57,7 @@ const HELD: ClusterKeys = {
 };
 
 t.test(
-  "on the node's REST port, an order consumes stock and an invoice number, and cancelling it restocks and records a reason",
+  "through the REST port, placing an order takes stock and an invoice number, and cancelling it returns the stock",
   async (t) => {
     const { client, administrator, replica, numbers } = await start(t);
     t.match(await administrator("POST", "products", LAMP), { status: 201, body: { data: LAMP } });
@@ -206,7 +206,7 @@ t.test("the node's OpenAPI document includes the user and order routes", async (
 });
 
 t.test(
-  "an accepted request isn't executed if API keys become mandatory or its key is revoked before it is applied",
+  "a queued request is rejected if, before it is applied, its API key is revoked or API keys become mandatory",
   async (t) => {
     const { backend, replica } = await startServices(t);
     const add = (name: string, author: object) =>

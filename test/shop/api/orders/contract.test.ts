@@ -212,7 +212,7 @@ t.test("an order with an idempotency key is placed exactly once", async (t) => {
 });
 
 t.test(
-  "if a forced reset reissues an invoice number, cancelling the original order doesn't void it for the new order",
+  "cancelling an order doesn't void its invoice number if a forced reset has reissued that number to another order",
   async (t) => {
     const { users, orders, numbers, replica } = await startServices(t);
     await users("POST", "/api/v1/users", USER);

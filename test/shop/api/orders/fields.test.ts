@@ -17,7 +17,7 @@ const refused = (message: RegExp) => ({
   body: { success: false, error: { code: "VALIDATION_ERROR", message } },
 });
 
-t.test("a request field that would be ignored is rejected with a suggestion", async (t) => {
+t.test("a request field that would have no effect is rejected, and the error suggests a fix", async (t) => {
   const { users, orders } = await start(t);
   for (const [call, method, url, body, message] of [
     [orders, "PUT", "/api/v1/orders/1", { quantity: 1 }, /quantity is read-only/],
@@ -79,34 +79,31 @@ t.test("create requests accept unknown fields and zero values in server-assigned
   t.match(await users("PUT", "/api/v1/users/1", { active: false, reason: "moved", state: "CA" }), { status: 200 });
 });
 
-t.test(
-  "with login enabled, `status` refers to the record's active state and `order_status` to the order's progress",
-  async (t) => {
-    const tokens = new LoginTokens(
-      {
-        secret: "0123456789abcdef0123456789abcdef",
-        issuer: "folio",
-        audience: "folio",
-        lifetimeMinutes: 60,
-        clientId: "admin",
-        clientSecret: "s3cret",
-        clientRoles: ["admin"],
-        serviceSubject: "order-service",
-        serviceRoles: ["service"],
-      },
-      () => Date.UTC(2026, 10, 20, 8),
-    );
-    const { users, orders } = await startServices(t, { tokens });
-    const login = await users("POST", "/api/v1/auth/token", {
-      client_id: "admin",
-      client_secret: "s3cret",
-      grant_type: "client_credentials",
-    });
-    const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
-    await users("POST", "/api/v1/users", USER, headers);
-    const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;
-    t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/use order_status/));
-    const sent = { ...Object(data), order_status: "shipped" };
-    t.match(await orders("PUT", "/api/v1/orders/1", sent, headers), { body: { data: { order_status: "shipped" } } });
-  },
-);
+t.test("with login enabled, an order's progress is updated through `order_status`, not `status`", async (t) => {
+  const tokens = new LoginTokens(
+    {
+      secret: "0123456789abcdef0123456789abcdef",
+      issuer: "folio",
+      audience: "folio",
+      lifetimeMinutes: 60,
+      clientId: "admin",
+      clientSecret: "s3cret",
+      clientRoles: ["admin"],
+      serviceSubject: "order-service",
+      serviceRoles: ["service"],
+    },
+    () => Date.UTC(2026, 10, 20, 8),
+  );
+  const { users, orders } = await startServices(t, { tokens });
+  const login = await users("POST", "/api/v1/auth/token", {
+    client_id: "admin",
+    client_secret: "s3cret",
+    grant_type: "client_credentials",
+  });
+  const headers = { authorization: `Bearer ${Object(login.body.data).access_token}` };
+  await users("POST", "/api/v1/users", USER, headers);
+  const { data } = (await orders("POST", "/api/v1/orders", ORDER, headers)).body;
+  t.match(await orders("PUT", "/api/v1/orders/1", { status: "cancelled" }, headers), refused(/use order_status/));
+  const sent = { ...Object(data), order_status: "shipped" };
+  t.match(await orders("PUT", "/api/v1/orders/1", sent, headers), { body: { data: { order_status: "shipped" } } });
+});

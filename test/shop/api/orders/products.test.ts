@@ -53,21 +53,18 @@ t.test("a deleted product isn't sold unless it is re-created", async (t) => {
   t.equal(shop.left("PLATE"), 1);
 });
 
-t.test(
-  "a retried order is matched against the original request, even if the product has since been deleted",
-  async (t) => {
-    const shop = await startShop(t);
-    const key = { "idempotency-key": "cart" };
-    const first = await shop.order("plate", 2, key);
-    await remove(shop, "PLATE");
-    t.same((await shop.order("plate", 2, key)).body, first.body);
-    t.equal((await shop.order("cup", 2, key)).status, 409);
-    t.equal(shop.left("CUP"), 5);
-  },
-);
+t.test("a retried order returns its original response, even if the product has since been deleted", async (t) => {
+  const shop = await startShop(t);
+  const key = { "idempotency-key": "cart" };
+  const first = await shop.order("plate", 2, key);
+  await remove(shop, "PLATE");
+  t.same((await shop.order("plate", 2, key)).body, first.body);
+  t.equal((await shop.order("cup", 2, key)).status, 409);
+  t.equal(shop.left("CUP"), 5);
+});
 
 t.test(
-  "an order for a product that wasn't in the inventory deducts stock if it is reopened after the product is added",
+  "reopening an order deducts stock if its product has been added to the inventory since the order was placed",
   async (t) => {
     const shop = await startShop(t);
     await shop.order("saucer");

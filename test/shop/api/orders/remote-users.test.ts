@@ -164,7 +164,7 @@ t.test("a slow user service delays only the first few orders", async (t) => {
 });
 
 t.test(
-  "with a flapping user service, the circuit breaker opens once half of the calls fail, and reopens after a failed trial",
+  "the circuit breaker opens once half of the user service calls fail, and opens again if a trial call fails",
   async (t) => {
     const { service, url } = await userService(t);
     const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });

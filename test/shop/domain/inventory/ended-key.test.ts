@@ -10,7 +10,7 @@ function saleBy(principal: string): StockCommand {
 }
 
 t.test(
-  "a numbered stock change that was rejected for a revoked API key can be retried with a new API key",
+  "a stock change with a document number that was rejected because of a revoked API key can be retried with a new key",
   async (t) => {
     const world = new World(new MemoryDisk(), ({ principal }) =>
       principal === "old" ? "the key has ended" : undefined,

@@ -40,7 +40,7 @@ t.test("reusing an idempotency key for a different request is rejected and chang
 });
 
 t.test(
-  "a retry that differs only in version is replayed for two minutes, and an identical retry for a day",
+  "an identical retry is deduplicated for a day, but a retry with a different product version for only two minutes",
   async (t) => {
     const stock = world();
     stock.update(taking({}));
@@ -77,7 +77,7 @@ t.test("a rejected draw doesn't overwrite the stored result of an existing idemp
 });
 
 t.test(
-  "idempotency keys stored before feature level 4 replay their result for any request, even after the upgrade",
+  "an idempotency key stored before feature level 4 returns its stored result even if the request differs",
   async (t) => {
     const stock = world(3);
     stock.update(taking({}));
