@@ -6,7 +6,12 @@ import { endOfPage } from "../state/page.js";
 
 type Rows = LevelIterator<Level<string, Buffer>, string, Buffer>;
 
-const CHUNK_ROWS = 4096;
+/**
+ * Rows that were read ahead are handed out without a turn of the event loop in between, so the read-ahead must stay near
+ * one page. It assumes rows of this size.
+ */
+const ROW_BYTES = 256;
+const READ_AHEAD_ROWS = { min: 64, max: 4096 };
 
 /** The disk that a view belongs to. */
 export interface LevelViewOwner {
@@ -56,7 +61,8 @@ export class LevelView implements DiskView {
 
   async #read(bytesMax: number): Promise<readonly DiskRow[]> {
     if (this.#nextRow === this.#buffered.length) {
-      this.#buffered = await this.#iterator.nextv(CHUNK_ROWS);
+      const rows = Math.max(READ_AHEAD_ROWS.min, Math.min(READ_AHEAD_ROWS.max, Math.ceil(bytesMax / ROW_BYTES)));
+      this.#buffered = await this.#iterator.nextv(rows);
       this.#nextRow = 0;
     }
     const end = endOfPage(this.#buffered, this.#nextRow, bytesMax);
