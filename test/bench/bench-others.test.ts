@@ -57,7 +57,7 @@ t.test("the comparison table prints each system's guarantees without repeating t
   t.end();
 });
 
-t.test("the benchmark reports the median of several runs, unless a run lost a number", (t) => {
+t.test("the benchmark reports the median run, or a run whose count is wrong if there is one", (t) => {
   const runs = [900, 100, 200].map((acknowledged) => compared("Folio", 1, acknowledged));
   t.equal(medianRun(runs), runs[2]);
   const wrong = { ...compared("Folio", 1, 5), disagreement: "LOST" };

@@ -7,7 +7,7 @@ import { blocksOf, commandBlocksOf } from "./page.js";
 /** Their commands for the sequence SHOP are one story. */
 const PAGES = ["docs/taking-over.md", "docs/audit.md"] as const;
 
-t.test("a year of invoices works as documented, from the import to the verified export", async (t) => {
+t.test("the documented walkthrough of an invoicing year works, from import to export verification", async (t) => {
   const desk = await singleNodeEnvironment(t, await typist(t));
   const [list = ""] = blocksOf(PAGES[0], "csv");
   await writeFile(join(desk.folder, "old.csv"), list);

@@ -48,7 +48,7 @@ export function findCommand(): Command {
           : { prefix: subject, document_ref: documentRef };
       const body = await get<"findNumbers">(connect(options), "/numbers", query);
       if ("truncated" in body)
-        process.stderr.write("More sequences may have this number. Narrow the search with --in.\n");
+        process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
       if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
       else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
       else writeRecord(output, body, ["ranges"]);

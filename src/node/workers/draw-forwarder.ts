@@ -35,7 +35,7 @@ export class DrawForwarder implements DrawBackend {
   }
 
   propose(command: Parameters<Backend["propose"]>[0], options?: ProposeOptions): Promise<CommandResult> {
-    invariant(command.kind === "draw", "only draws may be forwarded to the node");
+    invariant(command.kind === "draw", "a worker may forward only draws to the main process");
     this.#lastId += 1;
     const id = this.#lastId;
     const credentials = this.#credentials.open(command.provenance.principal);

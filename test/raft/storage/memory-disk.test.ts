@@ -49,7 +49,7 @@ t.test("after a log write fails, none of it is on disk and all later writes fail
   t.same(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.terms, [1, 1]);
 });
 
-t.test("after a checkpoint fails, all later checkpoints fail, but its changes can still be read", async (t) => {
+t.test("a failed checkpoint's changes remain readable, but all later checkpoints fail", async (t) => {
   const disk = new MemoryDisk();
   const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID });
   put(store, "a", "1");

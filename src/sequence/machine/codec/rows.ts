@@ -76,7 +76,10 @@ export function encodeLedger(ledger: Ledger, writer?: BinaryWriter): Uint8Array 
 export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
   const stored = StoredLedger.decode(bytes);
   const { form, floor } = stored;
-  invariant(form !== undefined && floor !== undefined, "a stored ledger is missing its form or floor field");
+  invariant(
+    form !== undefined && floor !== undefined,
+    "a stored ledger row lacks the required field `form` or `floor`",
+  );
   return {
     prefix,
     issued: stored.issued,
