@@ -206,7 +206,7 @@ async function startAfresh(cluster: Cluster): Promise<void> {
   const copy =
     "-v folio_backups:/to -v $PWD/backups:/from --entrypoint sh folio:local -c 'install -o 1000 /from/* /to'";
   await terminal.read(`docker run --rm --user 0 ${copy}`);
-  t.match(await cluster.type(/--dry-run/), /another cluster.*\/backups\/folio-/s, "the new archive hides no backup");
+  t.match(await cluster.type(/--dry-run/), /different clusters.*\/backups\/folio-/s, "the new archive hides no backup");
 }
 
 async function continueWithSurvivor(cluster: Cluster): Promise<void> {

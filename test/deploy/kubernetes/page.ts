@@ -191,7 +191,7 @@ async function backUpAndRestore(release: Release): Promise<void> {
   const [file] = /folio-\w+\.backup/.exec(await release.type(/show-backup/)) ?? [];
   t.match(await terminal.attempt(`${page.find(/show-backup/)} --set restore.file=typo`), {
     code: 1,
-    output: "no file",
+    output: "/backups/typo does not exist",
   });
   await release.untilDrawing(SERVICE);
   await release.type(/uninstall/);

@@ -28,7 +28,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
         headers: { "x-api-key": ADMIN_KEY, "content-type": "application/json" },
         body: JSON.stringify({ id: target }),
       });
-      t.match(await response.json(), { leader_id: target, message: `node ${target} leads` });
+      t.match(await response.json(), { leader_id: target, message: `node ${target} is the leader` });
       t.equal(await agreedLeader(cluster), target);
       const before = load.drawn;
       await until(() => load.drawn > before + 60);

@@ -188,7 +188,8 @@ t.test("empty nodes can be added manually to a cluster created by restore or rec
     t.equal(added.code, 0, added.stderr);
     await machines.ready(id);
   }
-  t.equal(await machines.draw(3), 103);
+  // At the survivor: a node that isn't needed for the majority may not have the last draw yet.
+  t.equal(await machines.draw(2), 103);
 
   await Promise.all([1, 2, 3].map((id) => machines.stop(id)));
   const survivor = ["--data-dir", machines.dataDir(2), "--node-id", "2", "--safety-distance", "1000", "--yes"];

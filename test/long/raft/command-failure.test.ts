@@ -117,7 +117,7 @@ t.test("a fault that is local to one node stops that node", async (t) => {
   const log = started(node);
   const commands = [{ request: 1, machine: SEQUENCE_MACHINE_ID, payload: Uint8Array.of(0xfa, 0x07, 0) }];
   const unknown = log.raise(Group.encode({ session: SESSION, lowWater: 1, commands }).finish());
-  t.throws(() => node.apply(unknown), /kind/, "a command of a later version");
+  t.throws(() => node.apply(unknown), /unknown command type/, "a command of a later version");
 });
 
 t.test("a partially written row from a command that threw never leaks into another row", async (t) => {
