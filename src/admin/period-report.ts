@@ -131,11 +131,16 @@ type Range = Pick<
 >;
 type RangeRow = readonly [Range, ...string[]];
 
+/** Names the counter that a number belongs to, such as "site BERLIN, 2026". Empty if the sequence has only one. */
+export function seriesName(scopeKey: string, period: string): string {
+  return [scopeKey.replace("=", " "), period].filter(Boolean).join(", ");
+}
+
 /** A table whose rows start with numbers. A skipped number may be a bare counter, so an extra column names its series. */
 function rangeTable(heading: string, columns: Row, rows: readonly RangeRow[]): ReportSection {
   const hasPeriods = new Set(rows.map(([range]) => range.period)).size > 1;
   const series = rows.map(([{ scope_key: scope, period, first_full_number: first }]) =>
-    [scope.replace("=", " "), hasPeriods && /^\d+$/.test(first) ? period : ""].filter(Boolean).join(", "),
+    seriesName(scope, hasPeriods && /^\d+$/.test(first) ? period : ""),
   );
   const ifNamed = (cell = "") => (series.some(Boolean) ? [cell] : []);
   const cells = rows.map(([range, ...rest], index) => [rangeText(range), ...ifNamed(series[index]), ...rest]);

@@ -1,6 +1,7 @@
 import { Command, Option } from "commander";
 import { exitCode } from "../../admin/exit-code.js";
 import { list, property } from "../../admin/json.js";
+import { seriesName } from "../../admin/period-report.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { pageLimit, period } from "../base/option-values.js";
@@ -42,6 +43,13 @@ const GAPS: Listing = {
     ["TO", "last_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "last_counter")],
     ["COUNT", "count"],
     ["STATE", "state"],
+    // A full number shows its site and period, but a skipped range only has counters.
+    [
+      "SERIES",
+      "scope_key",
+      (scopeKey, gap) =>
+        property(gap, "first_full_number") ? "" : seriesName(String(scopeKey), String(property(gap, "period"))),
+    ],
     ["SINCE", "since"],
     ["REASON", "reason"],
     ["BY", "generated_by"],

@@ -1,3 +1,4 @@
+import { seriesName } from "../../admin/period-report.js";
 import type { Body, Gap } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
@@ -64,9 +65,10 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
 function GapNumbers({ gap }: { readonly gap: Gap }) {
   const { count, first_full_number: first, last_full_number: last } = gap;
   if (first === null) {
-    const { first_counter: from, last_counter: to, period } = gap;
-    const year = period === "" ? "" : ` of ${period}`;
-    return <>{count === 1 ? `no. ${from}${year}` : `no. ${from} to ${to}${year} (${pluralize(count, "number")})`}</>;
+    const { first_counter: from, last_counter: to } = gap;
+    const series = seriesName(gap.scope_key, gap.period);
+    const of = series === "" ? "" : ` of ${series}`;
+    return <>{count === 1 ? `no. ${from}${of}` : `no. ${from} to ${to}${of} (${pluralize(count, "number")})`}</>;
   }
   if (count === 1) {
     return (

@@ -1,6 +1,7 @@
 import t from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { folio } from "../harness/command-line.js";
 
 t.test("preview and find show numbers without drawing any", async (t) => {
@@ -23,4 +24,17 @@ t.test("preview and find show numbers without drawing any", async (t) => {
   t.match((await folio("gaps INV -o csv", env)).stdout, /\r\nINV000002,INV000002,2,2,1,.*,void,.*,typo,/);
   t.match((await folio("gaps INV -o table", env)).stdout, /INV000002 +│ INV000002 +│ 1 +│ void/);
   t.match((await folio("export INV -o csv", env)).stdout, /^\ufeffrecord,time,kind,/);
+});
+
+t.test("gaps names the site and period of a skipped range, which has no full numbers", async (t) => {
+  const { app, world } = await startServerWithKeys(t);
+  const env = { FOLIO_SERVER: await app.listen({ host: "127.0.0.1", port: 0 }), FOLIO_API_KEY: "admin-key" };
+  world.configured("DN", { template: "{PREFIX}-{SITE}-{YYYY}-{SEQ:4}", scope: "site", resetRule: "yearly" });
+  for (const place of ["--site ULM --period 2025", "--site ULM --period 2026", "--site BONN --period 2026"]) {
+    t.equal((await folio(`reset DN 50 ${place} --reason moved`, env)).code, 0);
+  }
+  const { stdout } = await folio("gaps DN -o table", env);
+  for (const series of ["site ULM, 2025", "site ULM, 2026", "site BONN, 2026"]) {
+    t.match(stdout, new RegExp(`│ 1 +│ 50 +│ 50 +│ skipped │ ${series} `));
+  }
 });

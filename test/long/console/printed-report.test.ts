@@ -26,7 +26,10 @@ t.test("the printed report is complete and legible on paper", { skip: noBrowser 
   t.match(stdout, /unknown \(unnamed login \w{8}\).*An unnamed login doesn't identify its user/s);
 
   const page = await (await openBrowser(t)).newPage({ viewport: { width: 672, height: 1000 } });
-  await page.goto(`${server}/console/#/sequences/DN/2026-11?key=${await make("maria", "administrator")}`);
+  await page.goto(`${server}/console/#/sequences/DN?key=${await make("maria", "administrator")}`);
+  await page.getByText("no. 1 to 50 of site HAMBURG (50 numbers)").waitFor();
+  await page.goto(`${server}/console/#/sequences/DN/2026-11`);
+  await page.locator(".report").waitFor();
   await page.getByRole("heading", { name: "Gaps" }).waitFor();
   await page.emulateMedia({ media: "print" });
   const printed = await page.evaluate<{ lines: number[]; overflow: number; footer: string }>(`(() => {
