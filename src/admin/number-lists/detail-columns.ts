@@ -21,7 +21,7 @@ export interface DetailCriteria extends ColumnCriteria {
   readonly dates?: boolean;
   /** false leaves the documents out. */
   readonly documents?: boolean;
-  /** Whether the sequence's draws name documents. A retry for one that an import left out would get a second number. */
+  /** Whether the sequence's draws name documents, or must. A retry for one that an import left out would get a second number. */
   readonly usesDocuments?: boolean;
   /** Whether the list is only compared. Doubtful documents and dates are then left out with a note. */
   readonly isComparison?: boolean;

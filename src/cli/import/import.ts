@@ -63,7 +63,8 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   const { formats, timeZone } = await readFormats(client, prefix);
   const [definition] = formats;
   const today = localDayReader(timeZone)(Date.now());
-  const sequence = { formats: [definition], timeZone, usesDocuments: await usesDocuments(client, prefix) } as const;
+  const hasDocuments = definition.documentRequired || (await usesDocuments(client, prefix));
+  const sequence = { formats: [definition], timeZone, usesDocuments: hasDocuments } as const;
   const { list, options } = await readList([path, ...more], sequence, given);
   const linking = { hasDocumentIds: hasDocumentIds(list, options) };
   const plan = await withFileName(fileNames(list), () => planImport(definition, list, linking));

@@ -76,7 +76,8 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
   const reader = toReader(connection);
   const { formats, timeZone } = await readFormats(reader, prefix);
   const [definition] = formats;
-  const sequence = { formats: [definition], timeZone, usesDocuments: await usesDocuments(reader, prefix) } as const;
+  const hasDocuments = definition.documentRequired || (await usesDocuments(reader, prefix));
+  const sequence = { formats: [definition], timeZone, usesDocuments: hasDocuments } as const;
   const list = await readFiles(request, sequence);
   const plan = planImport(definition, list, { hasDocumentIds: hasDocumentIds(list, options) });
   const problem = findProblem(plan);
