@@ -1,4 +1,3 @@
-import { seriesName } from "../../admin/period-report.js";
 import type { Body, Gap } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
@@ -66,7 +65,7 @@ function GapNumbers({ gap }: { readonly gap: Gap }) {
   const { count, first_full_number: first, last_full_number: last } = gap;
   if (first === null) {
     const { first_counter: from, last_counter: to } = gap;
-    const series = seriesName(gap.scope_key, gap.period);
+    const series = [gap.scope_key.replace("=", " "), gap.period].filter(Boolean).join(", ");
     const of = series === "" ? "" : ` of ${series}`;
     return <>{count === 1 ? `no. ${from}${of}` : `no. ${from} to ${to}${of} (${pluralize(count, "number")})`}</>;
   }
