@@ -117,7 +117,7 @@ export class Operators implements ClusterOperators {
     });
   }
 
-  shrink({ id }: WorldNode, { staysOn }: { readonly staysOn: boolean }): void {
+  shrink({ id }: WorldNode, { staysOn, at }: { readonly staysOn: boolean; readonly at?: NodeId }): void {
     const { committed, trace } = this.#world;
     const node = this.#world.node(id);
     if (this.#inProgress.has(node.id) || !this.#world.isNamed(node, committed.configuration)) return;
@@ -129,7 +129,7 @@ export class Operators implements ClusterOperators {
       return;
     }
     this.#inProgress.add(node.id);
-    this.#ask({ kind: "remove", nodeId: node.id }, (reply) => {
+    const done = (reply: ChangeMembersReply | undefined) => {
       if (reply !== undefined) this.#leaving.delete(id);
       const isGone = reply?.outcome === "done";
       if (!isGone || staysOn) {
@@ -142,7 +142,8 @@ export class Operators implements ClusterOperators {
         trace?.note(node.name, "is shut down because it was removed");
         node.switchOff();
       });
-    });
+    };
+    this.#ask({ kind: "remove", nodeId: node.id }, done, at);
   }
 
   rejoin({ id }: WorldNode, { keepsId }: { readonly keepsId: boolean }): void {
@@ -260,9 +261,9 @@ export class Operators implements ClusterOperators {
   }
 
   /** `done` once: with the last answer, or with none when nothing came of it. Ends with the chaos. */
-  #ask(request: ChangeMembersRequest, done: (reply: ChangeMembersReply | undefined) => void): void {
+  #ask(request: ChangeMembersRequest, done: (reply: ChangeMembersReply | undefined) => void, leader?: NodeId): void {
     const endsAtMs = this.#world.queue.nowMs + PATIENCE_MS;
-    this.#attempt(request, { endsAtMs, isHealed: false, leader: undefined }, done);
+    this.#attempt(request, { endsAtMs, isHealed: false, leader }, done);
   }
 
   /** The reported leader, otherwise a random node. After healing, only running nodes are asked. */

@@ -91,8 +91,8 @@ export interface Callers {
 export interface ClusterOperators {
   /** Starts a node under a new or a freed id, adds it, and optionally promotes it. */
   grow(settings: { readonly isVoter: boolean; readonly reusesId: boolean; readonly assignsId: boolean }): void;
-  /** Removes a member, and optionally switches it off. */
-  shrink(node: WorldNode, settings: { readonly staysOn: boolean }): void;
+  /** Removes a member, and optionally switches it off. `at` is the node that is asked first. */
+  shrink(node: WorldNode, settings: { readonly staysOn: boolean; readonly at?: number }): void;
   /** Adds a removed node that is still running, with its data. */
   readmit(node: WorldNode): void;
   /** Removes a node with unusable data, and adds it again as a new member. */

@@ -9,7 +9,7 @@ import { type FaultKind, numberOf, planTarget, targetOf } from "./fault-kind.js"
  */
 export const DAMAGED_DISK: FaultKind = {
   name: "damagedDisk",
-  weight: 2,
+  weight: 3,
   plan: (random, context) => ({
     target: planTarget(random, context),
     damage: random.pick(["torn", "flipLog", "flipState", "rollBack", "wipe"]),
@@ -26,10 +26,14 @@ export const DAMAGED_DISK: FaultKind = {
         const rows = allRows(node.logDisk);
         const { durable } = node;
         const { lastIndex, stateGeneration } = durable;
-        world.later(1500, () => {
+        const rollBack = (): void => {
           if (!world.isChaos || node.status !== "running" || node.integrity !== "sound") return;
-          // Only what the state can tell of can be noticed.
-          if (node.checkpointIndex <= lastIndex || node.durable !== durable) return;
+          if (node.durable !== durable) return;
+          // A node only notices the loss of entries that its checkpoint covers.
+          if (node.checkpointIndex <= lastIndex) {
+            world.later(100, rollBack);
+            return;
+          }
           if (durable.stateGeneration !== stateGeneration || !world.isSafeWithout(node)) return;
           node.crash({ log: "lost", state: "lost" });
           node.logDisk = new MemoryDisk("log");
@@ -37,8 +41,8 @@ export const DAMAGED_DISK: FaultKind = {
           node.integrity = "logRolledBack";
           world.trace?.note(node.name, `log goes back to entry ${lastIndex}`);
           end();
-        });
-        return;
+        };
+        return rollBack();
       }
       case "torn":
         node.crash({ log: "torn", state: "lost" });

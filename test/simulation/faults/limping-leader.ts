@@ -13,9 +13,11 @@ export const LIMPING_LEADER: FaultKind = {
     return {
       target: "leader",
       byMs: isVerySlow ? random.between(1500, 4000) : random.between(300, 1500),
-      cutOffAfterMs: random.between(0, 100),
+      cutOffAfterMs: random.chance(0.5) ? 0 : random.between(0, 100),
       cutOffForMs: random.between(300, 2000),
       forMs: isVerySlow ? random.between(2000, 8000) : random.between(800, 3000),
+      // Then its successor's first entry arrives before the new term is on disk.
+      canReceive: random.chance(0.5),
     };
   },
   strike: (world, settings) => {
@@ -28,8 +30,9 @@ export const LIMPING_LEADER: FaultKind = {
       world.trace?.note(node.name, `is slow and partitioned; ${node.extraSyncMs.toFixed(0)} ms more per write`);
       for (const { id } of others) {
         world.network.weather(node.id, id).blocked = true;
-        world.network.weather(id, node.id).blocked = true;
+        if (settings["canReceive"] !== true) world.network.weather(id, node.id).blocked = true;
       }
+      world.clients.drawAt(node.id);
     });
     world.later(numberOf(settings, "cutOffAfterMs") + numberOf(settings, "cutOffForMs"), () => {
       if (!world.isChaos) return;

@@ -1,5 +1,9 @@
 import { type FaultKind, numberOf, targetOf } from "./fault-kind.js";
 
+/** The successor's vote takes this much longer to write, so it is muted before it asks for others. */
+const VOTE_MS = 4;
+const CAMPAIGN_WITHIN_MS = 150;
+
 /**
  * Leadership is transferred to a node that can receive but not send. It campaigns alone in a higher term, and must
  * rejoin once it is heard again.
@@ -10,7 +14,6 @@ export const MUTE_SUCCESSOR: FaultKind = {
   plan: (random, { nodeCount }) => ({
     target: "leader",
     to: random.integer(1, nodeCount),
-    muteAfterMs: random.between(0, 8),
     forMs: random.between(50, 900),
   }),
   strike: (world, settings) => {
@@ -19,15 +22,23 @@ export const MUTE_SUCCESSOR: FaultKind = {
     if (leader === undefined || leader === successor) return;
     world.queue.schedule(0, "input", leader.time, () => leader.replica?.transferLeadership(successor.id));
     const others = world.nodes.filter((node) => node !== successor);
-    world.later(numberOf(settings, "muteAfterMs"), () => {
+    const { extraSyncMs } = successor;
+    successor.extraSyncMs = Math.max(extraSyncMs, VOTE_MS);
+    const muteOnceCandidate = (leftMs: number): void => {
       if (!world.isChaos) return;
+      if (successor.core?.roleName !== "candidate" && leftMs > 0) {
+        world.later(VOTE_MS / 2, () => muteOnceCandidate(leftMs - VOTE_MS / 2));
+        return;
+      }
+      if (successor.extraSyncMs === VOTE_MS) successor.extraSyncMs = extraSyncMs;
       world.trace?.note(successor.name, `receives leadership from ${leader.name} and stops sending`);
       for (const { id } of others) world.network.weather(successor.id, id).blocked = true;
-    });
-    world.later(numberOf(settings, "muteAfterMs") + numberOf(settings, "forMs"), () => {
-      if (!world.isChaos) return;
-      world.trace?.note(successor.name, "is reachable again");
-      for (const { id } of others) world.network.calmDown(successor.id, id);
-    });
+      world.later(numberOf(settings, "forMs"), () => {
+        if (!world.isChaos) return;
+        world.trace?.note(successor.name, "is reachable again");
+        for (const { id } of others) world.network.calmDown(successor.id, id);
+      });
+    };
+    muteOnceCandidate(CAMPAIGN_WITHIN_MS);
   },
 };

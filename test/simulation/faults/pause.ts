@@ -7,6 +7,8 @@ export const PAUSE: FaultKind = {
   plan: (random, context) => ({
     target: planTarget(random, context),
     forMs: random.chance(0.4) ? random.between(10, 200) : random.between(200, 3000),
+    // They are buffered before the leader's heartbeats, which then take a second round to reach.
+    calls: random.chance(0.1) ? random.integer(20, 60) : 0,
   }),
   strike: (world, settings) => {
     const node = targetOf(world, settings);
@@ -14,6 +16,7 @@ export const PAUSE: FaultKind = {
     const { life } = node.time;
     node.time.pause();
     world.trace?.note(node.name, "stands still");
+    for (let call = 0; call < Number(settings["calls"] ?? 0); call++) world.clients.drawAt(node.id);
     world.later(numberOf(settings, "forMs"), () => {
       if (node.time.life !== life || !world.isChaos) return;
       world.trace?.note(node.name, "goes on");

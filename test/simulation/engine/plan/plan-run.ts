@@ -2,6 +2,7 @@ import { DEFAULTS } from "../../../../src/raft/replica/options.js";
 import { FIRST_LEVEL, logSupports, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { ALL_CLOCKS_LEAP } from "../../faults/all-clocks-leap.js";
 import { FAULTS } from "../../faults/catalogue.js";
+import { MUTE_SUCCESSOR } from "../../faults/mute-successor.js";
 import { COMMANDS, READS } from "../../operations/catalogue.js";
 import { JOINT } from "../../operations/joint.js";
 import { LIFE } from "../../operations/life.js";
@@ -221,6 +222,13 @@ function planFaults(
         ? Math.min(previous + random.between(0, 700), context.chaosMs - 1)
         : random.between(100, context.chaosMs - 1);
     if (settings !== undefined) faults.push({ atMs, kind: kind.name, settings });
+  }
+  // Recovery then begins in the middle of a fault, which no later election can cover up.
+  if (count > 0 && random.chance(0.4)) {
+    const kind = random.chance(0.4) ? MUTE_SUCCESSOR : random.weighted(kinds).kind;
+    const settings = kind.plan(random, context);
+    if (settings !== undefined)
+      faults.push({ atMs: context.chaosMs - random.between(1, 900), kind: kind.name, settings });
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
 }
