@@ -64,18 +64,16 @@ async function earlierDefinitions(client: Reader, prefix: string): Promise<Defin
   for await (const deleted of auditRecords(client, prefix, { kind: "deleted" })) {
     deletedVersions.add(deleted.version ?? 0);
   }
-  let last: Definition | undefined;
   for await (const record of auditRecords(client, prefix, { kind: "configured" })) {
     const { version = 0 } = record;
-    const before = last !== undefined && !deletedVersions.has(version - 1) ? last : undefined;
+    const lastVersion = definitions.at(-1)?.version ?? 0;
+    if (version <= lastVersion) continue;
     // A version without a configure record was created by a draw, with the defaults.
-    const isCreated = version === 1 || deletedVersions.has(version - 1);
-    const base = before ?? (isCreated ? undefined : { ...defaultDefinition(prefix, 0), version: version - 1 });
-    if (base !== undefined && before === undefined) definitions.push(base);
+    if (lastVersion < version - 1) definitions.push({ ...defaultDefinition(prefix, 0), version: version - 1 });
+    const base = deletedVersions.has(version - 1) ? undefined : definitions.at(-1);
     const next = changeDefinition(prefix, base, settingsOf(record.change), 0);
-    if ("kind" in next) continue;
-    last = { ...next, version };
-    definitions.push(last);
+    // An older version may have accepted a change that is invalid today.
+    definitions.push({ ...("kind" in next ? (base ?? defaultDefinition(prefix, 0)) : next), version });
   }
   return definitions;
 }

@@ -5,7 +5,7 @@ import { localDayReader } from "../number-lists/date-column.js";
 import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";
 import type { JoinedList, ListedSequence } from "./read-files.js";
-import { type Ended, type Finding, type Issue, Reconciliation } from "./reconcile.js";
+import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./reconcile.js";
 
 /** Whether any of the sequence's latest draws names a document. false if the caller may not read the audit trail. */
 export async function usesDocuments(client: Reader, prefix: string): Promise<boolean> {
@@ -38,10 +38,10 @@ export async function addIssuedNumbers(
     const isUndated = date === "" && record.kind === "takenOver";
     return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
   };
-  for await (const gap of readGaps(client, prefix)) {
-    const ended = parseEnded(gap);
+  const readEnded = (await hasForgottenNumbers(client, prefix)) ? replayEnded : listEnded;
+  for await (const ended of readEnded(client, prefix)) {
     const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
-    if (gap.state !== "skipped" && !isLater) reconciliation.end(ended);
+    if (!isLater) reconciliation.end(ended);
   }
   if (reconciliation.needsDates) await addCorrections(client, prefix, reconciliation, asOf);
   if (mayHaveReused) await addReuses(client, prefix, reconciliation, asOf);
@@ -60,6 +60,53 @@ export async function addIssuedNumbers(
   }
   for (const kind of ["drawn", "takenOver"]) {
     for await (const record of auditRecords(client, prefix, { kind, to: asOf })) reconciliation.issue(toIssue(record));
+  }
+}
+
+/** Whether a forced reset or a deletion may have removed numbers from the list of gaps. */
+async function hasForgottenNumbers(client: Reader, prefix: string): Promise<boolean> {
+  for (const kind of ["reset", "deleted"]) {
+    for await (const { force } of auditRecords(client, prefix, { kind })) if (force) return true;
+  }
+  return false;
+}
+
+async function* listEnded(client: Reader, prefix: string): AsyncGenerator<Ended> {
+  for await (const gap of readGaps(client, prefix)) if (gap.state !== "skipped") yield parseEnded(gap);
+}
+
+/** Like `listEnded`, but reads the whole audit trail, and so covers every epoch. */
+async function* replayEnded(client: Reader, prefix: string): AsyncGenerator<Ended> {
+  const unused = new Map<string, Unused>();
+  for await (const record of auditRecords(client, prefix, {})) {
+    if (record.kind === "drawn") replayRecord(unused, { ...record, ranges: record.reused ?? [] });
+    else if (record.kind === "confirmed" || record.kind in UNUSED_STATES) replayRecord(unused, record);
+  }
+  yield* [...unused.values()].sort((a, b) => a.first - b.first);
+}
+
+interface Unused extends Ended {
+  /** That of its reservation. */
+  readonly step: number;
+}
+
+const UNUSED_STATES: Readonly<Record<string, string>> = { reserved: "reserved", released: "released", voided: "void" };
+
+/** Adds the record's numbers to the unused ones, or removes them. */
+function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
+  const { kind, time } = record;
+  const { period, scopeKey, epoch, ranges } = parseIssue(record);
+  const id = (counter: number) => slotId({ period, scopeKey, epoch }, counter);
+  const state = UNUSED_STATES[kind];
+  const reason = (kind !== "reserved" && record.reason) || state || "";
+  const isIssue = kind === "drawn" || kind === "reserved" || record.drawn === true;
+  for (const { first, last } of ranges) {
+    // A record that settles a reservation doesn't repeat its step. All others settle a single number.
+    const step = (isIssue ? record.step : unused.get(id(first))?.step) ?? 1;
+    for (let counter = first; counter <= last; counter += step) {
+      if (state === undefined) unused.delete(id(counter));
+      else unused.set(id(counter), { period, scopeKey, epoch, first: counter, last: counter, reason, time, step });
+    }
   }
 }
 

@@ -89,6 +89,12 @@ export interface ReconciliationOptions {
   readonly days?: Days | undefined;
 }
 
+/** One issue of a text. A release or a forced reset can lead to another. */
+interface Use {
+  readonly fullNumber: string;
+  readonly messageId: string;
+}
+
 interface Listed {
   readonly fullNumber: string;
   readonly lines: Line[];
@@ -98,10 +104,10 @@ interface Listed {
   isIssued: boolean;
   /** Whether all of the number's rows are void. */
   isVoid: boolean;
-  /** Why a number with this text or counter is no longer in use. Without `fullNumber`, its counter was drawn again. */
-  ended: (Pick<Ended, "reason" | "time"> & { readonly fullNumber?: string }) | undefined;
-  /** The text that is in use. A bare counter can match one in each format. */
-  inUse?: string;
+  /** The latest issue of this text or counter that is no longer in use, and why. */
+  ended: (Use & Pick<Ended, "reason" | "time">) | undefined;
+  /** The latest issue that is in use. A bare counter can match one in each format. */
+  inUse?: Use;
   /** For a bare counter: the texts in use that the list should have. */
   readonly expected: Set<string> | undefined;
   /** The date of the number's latest issue. */
@@ -225,7 +231,7 @@ export class Reconciliation {
 
   #laterReuse(issue: Issue, counter: number): Pick<Issue, "time"> | undefined {
     const reuse = this.#reuses.size === 0 ? undefined : this.#reuses.get(slotId(issue, counter));
-    return reuse !== undefined && compareMessageIds(reuse.messageId, issue.messageId) > 0 ? reuse : undefined;
+    return reuse !== undefined && isLater(reuse, issue) ? reuse : undefined;
   }
 
   issue(issue: Issue): void {
@@ -242,8 +248,8 @@ export class Reconciliation {
         if (ended === undefined && reuse === undefined) this.#compare(issue, counter, fullNumber, listed);
         else if (listed !== undefined) {
           listed.isIssued = true;
-          if (ended !== undefined) listed.ended = { reason: ended.reason, time: ended.time, fullNumber };
-          else listed.ended ??= { reason: "released, and its counter was drawn again", time: reuse?.time ?? "" };
+          const { reason = "released, and its counter was drawn again", time = reuse?.time ?? "" } = ended ?? {};
+          if (isLater(issue, listed.ended)) listed.ended = { fullNumber, messageId: issue.messageId, reason, time };
         }
       }
     }
@@ -261,7 +267,7 @@ export class Reconciliation {
       return;
     }
     this.#match(listed, issue);
-    listed.inUse = fullNumber;
+    if (isLater(issue, listed.inUse)) listed.inUse = { fullNumber, messageId: issue.messageId };
     if (listed.expected !== undefined && this.#expects(issue, fullNumber)) listed.expected.add(fullNumber);
   }
 
@@ -282,7 +288,7 @@ export class Reconciliation {
     const hasDocuments = this.#comparesDocuments;
     const isTwice = ({ documents, dates }: Listed) => dates.size > 1 || (hasDocuments && documents.size > 1);
     const isEnded = ({ ended, inUse }: Listed) =>
-      ended !== undefined && (inUse === undefined || inUse === ended.fullNumber);
+      ended !== undefined && (inUse === undefined || (inUse.fullNumber === ended.fullNumber && isLater(ended, inUse)));
     const absent = this.#absent.map(({ issue, firstFullNumber, lastFullNumber, count }): Finding => {
       const { documentRef, time } = issue;
       const range = { firstFullNumber, lastFullNumber, count };
@@ -426,8 +432,15 @@ export class Reconciliation {
   }
 }
 
-function slotId({ period, epoch, scopeKey }: Issue, counter: number): string {
+export function slotId(
+  { period, epoch, scopeKey }: Pick<Issue, "period" | "epoch" | "scopeKey">,
+  counter: number,
+): string {
   return `${period}/${epoch}/${counter}/${scopeKey}`;
+}
+
+function isLater(record: Pick<Issue, "messageId">, other: Pick<Issue, "messageId"> | undefined): boolean {
+  return other === undefined || compareMessageIds(record.messageId, other.messageId) > 0;
 }
 
 function endedAt(ranges: readonly Ended[], counter: number): Ended | undefined {

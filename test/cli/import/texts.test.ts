@@ -1,5 +1,5 @@
 import t from "tap";
-import { batch, configure, confirm, release, reserve, reset, voided } from "../../sequence/world.js";
+import { batch, configure, confirm, NOBODY, release, reserve, reset, voided } from "../../sequence/world.js";
 import { listDesk, WRITE } from "../harness/import-fixture.js";
 
 t.test("import rejects a list that has two different formatted numbers for the same counter value", async (t) => {
@@ -45,6 +45,27 @@ t.test("reconcile finds missing numbers that were issued before the sequence's r
   desk.world.apply(batch("INV", 3));
   desk.world.configured("INV", { resetRule: "yearly" });
   t.same(await findings(desk, "Invoice\nI2026-1\nI2026-3"), ["absent I2026-2"]);
+});
+
+t.test("reconcile knows which numbers were unused before a forced reset or a deletion", async (t) => {
+  const desk = await listDesk(t);
+  const { world } = desk;
+  world.configured("INV", { template: "OLD-{SEQ}", step: 10 });
+  world.apply(batch("INV", 2));
+  world.apply(voided("INV", 11));
+  world.apply(reserve("INV", 60_000, { count: 3 }));
+  world.apply(confirm({ prefix: "INV", reservation: `${world.index}-0`, counter: 31 }));
+  world.apply(reset("INV", 1, { force: true }));
+  t.same(await findings(desk, "Invoice\nOLD-1\nOLD-31"), []);
+  t.same(await findings(desk, "Invoice\nOLD-1\nOLD-11\nOLD-31\nOLD-41"), ["ended OLD-11", "ended OLD-41"]);
+  t.equal(world.number("INV"), "OLD-11");
+  t.same(await findings(desk, "Invoice\nOLD-1\nOLD-11\nOLD-31"), [], "its latest use counts");
+
+  world.apply({ kind: "delete", prefix: "INV", provenance: NOBODY, force: true, reason: "a test" });
+  world.apply(batch("INV", 2));
+  world.configured("INV", { template: "NEW-{SEQ}" });
+  const list = "Invoice\nOLD-1\nOLD-11\nOLD-21\nOLD-31\nINV000001";
+  t.same(await findings(desk, list), ["absent INV000002", "ended OLD-21"], "a draw created it again");
 });
 
 t.test("reconcile doesn't match a single plain counter value to numbers in two different series", async (t) => {
