@@ -129,6 +129,9 @@ function describeReset(done: ResetDone): string {
   const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
   const moved = `the counter of ${name} was moved from ${done.oldValue} to ${done.newValue}`;
   if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
-  if (done.skipped === undefined) return moved;
-  return `${moved}; the numbers from ${done.skipped.first} to ${done.skipped.last} are recorded as skipped`;
+  const { skipped, oldValue } = done;
+  // The range repeats what earlier resets skipped, perhaps with another step, so only its new part is described.
+  if (skipped === undefined || skipped.last <= oldValue) return moved;
+  const from = skipped.first > oldValue ? `from ${skipped.first}` : `after ${oldValue} up`;
+  return `${moved}; the numbers ${from} to ${skipped.last} are recorded as skipped`;
 }

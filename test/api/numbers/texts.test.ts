@@ -487,6 +487,31 @@ t.test("the gap list, the period report and the summary agree", async (t) => {
   t.match((await get("/summary/B")).body, { months: [{ first_counter: 1, last_counter: 3, total: 3, reserved: 1 }] });
 });
 
+t.test("a reset that goes back over a gap claims no new gap, and gives its reason to the rest", async (t) => {
+  const { get, next, define, restart } = await start(t);
+  await define("N{SEQ}", { start: 5, step: 5 });
+  await next();
+  await restart({ new_value: 30, reason: "too far" });
+  await define("N{SEQ}", { step: 1 });
+  t.match((await restart({ new_value: 20, reason: "back" })).body, { message: /from 30 to 20$/ });
+  t.match((await get("/gaps/INV")).body, { gaps: [{ count: 3, reason: "back" }] });
+  t.match((await get("/periods/INV/report?period=2026-11")).body, { gaps: [{ count: 3, reason: "back" }] });
+  t.match((await restart({ new_value: 23 })).body, { message: /numbers after 20 up to 23 are recorded as skipped$/ });
+});
+
+t.test("gaps leaves out the numbers that a reset at level 8 went back over, even within one log entry", async (t) => {
+  const { world, get, define, importing } = await start(t);
+  world.level = 8;
+  await define("N{SEQ}", { start: 10, step: 10 });
+  world.entry([reset("INV", 55), reset("INV", 25)]);
+  await importing([{ full_number: "N45" }]);
+  const gaps: Record<string, number>[] = Object((await get("/gaps/INV")).body["gaps"]);
+  t.same(
+    gaps.map((gap) => `${gap["first_counter"]}-${gap["last_counter"]}`),
+    ["10-20", "35-35"],
+  );
+});
+
 t.test("a month's export includes a document whose date was corrected to fall in that month", async (t) => {
   const { app, get, post, next, correct } = await start(t);
   for (const month of ["09", "10", "11", "11"]) await next({ document_date: `2026-${month}-05` });

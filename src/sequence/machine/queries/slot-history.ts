@@ -110,10 +110,14 @@ export class SlotHistory {
         undoAbove(passed, Math.min(oldValue, newValue), record);
         first = Math.max(first, oldValue + 1);
       }
-      const slots = skipped && within(skipped, { first, last: hole.last });
+      // Slots beyond the hole stay for now, so that a later reset is seen to go back over them.
+      const slots = skipped && within(skipped, { first, last: skipped.last });
       if (slots !== undefined) replaceSlots(passed, slots, { ...slots, record }, () => false);
     }
-    return passed;
+    return passed.flatMap((slots) => {
+      const part = within(slots, hole);
+      return part === undefined ? [] : { ...part, record: slots.record };
+    });
   }
 
   /** Lists the commands that skipped slots of the hole or went back over them, oldest first. */
@@ -278,7 +282,10 @@ function keepOtherSteps(passed: SkippedSlots[], { first, step }: SlotRange, reco
   const before = passed.at(-1);
   if (before === undefined) return 0;
   const isRepeated = (other: SlotRange) => other.step === step && (other.first - first) % step === 0;
-  if (passed.every(isRepeated)) return Math.min(oldValue + 1, passed[0]?.first ?? 0);
+  if (passed.every(isRepeated)) {
+    undoAbove(passed, newValue, record);
+    return Math.min(oldValue + 1, passed[0]?.first ?? 0);
+  }
   const end = Math.min(oldValue, newValue, before.record.newValue ?? before.last);
   undoAbove(passed, end, record);
   return end + 1;
