@@ -10,7 +10,7 @@ import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { type Survey, survey } from "./inspect.js";
-import { beyond, type LaterHistory, readReaches } from "./issued.js";
+import { beyond, type LaterHistory, type Reach, readReaches } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
 import { continued, type PlanKeeper, type RecoveryPlan } from "./plan.js";
@@ -126,13 +126,15 @@ interface Beginning extends RecoveryPlan {
   readonly reason: string;
   /** The surviving data can't show which keys were revoked since. */
   readonly revokesKeys: boolean;
+  /** How far the data had come that a restore replaces. */
+  readonly replaced?: readonly Reach[];
 }
 
 /** Makes the node the only member, then skips the safety distance in every series. */
 export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
-  { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys }: Beginning,
+  { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys, replaced = [] }: Beginning,
 ): Promise<Omit<RecoveryReport, "before">> {
   const { nodeId, address, clusterId, now, later } = cluster;
   const { log, state } = stores;
@@ -149,10 +151,13 @@ export async function continueAlone(
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
   // Series are found by scanning rows, which needs a checkpoint.
-  if (later !== undefined) await node.checkpoint();
+  const isCompared = later !== undefined || replaced.length > 0;
+  if (isCompared) await node.checkpoint();
+  const restored = isCompared ? await readReaches(state) : [];
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
-    known: later === undefined ? [] : beyond(later.reaches, await readReaches(state)),
+    known: beyond(later?.reaches ?? [], restored),
+    replaced: beyond(replaced, restored),
     laterDistance: later?.firstUseDistance ?? 0,
     predecessors,
     provenance,

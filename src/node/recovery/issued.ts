@@ -17,7 +17,7 @@ export interface Reach extends SeriesName {
   readonly highest: number;
   /** How many slots that is from the sequence's start. */
   readonly slots: number;
-  /** It drew or confirmed after the point that is restored, perhaps only numbers that were free or reserved then. */
+  /** It drew, confirmed or imported after the point that is restored, perhaps only numbers that were free or reserved then. */
   readonly hasDrawn: boolean;
   /** The formats of those draws. */
   readonly formats: readonly FormatReach[];
@@ -111,14 +111,14 @@ function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> 
   }
 }
 
-/** The entry's draws, reservations and confirmations, without retries. */
+/** The entry's draws, reservations, confirmations and imports, without retries. */
 function usesOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
   return commands.flatMap(({ machine: id, payload, record, ordinal }) => {
     if (id !== machine.id || record.length === 0) return [];
     const result = machine.outcomeOf(payload, record, { index, ordinal, time });
     const isNew =
       ((result.kind === "drawn" || result.kind === "reserved") && !result.replayed) ||
-      (result.kind === "confirmed" && !result.repeated);
+      ((result.kind === "confirmed" || result.kind === "takenOver") && !result.repeated);
     return isNew ? [result] : [];
   });
 }
@@ -150,7 +150,7 @@ export function recentRate(state: StateStore, newest: { readonly index: number; 
     if (within.length === 0 || read > COMMANDS_READ_MAX) break;
     read += entry.commands.length;
     for (const use of usesOf(machine, entry)) {
-      if (use.kind === "confirmed") continue;
+      if (use.kind === "confirmed" || use.kind === "takenOver") continue;
       for (const { counts } of within) counts.set(use.prefix, (counts.get(use.prefix) ?? 0) + use.count);
     }
   }

@@ -108,6 +108,7 @@ export async function restore(
       term: Math.max(position.term, header.currentTerm) + 1,
       base: { position, configuration, keepsTail: false, stateGeneration: state.generation },
       by: "restore",
+      replaced: replaced.flatMap(({ reaches }) => reaches),
       revokesKeys: cluster.keepsKeys !== true,
       reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
     },

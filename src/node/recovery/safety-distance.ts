@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
-import { pendingDistance } from "../../sequence/commands/restore.js";
+import { pendingSkip, slotsUpTo, totalDistance } from "../../sequence/commands/restore.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
@@ -10,6 +10,7 @@ import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/res
 import { floorFor } from "../../sequence/state/ledger.js";
 import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
+import type { RestoreSkip } from "../../sequence/state/state.js";
 import { type Reach, seriesId } from "./issued.js";
 import {
   type CandidateSeries,
@@ -40,6 +41,8 @@ export interface SkipOptions {
   readonly distance: number;
   /** Numbers that were issued although the state lacks them. The distance starts after them. */
   readonly known?: readonly Reach[];
+  /** Numbers in the data that the restore replaces. */
+  readonly replaced?: readonly Reach[];
   /** The slots that new series skipped in the lost data, if that was restored itself. */
   readonly laterDistance?: number;
   /** The ids of the clusters that the new one continues. */
@@ -68,24 +71,34 @@ export async function skipAhead(
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
-  const { known = [], laterDistance = 0, predecessors = [], provenance, reason, window } = options;
+  const { known = [], replaced = [], laterDistance = 0, predecessors = [], provenance, reason, window } = options;
+  const since = node.end.index + 1;
   const report = await resetKnownSeries(node, state, options);
-  const slots = new Map<string, number>();
-  for (const { prefix, period, scopeKey, slots: used, formats } of known) {
-    const definition = node.machine.tables.sequence(prefix)?.definition;
-    const isAdvanced = definition !== undefined && reaches(definition, period, scopeKey);
-    // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
-    const lost = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
-    const needed = Math.max(isAdvanced ? 0 : used, ...lost.map(({ highest }) => highest));
-    if (needed > 0) slots.set(prefix, Math.max(needed, slots.get(prefix) ?? 0));
-  }
-  const extras = [...slots].map(([prefix, max]) => ({ prefix, slots: max }));
-  // The record adds this to the state's own distance.
-  const distance = options.distance + Math.max(0, laterDistance - (node.machine.tables.restore()?.distance ?? 0));
+  const { tables } = node.machine;
+  // The state's own distances still count.
+  const distance = options.distance + Math.max(0, laterDistance - totalDistance(tables.restore()));
+  // The distance is meant to cover the replaced numbers, but may fall short of them with another start or step.
+  const uncovered = replaced.map((reach) => ({ ...reach, highest: reach.highest - options.distance }));
+  const skip = { since, distance, lost: lostCounters(tables, [...known, ...uncovered], since) };
   // A cluster that is held at an older level rejects this.
-  await node.run([{ kind: "noteRestore", provenance, predecessors, distance, extras, reason }], window.to);
+  await node.run([{ kind: "noteRestore", provenance, predecessors, skip, reason }], window.to);
   await node.checkpoint();
   return report;
+}
+
+/** The highest counter of each sequence among the issued numbers that no reset since that entry has covered. */
+function lostCounters(tables: SequenceTables, issued: readonly Reach[], since: number): RestoreSkip["lost"] {
+  const lost = new Map<string, number>();
+  for (const { prefix, period, scopeKey, highest, formats } of issued) {
+    const definition = tables.sequence(prefix)?.definition;
+    const series = tables.series(prefix, period, scopeKey);
+    const isAdvanced = series !== undefined && series.restoredIndex >= since;
+    // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
+    const others = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
+    const counter = Math.max(isAdvanced ? NO_FLOOR : highest, ...others.map((other) => other.highest));
+    if (counter > (lost.get(prefix) ?? NO_FLOOR)) lost.set(prefix, counter);
+  }
+  return [...lost].map(([prefix, counter]) => ({ prefix, counter }));
 }
 
 async function resetKnownSeries(
@@ -148,20 +161,17 @@ function planReset(
   };
   if (first === undefined) {
     const exhausted: SkippedSeries = { ...name, outcome: { kind: "exhausted" } };
-    // Released numbers may have been drawn again since, so the reset withholds them.
-    if (series === undefined || series.pooled === 0) return exhausted;
+    if (series === undefined) return exhausted;
+    // Any of its numbers may have been released and drawn again since, so the reset withholds them.
     return { reset: resetTo(Math.max(series.current, floor)), done: exhausted };
   }
   const room = roomFrom(definition, first);
   // In the lost data, the series may have skipped an earlier restore's distance before it drew.
   const pending = Math.max(
-    pendingDistance(tables.restore(), prefix, series),
+    pendingSkip(tables, definition, series, floor)?.slots ?? 0,
     isKnown || issued >= 0 ? 0 : (options.laterDistance ?? 0),
   );
-  const slots = Math.min(
-    Math.max(pending, Math.floor((issued - first) / definition.step) + 1) + options.distance,
-    room,
-  );
+  const slots = Math.min(Math.max(pending, slotsUpTo(issued, first, definition.step)) + options.distance, room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.
   if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };

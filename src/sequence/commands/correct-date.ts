@@ -13,7 +13,7 @@ import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import type { FoundSlot, NumberName } from "../settlement/number.js";
 import { findNumber, type NumberRef } from "../settlement/number.js";
-import { recountDay } from "../slots/slot-dates.js";
+import { limitLastDay, recountDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, fillFrom, hasSlot, type LastChange, markSlots, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -153,9 +153,8 @@ function moveLastDay(
     recountDay(series, to, 1);
     recountDay(series, from, -1);
   } else {
-    // The other numbers' dates are unknown. If the last one was dated ahead, today is the best bound for them.
-    const isLast = rules.correctionChecks && hasEnded !== true && slot.first === series.segment?.last;
-    series.lastDay = Math.max(to, Math.min(series.lastDay ?? to, isLast ? today : Number.POSITIVE_INFINITY));
+    if (rules.correctionChecks && hasEnded !== true) limitLastDay(series, slot.first, today);
+    series.lastDay = Math.max(to, series.lastDay ?? to);
   }
   state.putSeries(series);
 }

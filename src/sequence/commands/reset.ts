@@ -23,7 +23,9 @@ import {
   applyFloor,
   guardCurrent,
   moveCounter,
+  NO_FLOOR,
   type NumberRange,
+  nextCounter,
   planReset,
   type Series,
   type SeriesReset,
@@ -173,7 +175,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
-  waiveSkipIfForced(state, series, plan);
+  waiveSkipIfForced(state, series, plan, context.index);
   if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
   ledger.auditedIndex = context.index;
   state.indexAudit(prefix, context.index);
@@ -224,11 +226,14 @@ function skipSafetyDistance(
   sequence: Sequence,
   series: Series,
   { days, reached }: { readonly days: Days; readonly reached: number },
-  { steadyTime, rules }: CommandContext,
+  { index, steadyTime, rules }: CommandContext,
 ): void {
   guardCurrent(series);
   series.wasRestored = rules.strictImports;
   if (rules.restoreCoversOlderNumbers) series.firstAfterRestore = reached + 1;
+  // If the maximum cut the distance short, the series skips again once that is raised.
+  const hasRoom = nextCounter(sequence.definition, series.current, NO_FLOOR) !== undefined;
+  if (rules.skipsAfterRestore && hasRoom) series.restoredIndex = index;
   freezePool(state, series, steadyTime);
   noteForm(sequence, series, rules);
   // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.

@@ -2,17 +2,18 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Definition } from "../definition/definition.js";
 import type { Provenance } from "../state/provenance.js";
-import { type NumberRange, nextCounter, roomFrom, type Series, type SeriesReset } from "../state/series.js";
-import type { Restore, SequenceState } from "../state/state.js";
+import { NO_FLOOR, type NumberRange, nextCounter, roomFrom, type Series, type SeriesReset } from "../state/series.js";
+import type { Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { CLUSTER } from "../text.js";
 
-// A restore can only advance the series that it knows. The lost data may have had others, so each of those skips the
-// safety distance at its first draw, until an administrator ends that.
+// A restore can only advance the series that it knows, under today's definitions. The lost data may have had others, or
+// a higher maximum, so each of those series skips the safety distance at its next draw, until an administrator ends that.
 
 /** Follows the resets of a restore or recovery. Not available through the API. */
-export interface NoteRestore extends Omit<Restore, "time"> {
+export interface NoteRestore extends Pick<Restore, "predecessors"> {
   readonly kind: "noteRestore";
   readonly provenance: Provenance;
+  readonly skip: RestoreSkip;
   readonly reason: string;
 }
 
@@ -31,6 +32,7 @@ export interface SkippingEnded {
 /** The reason in the audit record of a draw that skipped. It is hashed, so it must never change. */
 export const SKIP_REASON = "safety distance of a restore: the lost data may have used these numbers";
 const PREDECESSORS_MAX = 100;
+const NO_SKIP = { since: 0, distance: 0, lost: [] };
 
 const RESTORE_FIELDS = { count: "integer", reason: "text" } as const;
 const END_FIELDS = { reason: "text" } as const;
@@ -38,12 +40,16 @@ const END_FIELDS = { reason: "text" } as const;
 export const NOTE_RESTORE: CommandKind<NoteRestore, { readonly kind: "restoreNoted" }, typeof RESTORE_FIELDS> = {
   result: "restoreNoted",
   needs: "skipsAfterRestore",
-  toMessage: (note) => ({ ...note, predecessors: [...note.predecessors], extras: [...note.extras] }),
-  fromMessage: (message, provenance) => ({ kind: "noteRestore", provenance, ...message }),
+  toMessage: ({ predecessors, skip, ...note }) => ({
+    ...note,
+    predecessors: [...predecessors],
+    skip: { ...skip, lost: [...skip.lost] },
+  }),
+  fromMessage: ({ skip = NO_SKIP, ...message }, provenance) => ({ kind: "noteRestore", provenance, ...message, skip }),
   apply: applyNote,
   toRecord: () => ({}),
   fromRecord: () => ({ kind: "restoreNoted" }),
-  audit: { fields: RESTORE_FIELDS, detailsOf: (_record, { distance, reason }) => ({ count: distance, reason }) },
+  audit: { fields: RESTORE_FIELDS, detailsOf: (_record, { skip, reason }) => ({ count: skip.distance, reason }) },
 };
 
 export const END_SKIPPING: CommandKind<EndSkipping, SkippingEnded, typeof END_FIELDS> = {
@@ -57,14 +63,13 @@ export const END_SKIPPING: CommandKind<EndSkipping, SkippingEnded, typeof END_FI
   audit: { fields: END_FIELDS, detailsOf: ({ wasSkipping }, { reason }) => (wasSkipping ? { reason } : undefined) },
 };
 
-/** Distances add up: a series that was first used in the lost data began after the earlier distance. */
 function applyNote(state: SequenceState, note: NoteRestore, { time, index }: CommandContext) {
   const earlier = state.restore();
+  const skips = note.skip.distance > 0 || note.skip.lost.length > 0 ? [note.skip] : [];
   state.putRestore({
     time,
     predecessors: [...new Set([...note.predecessors, ...(earlier?.predecessors ?? [])])].slice(0, PREDECESSORS_MAX),
-    distance: note.distance + (earlier?.distance ?? 0),
-    extras: [...note.extras, ...(earlier?.extras ?? [])],
+    skips: [...skips, ...(earlier?.skips ?? [])],
   });
   state.indexAudit(CLUSTER, index);
   return { kind: "restoreNoted" } as const;
@@ -73,37 +78,66 @@ function applyNote(state: SequenceState, note: NoteRestore, { time, index }: Com
 function applyEnd(state: SequenceState, _command: EndSkipping, { index }: CommandContext): SkippingEnded {
   const restore = state.restore();
   if (!isSkipping(restore)) return { kind: "skippingEnded", wasSkipping: false };
-  state.putRestore({ ...restore, distance: 0, extras: [] });
+  state.putRestore({ ...restore, skips: [] });
   state.indexAudit(CLUSTER, index);
   return { kind: "skippingEnded", wasSkipping: true };
 }
 
 export function isSkipping(restore: Restore | undefined): restore is Restore {
-  return restore !== undefined && (restore.distance > 0 || restore.extras.length > 0);
+  return restore !== undefined && restore.skips.length > 0;
+}
+
+/** How many slots a new series skips. Distances add up: one that began in the lost data began after the earlier distance. */
+export function totalDistance(restore: Restore | undefined): number {
+  return (restore?.skips ?? []).reduce((sum, { distance }) => sum + distance, 0);
+}
+
+/** Records that the series' counters from `first` on can't have been issued before the restore. */
+export function markRestored(series: Series, first: number, index: number): void {
+  series.wasRestored = true;
+  series.firstAfterRestore = first;
+  series.restoredIndex = index;
 }
 
 /** With force, the administrator has accepted that numbers repeat, and expects the next one to follow the new value. */
-export function waiveSkipIfForced(state: SequenceState, series: Series, { newEpoch, isNewSeries }: SeriesReset): void {
-  if (!newEpoch || isNewSeries || !isSkipping(state.restore())) return;
-  series.wasRestored = true;
-  series.firstAfterRestore = series.current + 1;
+export function waiveSkipIfForced(state: SequenceState, series: Series, plan: SeriesReset, index: number): void {
+  if (plan.newEpoch && !plan.isNewSeries && isSkipping(state.restore()))
+    markRestored(series, series.current + 1, index);
 }
 
-/** How many slots the series must skip before its next draw. */
-export function pendingDistance(restore: Restore | undefined, prefix: string, series: Series | undefined): number {
-  if (restore === undefined || series?.wasRestored === true) return 0;
-  return restore.extras.reduce((sum, extra) => (extra.prefix === prefix ? sum + extra.slots : sum), restore.distance);
+/** What a series must skip before its next draw. Until then it reuses no released number either. */
+export interface PendingSkip {
+  /** How many slots; 0 if the series is past the lost counters already. */
+  readonly slots: number;
+  /** Those of them that fit below the maximum. */
+  readonly range: NumberRange | undefined;
 }
 
-/** The slots that the series' next draw skips, as far as they fit below the maximum; undefined if there are none. */
+/** @returns undefined if no restore concerns the series */
 export function pendingSkip(
   state: Pick<SequenceState, "restore">,
   definition: Definition,
   series: Series | undefined,
   floor: number,
-): NumberRange | undefined {
-  const distance = pendingDistance(state.restore(), definition.prefix, series);
-  const first = distance === 0 ? undefined : nextCounter(definition, series?.current, floor);
-  if (first === undefined) return undefined;
-  return { first, last: first + (Math.min(distance, roomFrom(definition, first)) - 1) * definition.step };
+): PendingSkip | undefined {
+  const restore = state.restore();
+  if (restore === undefined) return undefined;
+  const { prefix, step } = definition;
+  let [distance, highest] = [0, NO_FLOOR];
+  for (const skip of restore.skips) {
+    if (skip.since <= (series?.restoredIndex ?? 0)) break;
+    distance += skip.distance;
+    highest = Math.max(highest, skip.lost.find((lost) => lost.prefix === prefix)?.counter ?? NO_FLOOR);
+  }
+  if (distance === 0 && highest === NO_FLOOR) return undefined;
+  const first = nextCounter(definition, series?.current, floor);
+  if (first === undefined) return { slots: distance, range: undefined };
+  const slots = slotsUpTo(highest, first, step) + distance;
+  const fitting = Math.min(slots, roomFrom(definition, first));
+  return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
+}
+
+/** How many slots from `first` on are at most `counter`. */
+export function slotsUpTo(counter: number, first: number, step: number): number {
+  return Math.max(0, Math.floor((counter - first) / step) + 1);
 }

@@ -1,12 +1,20 @@
 import type { CommandContext } from "../apply-context.js";
-import { pendingSkip } from "../commands/restore.js";
+import { markRestored, type PendingSkip, pendingSkip } from "../commands/restore.js";
 import { closedProblem } from "../definition/closed-periods.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
-import { lowestFree, pooledDay, putIntoPool, type Reuse, reuseLimits, takeFromPool } from "../slots/pool.js";
+import {
+  freezePool,
+  lowestFree,
+  pooledDay,
+  putIntoPool,
+  type Reuse,
+  reuseLimits,
+  takeFromPool,
+} from "../slots/pool.js";
 import { dateSkipped, recordDay } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
@@ -47,7 +55,7 @@ export interface Allocation {
   /** Numbers that were never drawn. */
   readonly fresh: NumberRange | undefined;
   /** The safety distance of a restore, which comes before them. */
-  readonly skipped?: NumberRange | undefined;
+  readonly pending?: PendingSkip | undefined;
 }
 
 /** The initial state of reserved or confirmed numbers. */
@@ -86,8 +94,11 @@ export function planAllocation(
   const found = state.series(wanted.prefix, place.period, place.scopeKey);
   const isEarlier = backdatingProblem(definition, found, place.day);
   if (isEarlier !== undefined) return isEarlier;
+  const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
+  const pending = pendingSkip(state, definition, found, floor);
+  const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
   const reuse =
-    found === undefined || found.pooled === 0 || wanted.contiguous || definition.gapPolicy !== "reuse"
+    found === undefined || found.pooled === 0 || !mayReuse
       ? undefined
       : lowestFree(state, found, {
           count,
@@ -95,7 +106,6 @@ export function planAllocation(
           steadyTime: context.steadyTime,
           limits: reuseLimits(sequence, place.date, context.rules),
         });
-  const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
   // Completed in place below: spreading it into another object would take as long as everything above.
   const allocation: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
     sequence,
@@ -105,10 +115,9 @@ export function planAllocation(
     floor,
     reuse,
     fresh: undefined,
-    skipped: undefined,
+    pending,
   };
   if (reuse?.count === count) return allocation;
-  allocation.skipped = pendingSkip(state, definition, found, floor);
   const fresh = freshNumbers(allocation, wanted);
   if ("kind" in fresh) return fresh;
   const problem =
@@ -119,7 +128,8 @@ export function planAllocation(
 
 /** The numbers that the pool doesn't supply. */
 function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): NumberRange | Refused {
-  const { sequence, found, floor, reuse, skipped } = allocation;
+  const { sequence, found, floor, reuse, pending } = allocation;
+  const skipped = pending?.range;
   const { definition } = sequence;
   const { prefix, maximum, step } = definition;
   const left = wanted.count - (reuse?.count ?? 0);
@@ -141,7 +151,8 @@ export function takeNumbers(
   context: CommandContext,
   standing?: InitialState,
 ): Drawn {
-  const { sequence, created, place, found, floor, reuse, fresh, skipped } = allocation;
+  const { sequence, created, place, found, floor, reuse, fresh, pending } = allocation;
+  const skipped = pending?.range;
   const { definition, ledger } = sequence;
   const { prefix, count, scope } = wanted;
   const { time, index } = context;
@@ -149,9 +160,11 @@ export function takeNumbers(
   const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
+  if (pending !== undefined && fresh !== undefined) {
+    markRestored(series, (skipped ?? fresh).first, index);
+    freezePool(state, series, context.steadyTime);
+  }
   if (skipped !== undefined) {
-    series.wasRestored = true;
-    series.firstAfterRestore = skipped.first;
     state.indexSlot(series, skipped.first, index);
     dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
   }

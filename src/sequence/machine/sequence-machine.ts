@@ -12,13 +12,13 @@ import type {
 import type { StateStore } from "../../raft/storage/state-store.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
-import { isSkipping } from "../commands/restore.js";
+import { isSkipping, totalDistance } from "../commands/restore.js";
 import { NumberRenderers } from "../format/render.js";
 import { rulesAt } from "../levels.js";
 import { keylessProblem, keyProblem } from "../state/api-keys.js";
 import { keysAt } from "../state/idempotency-record.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
-import type { LastBackup, Restore } from "../state/state.js";
+import type { LastBackup } from "../state/state.js";
 import { CLUSTER } from "../text.js";
 import { AuditChain } from "./audit/chain.js";
 import { auditEntryOf } from "./audit/record.js";
@@ -89,9 +89,9 @@ export class SequenceMachine implements Machine {
 
   /** The newest verified backup; undefined if none was reported. */
   /** The last restore, while new series skip its safety distance. */
-  get skipping(): Restore | undefined {
+  get skipping(): { readonly time: number; readonly distance: number } | undefined {
     const restore = this.tables.restore();
-    return isSkipping(restore) ? restore : undefined;
+    return isSkipping(restore) ? { time: restore.time, distance: totalDistance(restore) } : undefined;
   }
 
   get lastBackup(): LastBackup | undefined {

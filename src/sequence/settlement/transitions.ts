@@ -9,7 +9,7 @@ import { phrase, type Refused, refused } from "../rejection.js";
 import {
   isClosedDay,
   isPoolFull,
-  NO_REUSE_LIMITS,
+  NO_REUSE,
   POOL_RANGES_MAX,
   pooledDay,
   putIntoPool,
@@ -18,7 +18,7 @@ import {
   takeFromPool,
   tidyPool,
 } from "../slots/pool.js";
-import { frozenSlotProblem, recountDay } from "../slots/slot-dates.js";
+import { frozenSlotProblem, limitLastDay, recountDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
@@ -98,18 +98,27 @@ export function settleSlots(
   }
   if (to !== "confirmed") {
     series.endedIndex = index;
-    forgetFutureDay(state, { sequence, series, stretches, day }, time);
+    forgetFutureDay(state, { sequence, series, stretches, day }, time, rules);
   }
   state.putSeries(series);
   return isReusable && isClosedDay(limits, day) ? { earlier, isClosed: true } : { earlier };
 }
 
 /** A number that was dated ahead by mistake, and is then released or voided, must not block a chronological series until that day. */
-function forgetFutureDay(state: SequenceState, { sequence, series, stretches, day }: Slots, time: number): void {
+function forgetFutureDay(
+  state: SequenceState,
+  { sequence, series, stretches, day }: Slots,
+  time: number,
+  rules: Rules,
+): void {
   const newest = state.series(series.prefix, series.period, series.scopeKey);
-  if (newest === undefined || newest.recentDays.length === 0 || day === undefined) return;
-  if (day <= daysFromCivil(localDate(time, sequence.definition.zoneTransitions))) return;
-  for (const stretch of stretches) if (stretch.mark?.state !== "released") recountDay(newest, day, -sizeOf(stretch));
+  if (!rules.correctionChecks || newest === undefined || day === undefined) return;
+  const today = daysFromCivil(localDate(time, sequence.definition.zoneTransitions));
+  if (day <= today) return;
+  for (const stretch of stretches) {
+    if (stretch.mark?.state !== "released") recountDay(newest, day, -sizeOf(stretch));
+    if (series.hasEnded !== true) limitLastDay(newest, stretch.last, today);
+  }
   state.putSeries(newest);
 }
 
@@ -120,9 +129,7 @@ function lastBeforeRestore({ firstAfterRestore = 0 }: Series, rules: Rules): num
 
 function limitsOf(sequence: Sequence, { period }: Series, rules: Rules): ReuseLimits {
   const date = dayIn(period, sequence.definition);
-  return date === undefined
-    ? { ...NO_REUSE_LIMITS, floor: Number.POSITIVE_INFINITY }
-    : reuseLimits(sequence, date, rules);
+  return date === undefined ? NO_REUSE : reuseLimits(sequence, date, rules);
 }
 
 /** A day in the period; undefined if the definition no longer has such periods. */

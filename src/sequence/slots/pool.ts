@@ -251,6 +251,8 @@ export const NO_REUSE_LIMITS: ReuseLimits = {
   rules: NEWEST_RULES,
 };
 
+export const NO_REUSE: ReuseLimits = { ...NO_REUSE_LIMITS, floor: Number.POSITIVE_INFINITY };
+
 /** @param date any day of the series' period */
 export function reuseLimits({ definition, ledger, closings }: Sequence, date: CivilDate, rules: Rules): ReuseLimits {
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };

@@ -176,3 +176,12 @@ export function recountDay(series: Series, day: number, change: number): void {
   series.recentDays = days.sort((a, b) => a.day - b.day).slice(-RECENT_DAYS_MAX - 1);
   series.lastDay = days.at(-1)?.day;
 }
+
+/**
+ * Takes back the date of a number in a series without recent days. The other numbers' dates are unknown then, so if the
+ * last one was dated ahead, today is the best bound for them.
+ */
+export function limitLastDay(series: Series, counter: number, today: number): void {
+  const isLast = series.recentDays.length === 0 && counter === series.segment?.last;
+  if (isLast && series.lastDay !== undefined) series.lastDay = Math.min(series.lastDay, today);
+}

@@ -63,6 +63,8 @@ export interface Series {
   wasRestored: boolean;
   /** Counters from this one on were skipped by the latest restore, or drawn after it; undefined if that is unknown. */
   firstAfterRestore: number | undefined;
+  /** The entry in which this epoch last skipped a whole safety distance (commands/restore.ts); 0 if it never did. */
+  restoredIndex: number;
 }
 
 /** How many numbers are dated on a day. */
@@ -122,6 +124,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     hasFills: false,
     wasRestored: false,
     firstAfterRestore: undefined,
+    restoredIndex: 0,
   };
 }
 
@@ -245,6 +248,7 @@ export function moveCounter(
   series.hasFills = false;
   series.wasRestored = false;
   series.firstAfterRestore = undefined;
+  series.restoredIndex = 0;
 }
 
 /** Treats everything up to the current counter as issued, so that no reset goes back without force. */

@@ -23,10 +23,18 @@ export interface Restore {
   readonly time: number;
   /** The ids of the clusters that this one continues. */
   readonly predecessors: readonly string[];
-  /** The slots that a series skips at its first draw, unless a restore advanced it; 0 once that was ended. */
+  /** One for each restore, newest first; empty once the skipping was ended. */
+  readonly skips: readonly RestoreSkip[];
+}
+
+/** What one restore leaves for series to skip at their next draw. */
+export interface RestoreSkip {
+  /** The restore's first entry. Series that were advanced since then have nothing left to skip. */
+  readonly since: number;
+  /** In slots. */
   readonly distance: number;
-  /** Further slots for the series of some sequences. */
-  readonly extras: readonly { readonly prefix: string; readonly slots: number }[];
+  /** The highest counters that some sequences are known to have used in the lost data. The distance starts after them. */
+  readonly lost: readonly { readonly prefix: string; readonly counter: number }[];
 }
 
 /**

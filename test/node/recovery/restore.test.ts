@@ -29,6 +29,7 @@ import {
   release,
   reset,
   seed,
+  takeOver,
 } from "../../sequence/world.js";
 import { close, Directory, leadAlone, type OpenStores, replicatedOf } from "./directory.js";
 
@@ -357,6 +358,105 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
     await close(stores);
   });
 }
+
+/** Restores a backup of the first commands, with an archive that also has the lost ones. */
+async function restoreWithArchive(backedUp: readonly Command[], lost: readonly Command[], safetyDistance: number) {
+  const archive = new Directory().open();
+  const whole = oldCluster([...backedUp, ...lost], 9);
+  const rejected = whole.results.find((result) => (result as CommandResult).kind === "refused");
+  if (rejected !== undefined) throw new Error(`a command was rejected: ${JSON.stringify(rejected)}`);
+  const { end } = await restore(archive, partsOf(await backupOf(whole)), CLUSTER);
+  const reaches = await readReaches(archive.state, { after: 0, last: end.index });
+  await close(archive);
+  const later = { clusters: [], reaches, firstUseDistance: 0, time: NOVEMBER, rate: 0 };
+  const stores = new Directory().open();
+  await restore(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
+  return stores;
+}
+
+/** The full numbers that these results have drawn. */
+function drawnIn(results: readonly unknown[]): string[] {
+  return (results as CommandResult[]).flatMap((result) => (result.kind === "drawn" ? fullNumbers(result) : []));
+}
+
+const RAISE = configure("INV", { maximum: 1000 });
+const REUSE = [release({ prefix: "INV", counter: 2, date: "2026-11-20" }), draw("INV")];
+const NEVER = configure("INV", { template: "A-{SEQ}", resetRule: "never", gapPolicy: "reuse" });
+const YEARLY = configure("INV", { template: "B-{YYYY}-{SEQ}", resetRule: "yearly" });
+
+for (const { when, backedUp, lost, afterwards } of [
+  {
+    when: "the maximum cut the safety distance short and is then raised",
+    backedUp: [configure("INV", { maximum: 12 }), batch("INV", 5)],
+    lost: [RAISE, batch("INV", 15)],
+    afterwards: [RAISE, draw("INV")],
+  },
+  {
+    when: "a number of an exhausted series is released again",
+    backedUp: [configure("INV", { maximum: 3, gapPolicy: "reuse" }), batch("INV", 3)],
+    lost: REUSE,
+    afterwards: REUSE,
+  },
+  {
+    when: "the sequence returns to a reset rule whose series has released numbers",
+    backedUp: [NEVER, batch("INV", 3), ...REUSE.slice(0, 1), YEARLY],
+    lost: [NEVER, draw("INV")],
+    afterwards: [NEVER, draw("INV")],
+  },
+  {
+    when: "the sequence returns to a reset rule whose series an earlier restore advanced",
+    backedUp: [NEVER, batch("INV", 3), reset("INV", 13, { mayBeIssued: true }), YEARLY],
+    lost: [NEVER, batch("INV", 3)],
+    afterwards: [NEVER, draw("INV")],
+  },
+  {
+    when: "a lost sequence changed its start after drawing",
+    backedUp: [],
+    lost: [batch("INV", 500), configure("INV", { start: 1000 })],
+    afterwards: [draw("INV")],
+  },
+  {
+    when: "a lost sequence changed its step after drawing",
+    backedUp: [],
+    lost: [batch("INV", 500), configure("INV", { step: 10 })],
+    afterwards: [draw("INV")],
+  },
+]) {
+  t.test(`a restore repeats no archived number if ${when}`, async (t) => {
+    const issued = drawnIn(oldCluster([...backedUp, ...lost], 9).results.slice(backedUp.length));
+    t.not(issued.length, 0);
+    const stores = await restoreWithArchive(backedUp, lost, 100);
+    const repeated = drawnIn(await goOn(stores, afterwards)).filter((number) => issued.includes(number));
+    t.same(repeated, []);
+    await close(stores);
+  });
+}
+
+t.test("a restore to the time before a forced reset skips the numbers that were imported in between", async (t) => {
+  const backedUp = [configure("INV", { template: "INV-{SEQ}" }), takeOver("INV", 1, { count: 50 })];
+  const lost = [takeOver("INV", 51, { count: 500 }), reset("INV", 0, { force: true })];
+  const stores = await restoreWithArchive(backedUp, lost, 100);
+  t.same(drawnIn(await goOn(stores, [draw("INV")])), ["INV-651"]);
+  await close(stores);
+});
+
+t.test(
+  "a restore repeats no number of the data that it replaces, even if that has changed its start since",
+  async (t) => {
+    const old = new Directory().open();
+    await restore(
+      old,
+      partsOf(await backupOf(oldCluster([batch("INV", 500), configure("INV", { start: 1000 })], 9))),
+      CLUSTER,
+    );
+    const replaced = [{ folder: "data", reaches: await readReaches(old.state) }];
+    await close(old);
+    const stores = new Directory().open();
+    await restore(stores, partsOf(await backupOf(oldCluster([], 9))), { ...CLUSTER, safetyDistance: 100, replaced });
+    t.same(drawnIn(await goOn(stores, [draw("INV")])), ["INV000501"]);
+    await close(stores);
+  },
+);
 
 t.test("timestamps don't go backwards if the local clock is earlier than the backup's time", async (t) => {
   const old = oldCluster([draw("SG")]);

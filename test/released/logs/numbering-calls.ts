@@ -49,8 +49,7 @@ const RESTORE_TENANTS = [
     kind: "noteRestore",
     provenance: build.NOBODY,
     predecessors: ["old"],
-    distance: 5,
-    extras: [],
+    skip: { since: 1, distance: 5, lost: [{ prefix: "globex:A", counter: 20 }] },
     reason: "",
   } as const,
   build.draw("globex:A"),
@@ -343,13 +342,14 @@ export class NumberingCalls {
     const { provenance } = this.#about();
     const retentionMs = random.pick([1000, DAY_MS]);
     const settings = build.seed({ autoCreate: random.chance(0.7), retentionMs, keysMax: random.pick([3, 1000]) });
+    const skip = { since: 1, distance: 5, lost: [] };
     return random.pick<Command>([
       { ...settings, provenance },
       { ...settings, provenance, ...FAR_EAST },
       { kind: "setClockBack", provenance, reason: "the clocks ran fast" },
       { kind: "noteBackup", provenance, index: 1, bytes: 1 },
       { kind: "noteMember", provenance, action: "promote", nodeId: 4, address: "" },
-      { kind: "noteRestore", provenance, predecessors: ["old"], distance: 5, extras: [], reason: "a restore" },
+      { kind: "noteRestore", provenance, predecessors: ["old"], skip, reason: "a restore" },
       { kind: "endSkipping", provenance, reason: "all sequences are checked" },
     ]);
   }

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import t from "tap";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "../../../src/sequence/definition/civil-date.js";
 import { holds } from "../holds.js";
-import { configure, DAY_MS, draw, World } from "../world.js";
+import { configure, DAY_MS, draw, reserve, voided, World } from "../world.js";
 
 // The world's day is 2026-11-20, a Friday.
 
@@ -105,5 +105,34 @@ t.test("document dates in a chronological series never decrease, whatever dates 
     ),
     { numRuns: 200 },
   );
+  t.end();
+});
+
+t.test("voiding a number that was dated ahead lets a chronological sequence continue", (t) => {
+  const ahead = { documentDate: "2027-11-20" };
+  const voidIt = voided("INV", 1, { date: ahead.documentDate });
+  const chronological = (level: number) => {
+    const world = new World();
+    world.level = level;
+    world.configured("INV", { chronological: true });
+    return world;
+  };
+
+  const current = chronological(9);
+  current.number("INV", ahead);
+  t.match(current.apply(voidIt), { kind: "voided" });
+  t.match(current.apply(draw("INV")), { kind: "drawn" }, "drawn at level 9");
+
+  const upgraded = chronological(8);
+  upgraded.number("INV", ahead);
+  upgraded.level = 9;
+  t.match(upgraded.apply(voidIt), { kind: "voided" });
+  t.match(upgraded.apply(draw("INV")), { kind: "drawn" }, "drawn before the upgrade");
+
+  const expired = chronological(9);
+  expired.apply(reserve("INV", 1000, ahead));
+  expired.time += 2000;
+  t.match(expired.apply(voidIt), { kind: "voided" });
+  t.match(expired.apply(draw("INV")), { kind: "drawn" }, "voided after its reservation expired");
   t.end();
 });

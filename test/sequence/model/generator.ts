@@ -16,6 +16,7 @@ import {
   FIELDS,
   type Fields,
   FORMATS,
+  LOST_CHANGES,
   PROFILED,
   pick,
   RIVAL_FORMATS,
@@ -283,7 +284,9 @@ export type Step =
   | CommandStep
   | { readonly does: "wait" | "runFast"; readonly ms: number }
   | { readonly does: "read"; readonly which: number }
-  | { readonly does: "restart" | "raiseLevel" | "backUp" | "restore" };
+  /** With an archive, the restore knows the lost numbers, and only adds this distance. */
+  | { readonly does: "restore"; readonly archiveDistance: number | undefined }
+  | { readonly does: "restart" | "raiseLevel" | "backUp" };
 
 export interface Life {
   readonly level: number;
@@ -316,6 +319,11 @@ const firstDefinition: fc.Arbitrary<DefinitionChange> = fc.oneof(
   { weight: 1, arbitrary: pick(...PROFILED.filter(({ validUntil }) => validUntil === undefined)) },
 );
 
+const backUpOrRestore: fc.Arbitrary<Step> = fc.oneof(
+  fc.record({ does: pick("backUp" as const) }),
+  fc.record({ does: pick("restore" as const), archiveDistance: pick(undefined, 0, 2) }),
+);
+
 const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(STEPS),
   {
@@ -324,7 +332,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ does: pick("runFast" as const), ms: pick(1000, 2 * DAY_MS) }) },
   { weight: 2, arbitrary: fc.record({ does: pick("restart" as const) }) },
-  { weight: 2, arbitrary: fc.record({ does: pick("backUp" as const, "restore" as const) }) },
+  { weight: 2, arbitrary: backUpOrRestore },
   { weight: 4, arbitrary: fc.record({ does: pick("read" as const), which: fc.nat(999) }) },
   { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
 );
@@ -368,8 +376,26 @@ const textStep = (prefixes: readonly number[]): fc.Arbitrary<Step> =>
       { prefix: pick(...prefixes) },
     ),
     { weight: 3, arbitrary: fc.record({ does: pick("raiseLevel" as const) }) },
-    { weight: 3, arbitrary: fc.record({ does: pick("restart" as const, "backUp" as const, "restore" as const) }) },
+    { weight: 1, arbitrary: fc.record({ does: pick("restart" as const) }) },
+    { weight: 2, arbitrary: backUpOrRestore },
   );
+
+/** Steps that a restore loses, and that are then likely to be taken again. */
+const restoreStep: fc.Arbitrary<Step> = fc.oneof(
+  ...commandSteps({
+    draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
+    configure: kind(12, { change: pick(...LOST_CHANGES), ifAbsent: pick(false), version }, configureOf),
+    release: { ...SEQUENCE_STEPS.release, weight: 6 },
+    reserve: { ...SEQUENCE_STEPS.reserve, weight: 2 },
+    settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
+    import: { ...SEQUENCE_STEPS.import, weight: 2 },
+    reset: { ...SEQUENCE_STEPS.reset, weight: 2 },
+    startOver: CLUSTER_STEPS.startOver,
+    delete: SEQUENCE_STEPS.delete,
+  }),
+  { weight: 10, arbitrary: backUpOrRestore },
+  { weight: 2, arbitrary: fc.record({ does: pick("raiseLevel" as const, "raiseLevel" as const, "restart" as const) }) },
+);
 
 /** @param levels the levels that a life may start at */
 export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
@@ -392,6 +418,7 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
   return fc.oneof(
     { weight: 4, arbitrary: life(step, 160, [false, false, false, true]) },
     { weight: 1, arbitrary: life(counterStep, 30, [false, false, false, true]) },
+    { weight: 2, arbitrary: life(restoreStep, 60, [false, false, false, true]) },
     { weight: 2, arbitrary: life(textStep([0, 0, 0, 0, 1, 2]), 80, mostly, pick(...RIVAL_FORMATS)) },
     { weight: 1, arbitrary: life(textStep([0, 0, 1, 3, 3, 4, 5]), 80, mostly, pick(...RIVAL_FORMATS)) },
   );

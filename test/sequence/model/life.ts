@@ -1,4 +1,9 @@
+import type { Reader } from "../../../src/admin/audit-reader.js";
+import { readFormats } from "../../../src/admin/format-history.js";
+import { addIssuedNumbers } from "../../../src/admin/import/issued-numbers.js";
+import { type Finding, Reconciliation } from "../../../src/admin/import/reconcile.js";
 import { ExportCheck } from "../../../src/admin/verify/export.js";
+import { beyond, readReaches } from "../../../src/node/recovery/issued.js";
 import type { OfflineNode } from "../../../src/node/recovery/offline-node.js";
 import { skipAhead } from "../../../src/node/recovery/safety-distance.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
@@ -8,6 +13,7 @@ import { configure, NOBODY, World } from "../world.js";
 import { type CommandStep, type Life, type Scene, type Step, toCommand } from "./generator.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./ledger/books.js";
 import { judge, restoreBooks } from "./ledger/commands.js";
+import { judgeReconciliation } from "./ledger/lists.js";
 import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { Folio } from "./ledger/reader.js";
 import { describe, numbersIn } from "./observe.js";
@@ -50,6 +56,7 @@ export class LifeRun {
       for (const step of steps) if (!skipped.includes(step.does)) await this.#take(step);
       await this.#take({ does: "raiseLevel" });
       for (const kind of QUERY_KINDS) await this.#read(kind);
+      await judgeReconciliation(this.books, this.#folio());
       return undefined;
     } catch (cause) {
       this.isAbandoned = this.world.level < MANUAL_LEVEL;
@@ -68,13 +75,13 @@ export class LifeRun {
     this.#applyEntry();
     if (step.does === "read") return isNewest ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
     if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isNewest && this.#backup))) return;
-    this.#transcript.push(() => ("ms" in step ? `${step.does} ${step.ms} ms` : step.does));
+    this.#transcript.push(() => Object.values(step).join(" ").trim());
     if ("ms" in step) world.time += step.ms;
     if (step.does === "runFast") world.aheadMs += step.ms;
     if (step.does === "raiseLevel") world.level = NEWEST_LEVEL;
     if (step.does === "restart") await world.restart();
     if (step.does === "backUp") await this.#backUp();
-    if (step.does === "restore") await this.#restore();
+    if (step.does === "restore") await this.#restore(step.archiveDistance);
     if (step.does === "wait") await this.#idle();
     Object.assign(this.books, { time: world.time, steadyTime: world.steadyTime, level: world.level });
   }
@@ -96,18 +103,24 @@ export class LifeRun {
     const { world, books } = this;
     if (kind === undefined) return;
     Object.assign(books, { time: world.time, steadyTime: world.steadyTime });
-    const folio: Folio = {
+    this.#transcript.push(() => `read ${kind}`);
+    await QUERY_JUDGES[kind](books, this.#folio(kind));
+    this.#transcript.pop();
+  }
+
+  /** @param judged the kind of query whose judge is reading */
+  #folio(judged?: Query["kind"]): Folio {
+    const { world } = this;
+    return {
       query: (query) => {
-        if (query.kind === kind) this.judgedQueries.add(kind);
+        if (query.kind === judged) this.judgedQueries.add(judged);
         return world.query(query);
       },
       summary: (prefix) => this.#rest.summary(world, prefix),
+      reconcile: (prefix, fullNumbers) => reconcile(this.#rest.reader(world), prefix, fullNumbers),
       verify,
       numbersIn,
     };
-    this.#transcript.push(() => `read ${kind}`);
-    await QUERY_JUDGES[kind](books, folio);
-    this.#transcript.pop();
   }
 
   async #backUp(): Promise<void> {
@@ -116,19 +129,27 @@ export class LifeRun {
     this.#backup = { world, callCount: this.books.calls.length };
   }
 
-  /** Goes back to the backup, and lets the code of `folio restore` skip a distance that is beyond every counter so far. */
-  async #restore(): Promise<void> {
+  /** Goes back to the backup, and runs the code of `folio restore`. Without an archive, its distance is beyond every counter so far. */
+  async #restore(archiveDistance: number | undefined): Promise<void> {
     const { world } = this;
     const backup = this.#backup;
     if (backup === undefined) return;
     const { time } = world;
     const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
-    const distance = Math.max(1, ...holdings.map(({ counter }) => counter + 1));
+    const distance = archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
+    const isArchived = archiveDistance !== undefined;
+    await world.checkpoint();
+    // Entries share their time here, so the lost ones begin a moment before the backup's.
+    const archived = isArchived
+      ? await readReaches(world.state, { after: backup.world.time - 1, last: world.index })
+      : [];
     await world.install(backup.world);
     world.time = time;
-    this.books = restoreBooks(this.books, backup.callCount);
-    const node: Pick<OfflineNode, "machine" | "checkpoint" | "run"> = {
+    const known = beyond(archived, await readReaches(world.state));
+    this.books = restoreBooks(this.books, backup.callCount, isArchived);
+    const node: Pick<OfflineNode, "machine" | "end" | "checkpoint" | "run"> = {
       machine: world.machine,
+      end: { index: world.index, term: 1 },
       checkpoint: () => world.checkpoint(),
       run: async (commands) => {
         this.#entry = [...commands];
@@ -137,7 +158,7 @@ export class LifeRun {
     };
     const provenance = { ...NOBODY, principal: "recovery" };
     const window = { from: Math.min(backup.world.time, time), to: time, now: time - world.aheadMs };
-    await skipAhead(node as OfflineNode, world.state, { distance, provenance, reason: "restored", window });
+    await skipAhead(node as OfflineNode, world.state, { distance, known, provenance, reason: "restored", window });
     this.#backup = undefined;
     await backup.world.state.close();
   }
@@ -200,4 +221,17 @@ function verify(lines: readonly string[], isPart: boolean): readonly unknown[] {
   for (const line of lines) check.read(line);
   const { faults, accounts } = check.end();
   return [...faults, ...accounts.flatMap(({ missing }) => missing)];
+}
+
+async function reconcile(reader: Reader, prefix: string, texts: readonly string[]): Promise<readonly Finding[]> {
+  const sequence = await readFormats(reader, prefix);
+  const blank = { last: "", date: "", documentRef: "", site: "", partition: "", documentType: "" };
+  const reconciliation = new Reconciliation(sequence.formats, {
+    hasCounters: false,
+    each: (visit) => {
+      for (const [index, text] of texts.entries()) visit({ ...blank, text, line: index + 1 });
+    },
+  });
+  await addIssuedNumbers(reader, sequence, reconciliation);
+  return reconciliation.findings();
 }

@@ -180,9 +180,57 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/node/recovery/safety-distance.js",
-        find: "predecessors, distance, extras, reason",
-        replace: "predecessors, distance: 0, extras, reason",
+        find: "{ since, distance, lost:",
+        replace: "{ since, distance: 0, lost:",
       },
     ],
+  },
+  {
+    bug: "archive-ignored",
+    name: "a restore ignores archived numbers of series that it can't advance",
+    patches: [
+      { file: "src/node/recovery/safety-distance.js", find: "isAdvanced ? NO_FLOOR : highest", replace: "NO_FLOOR" },
+    ],
+  },
+  mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "&& hasRoom", ""),
+  mutant(
+    "restored-pool",
+    "a series that a restore couldn't advance reuses its released numbers",
+    "draws/allocate",
+    "&& pending === undefined",
+    "",
+  ),
+  mutant(
+    "restored-release",
+    "a number from before a restore is reused once it is released",
+    "levels",
+    "restoreEndsReuse: 9",
+    "restoreEndsReuse: 99",
+  ),
+  mutant(
+    "restored-import",
+    "after a restore, a list may have numbers that Folio has drawn since",
+    "draws/import-rules",
+    "sinceRestore !== undefined",
+    "false",
+  ),
+  mutant(
+    "no-new-series",
+    "a new series needs force",
+    "commands/reset",
+    "reset.newValue >= floor && isFormUnused(ledger, series)",
+    "false",
+  ),
+  mutant(
+    "any-new-series",
+    "a new series starts in a format that has numbers",
+    "commands/reset",
+    "&& isFormUnused(ledger, series)",
+    "",
+  ),
+  {
+    bug: "forgotten-voids",
+    name: "reconcile takes void numbers from before a forced reset for numbers in use",
+    patches: [{ file: "src/admin/import/issued-numbers.js", find: "? replayEnded :", replace: "? listEnded :" }],
   },
 ];

@@ -2,6 +2,7 @@
 import type { InjectOptions } from "fastify";
 import { pino } from "pino";
 import { Registry } from "prom-client";
+import type { Reader } from "../../../src/admin/audit-reader.js";
 import type { Backend } from "../../../src/api/backend.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
@@ -188,6 +189,21 @@ export class RestDriver {
     const { statusCode, body } = await this.#call(world, { url: `/api/v1/summary/${prefix}` });
     insist(statusCode === 200, `the summary failed: ${body.detail}`);
     return body.months;
+  }
+
+  /** Reads as the command line does. */
+  reader(world: World): Reader {
+    return {
+      call: async ({ path, query = {} }) => {
+        const given = Object.entries(query).filter(([, value]) => value !== undefined);
+        const { statusCode, body } = await this.#call(world, {
+          url: `/api/v1${path}`,
+          query: Object.fromEntries(given.map(([name, value]) => [name, String(value)])),
+        });
+        insist(statusCode === 200, `GET ${path} failed: ${body.detail}`);
+        return body;
+      },
+    };
   }
 
   async #call(world: World, options: InjectOptions) {

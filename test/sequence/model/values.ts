@@ -101,6 +101,15 @@ export const COUNTING = [
   ...each("step", 1, 2, 10, 10),
   ...each("start", 0, 10, 20),
 ];
+/** Changes that move a sequence's next number, and few enough that the same one recurs after a restore. */
+export const LOST_CHANGES: readonly DefinitionChange[] = [
+  { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global", gapPolicy: "reuse" },
+  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly", scope: "global", gapPolicy: "reuse" },
+  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "never", scope: "global" },
+  ...each("maximum", 3, 12, Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+  ...each("step", 1, 10),
+  ...each("start", 1, 20),
+];
 export const CHANGES: readonly DefinitionChange[] = [
   ...COUNTING,
   ...each("resetRule", "never", "never", "yearly", "yearly", "monthly", "quarterly", "weekly", "daily"),

@@ -141,6 +141,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     hasFills: stored.hasFills,
     wasRestored: stored.wasRestored,
     firstAfterRestore: stored.firstAfterRestore,
+    restoredIndex: stored.restoredIndex,
   };
 }
 

@@ -30,7 +30,7 @@ import type {
 } from "../../query.js";
 import { numbersOfDocument } from "../../retries/retry.js";
 import type { Gap, GapsAnswer, GapsQuery } from "../../slot-query.js";
-import { lowestFree, poolCounts, type ReuseLimits, reuseLimits } from "../../slots/pool.js";
+import { lowestFree, NO_REUSE, poolCounts, type ReuseLimits, reuseLimits } from "../../slots/pool.js";
 import type { Sequence } from "../../state/ledger.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
@@ -347,12 +347,10 @@ export class SequenceQueries {
     const scope = normalizedScope(given, rules);
     const series = tables.series(definition.prefix, period, scopeKeyOf(definition.scope, scope));
     const floor = seriesFloor(tables, sequence, { place: { date, period }, scope, found: series }, given, rules);
-    const next = nextCounter(
-      definition,
-      pendingSkip(tables, definition, series, floor)?.last ?? series?.current,
-      floor,
-    );
-    return { sequence, date, period, scope, series, floor, next, limits: reuseLimits(sequence, date, rules) };
+    const pending = pendingSkip(tables, definition, series, floor);
+    const next = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
+    const limits = pending === undefined ? reuseLimits(sequence, date, rules) : NO_REUSE;
+    return { sequence, date, period, scope, series, floor, next, limits };
   }
 
   #status(standing: SeriesStatus, steadyTime: number): QueryAnswer {

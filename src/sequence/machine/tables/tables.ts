@@ -418,7 +418,8 @@ export class SequenceTables implements SequenceState {
 
   putRestore(restore: Restore): void {
     this.#restore = restore;
-    const stored = { ...restore, predecessors: [...restore.predecessors], extras: [...restore.extras] };
+    const skips = restore.skips.map((skip) => ({ ...skip, lost: [...skip.lost] }));
+    const stored = { ...restore, predecessors: [...restore.predecessors], skips };
     this.#state.put(RESTORE_KEY, StoredRestore.encode(stored).finish());
   }
 

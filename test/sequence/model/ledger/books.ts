@@ -1,5 +1,6 @@
 /** The ledger's data: every number is an object in a map. */
 import type { Command, CommandResult, Reserve, ScopeValues } from "../../../../src/sequence/command.js";
+import type { NoteRestore } from "../../../../src/sequence/commands/restore.js";
 import type { DefinitionSettings } from "../../../../src/sequence/definition/definition.js";
 import { ALL_DAYS, DAY_MS, type Days, dateAt, includes, type PeriodRule, pad, periodName } from "./calendar.js";
 import { localName, tenantPart } from "./formats.js";
@@ -107,6 +108,8 @@ export interface Series {
   precedesForce: boolean;
   /** The level at which a restore skipped a safety distance; 0 if none did. */
   restoredAt: number;
+  /** The entry in which it last skipped a whole safety distance; 0 if it never did. */
+  restoredIndex: number;
   /** Numbers from this counter on were drawn after the last restore, so no older list can have them. */
   firstAfterRestore: number;
   /** It was imported into below level 7, which didn't record every hole. */
@@ -227,6 +230,10 @@ export interface Call<Request extends Command = Command> {
   readonly rest?: { readonly allowsOverlap: boolean };
 }
 
+export function entryIndex({ id }: Pick<Call, "id">): number {
+  return Number.parseInt(id, 10);
+}
+
 export class Books {
   /** Includes deleted sequences, until their prefix is used again. */
   readonly sequences = new Map<string, Sequence>();
@@ -242,10 +249,13 @@ export class Books {
   lanelessKeysEnd = 0;
   readonly tickets: Ticket[] = [];
   readonly calls: Call[] = [];
-  /** The texts that were issued after a backup, and so were lost when it was restored, each after its tenant. */
+  /**
+   * The texts that were issued after a backup, and so were lost when it was restored. Each follows its tenant if the safety
+   * distance covers it, or its prefix and a space if only the archive does.
+   */
   readonly lostTexts = new Set<string>();
-  /** How many numbers a counter skips at its first draw after a restore, unless the restore has advanced it. */
-  safetyDistance = 0;
+  /** What each restore has left for the counters that it didn't advance. */
+  skips: NoteRestore["skip"][] = [];
   /** The callers that have an API key. */
   readonly keyHolders = new Set<string>();
   cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "" };
@@ -427,6 +437,7 @@ export function startSeries(sequence: Sequence, { period, scopeKey }: Pick<Serie
     isForgotten: false,
     precedesForce: false,
     restoredAt: 0,
+    restoredIndex: 0,
     firstAfterRestore: Number.POSITIVE_INFINITY,
     hasOldImports: false,
     unlisted: [],

@@ -3,6 +3,7 @@ import type { ClosePeriod, Command, Reset } from "../../../../src/sequence/comma
 import {
   Books,
   type Call,
+  entryIndex,
   expectSame,
   type Form,
   gapDate,
@@ -21,7 +22,7 @@ import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
 import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
 import { judgeImport } from "./imports.js";
-import { countersBetween, findTarget, firstAbove, passOver, type Target, useSeries } from "./numbers.js";
+import { countersBetween, findTarget, firstAbove, noteRestored, passOver, type Target, useSeries } from "./numbers.js";
 import { judgeCorrection, judgeSettlement } from "./settlements.js";
 
 type CallOf<Kind extends Command["kind"]> = Call<Extract<Command, { readonly kind: Kind }>>;
@@ -49,15 +50,16 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   noteMember: alwaysSucceeds,
   noteBackup: (books, call) =>
     books.wasAccepted(call, {
-      "VALIDATION_ERROR: it has later entries": call.command.index >= Number.parseInt(call.id, 10),
+      "VALIDATION_ERROR: it has later entries": call.command.index >= entryIndex(call),
     }),
   noteRestore: (books, call) => {
-    if (books.wasAccepted(call, {})) books.safetyDistance += call.command.distance;
+    const { skip } = call.command;
+    if (books.wasAccepted(call, {}) && skip.distance + skip.lost.length > 0) books.skips.push(skip);
   },
   endSkipping: (books, call) => {
     books.wasAccepted(call, {});
-    expectSame(call, "was skipping", "wasSkipping" in call.result && call.result.wasSkipping, books.safetyDistance > 0);
-    books.safetyDistance = 0;
+    expectSame(call, "was skipping", "wasSkipping" in call.result && call.result.wasSkipping, books.skips.length > 0);
+    books.skips = [];
     books.lostTexts.clear();
   },
 };
@@ -71,14 +73,15 @@ export function judge(books: Books, call: Call): void {
 }
 
 /** The books of a backup, which has the first calls. The numbers of the later calls must never be issued again. */
-export function restoreBooks(books: Books, callCount: number): Books {
+export function restoreBooks(books: Books, callCount: number, isArchived: boolean): Books {
   const restored = new Books();
   for (const call of books.calls.slice(0, callCount)) judge(restored, call);
   const lostIds = new Set(books.calls.slice(callCount).map(({ id }) => id));
   for (const text of books.lostTexts) restored.lostTexts.add(text);
   for (const holding of [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix))) {
-    if (lostIds.has(holding.drawId) && books.stateOf(holding) !== "released")
-      restored.lostTexts.add(tenantPart(holding.series.sequence.prefix) + holding.text);
+    if (!lostIds.has(holding.drawId) || books.stateOf(holding) === "released") continue;
+    const { prefix } = holding.series.sequence;
+    restored.lostTexts.add((isArchived ? `${prefix} ` : tenantPart(prefix)) + holding.text);
   }
   const { verdicts, time, steadyTime, level } = books;
   return Object.assign(restored, { verdicts, time, steadyTime, level });
@@ -118,7 +121,8 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   const isNewSeries =
     startsOver && !mayBeIssued && call.level >= NEW_SERIES_LEVEL && newValue >= floor && isFormUnused(known);
   const repeats = startsOver && !isNewSeries;
-  const oldValue = known?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step;
+  const first = firstAbove(guard, settings.start, settings.step);
+  const oldValue = known?.current ?? (first > settings.maximum ? settings.start : first) - settings.step;
   const skipped = startsOver ? [] : skippedUpTo(target, newValue);
   const undone = startsOver || known === undefined ? [] : countersBetween(newValue + 1, oldValue);
   const undoneDates = undone.map((counter) => gapDate(known as Series, counter));
@@ -158,9 +162,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
   // After force, the next number follows the new value, without a safety distance.
-  if (repeats && books.safetyDistance > 0) {
-    Object.assign(series, { restoredAt: call.level, firstAfterRestore: newValue + 1 });
-  }
+  if (repeats && books.skips.length > 0) noteRestored(series, call, newValue + 1);
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   const oldCounter = series.current ?? 0;
   series.current = newValue;
@@ -168,6 +170,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   if (call.level >= 9) series.firstAfterRestore = Math.min(oldCounter, newValue) + 1;
   series.guard = newValue;
   series.restoredAt = call.level;
+  if (call.level >= 9 && newValue + settings.step <= settings.maximum) series.restoredIndex = entryIndex(call);
   noteReach(series, call.level, newValue, days.last);
   for (const holding of series.slots.values()) holding.isReusable = false;
 }
@@ -256,6 +259,9 @@ function judgeDelete(books: Books, call: CallOf<"delete">): void {
   insist(result.kind === "deleted", "a deletion has another kind of result");
   expectSame(call, "version and count", [result.version, result.issued], [sequence.version, sequence.holdings.length]);
   sequence.isDeleted = true;
+  // A forced deletion accepts that the sequence's numbers repeat.
+  const lost = [...books.lostTexts].filter((text) => command.force && text.startsWith(`${command.prefix} `));
+  for (const text of lost) books.lostTexts.delete(text);
   sequence.stillReplays = call.level >= 7;
 }
 

@@ -132,7 +132,8 @@ export class Key {
     // A replay doesn't store a key that the cluster still knows, so it may expire with its earlier use.
     const mayBeSkipped = isOptional && (lacksRoom === "maybe" || this.isUncertain);
     const isUncertain = (books.level < MANUAL_LEVEL && !this.isLane) || mayBeSkipped;
-    const expiresAt = books.steadyTime + books.cluster.retentionMs;
+    // A lane outlives the keys from before lanes.
+    const expiresAt = Math.max(books.steadyTime + books.cluster.retentionMs, this.isLane ? books.lanelessKeysEnd : 0);
     const use = { request: this.#request, expiresAt, isUncertain, ...outcome };
     books.keys.set(this.#name, [...(books.keys.get(this.#name) ?? []), use]);
     books.countedKeys.add(use);

@@ -3,6 +3,7 @@ import type { Draw, ScopeValues } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,
+  entryIndex,
   expectSame,
   findSeries,
   gapDate,
@@ -155,7 +156,9 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
     changedBy.level < 6
       ? [...sequence.closedDays.keys()].some((day) => includes(days, day))
       : sequence.closedDays.has(date);
-  const reused = [...(gapPolicy === "reuse" && !wanted.contiguous ? (series?.slots.values() ?? []) : [])]
+  const distance = pendingDistance(books, target);
+  const mayReuse = gapPolicy === "reuse" && !wanted.contiguous && distance === undefined;
+  const reused = [...(mayReuse ? (series?.slots.values() ?? []) : [])]
     .filter(
       (candidate) =>
         books.stateOf(candidate) === "released" &&
@@ -165,7 +168,7 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
     )
     .map(({ counter }) => counter)
     .sort((a, b) => a - b);
-  const first = nextCounter(target) + pendingDistance(books, target) * step;
+  const first = nextCounter(target) + (distance ?? 0) * step;
   return [...reused, ...countersFrom(first, wanted.count, step)].slice(0, wanted.count);
 }
 
@@ -175,8 +178,19 @@ export function nextCounter({ sequence, series, guard }: Target): number {
   return firstAbove(guard, series?.current === undefined ? start : series.current + step, step);
 }
 
-function pendingDistance(books: Books, { series }: Target): number {
-  return (series?.restoredAt ?? 0) >= MANUAL_LEVEL ? 0 : books.safetyDistance;
+/** How many counters the series skips before its next draw; undefined if no restore concerns it. */
+function pendingDistance(books: Books, target: Target): number | undefined {
+  const { prefix, settings } = target.sequence;
+  const skips = books.skips.filter(({ since }) => since > (target.series?.restoredIndex ?? 0));
+  const distance = skips.reduce((sum, skip) => sum + skip.distance, 0);
+  const lost = skips.flatMap((skip) => skip.lost.flatMap((item) => (item.prefix === prefix ? item.counter : [])));
+  if (distance + lost.length === 0) return undefined;
+  return countersBetween(nextCounter(target), Math.max(-1, ...lost), settings.step).length + distance;
+}
+
+/** Records that the series has nothing more to skip, and that counters from `first` on are newer than the restore. */
+export function noteRestored(series: Series, call: Call, first: number): void {
+  Object.assign(series, { restoredAt: call.level, restoredIndex: entryIndex(call), firstAfterRestore: first });
 }
 
 /** Counts on from `first` until it is above `guard`. */
@@ -207,15 +221,16 @@ export function issueNext(
     if (call.level >= MANUAL_LEVEL) books.verdicts.open.push("an older level may have lost released numbers");
     expectSame(call, "new counters", fresh, nextCounters(books, target, { count: fresh.length, contiguous: true }));
   } else expectSame(call, "counters", counters, nextCounters(books, target, wanted));
-  const distance = fresh.length > 0 ? pendingDistance(books, target) : 0;
-  const skipped = countersFrom(nextCounter(target), distance, target.sequence.settings.step);
+  const distance = pendingDistance(books, target);
+  const next = nextCounter(target);
+  const skipped = countersFrom(next, distance ?? 0, target.sequence.settings.step);
+  if (distance !== undefined) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
   const { series, holdings } = enterNumbers(books, call, target, initial);
   for (const counter of skipped) series.skipped.add(counter);
-  if (skipped[0] !== undefined) {
-    passOver(series, call, skipped[0], skipped.at(-1) ?? 0, target.date);
-    Object.assign(series, { restoredAt: call.level, firstAfterRestore: skipped[0] });
-  }
-  const lost = holdings.find(({ text }) => books.lostTexts.has(tenantPart(wanted.prefix) + text));
+  passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
+  if (distance !== undefined) noteRestored(series, call, next);
+  const owners = [tenantPart(wanted.prefix), `${wanted.prefix} `];
+  const lost = holdings.find(({ text }) => owners.some((owner) => books.lostTexts.has(owner + text)));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   const { memory } = series;
   if (target.sequence.settings.chronological && call.level >= NEW_SERIES_LEVEL) {

@@ -1,4 +1,5 @@
 /** How the judges of queries read Folio. */
+import type { Finding } from "../../../../src/admin/import/reconcile.js";
 import type { ExportAnswer, Query, QueryAnswer } from "../../../../src/sequence/query.js";
 import type { Gap, GapPosition, GapsQuery } from "../../../../src/sequence/slot-query.js";
 import { type Books, type Call, insist } from "./books.js";
@@ -18,6 +19,8 @@ export interface Folio {
   summary(prefix: string): Promise<readonly SummaryLine[]>;
   /** The faults and missing numbers that `folio verify` finds in an export, or in its end. */
   verify(lines: readonly string[], isPart: boolean): readonly unknown[];
+  /** What `folio reconcile` finds in a list of these full numbers. */
+  reconcile(prefix: string, fullNumbers: readonly string[]): Promise<readonly Finding[]>;
   /** The numbers in a result, formatted as the API formats them. */
   numbersIn(result: Call["result"]): Call["numbers"];
 }

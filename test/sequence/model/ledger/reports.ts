@@ -117,11 +117,15 @@ export async function judgeValidation(books: Books, folio: Folio, sequence: Sequ
         state === "skipped" ? skipped : slotsOf(series).filter((candidate) => books.stateOf(candidate) === state);
       same(`${state} numbers of ${name}`, count, expected.length);
     }
-    // Repeats between epochs are reported for the newest.
+    // Repeats of a counter between epochs are reported for the newest (docs/audit.md).
     const isOwn = ({ series: { period, scopeKey } }: Holding) => findSeries(sequence, period, scopeKey) === series;
     const lives = books.holdings(prefix).filter(isOwn);
-    const twice = lives.filter(({ text }, index) =>
-      lives.slice(0, index).some((earlier) => earlier.text === text && books.stateOf(earlier) !== "released"),
+    const twice = lives.filter(({ text, counter }, index) =>
+      lives
+        .slice(0, index)
+        .some(
+          (earlier) => earlier.text === text && earlier.counter === counter && books.stateOf(earlier) !== "released",
+        ),
     );
     same(
       `repeated numbers of ${name}`,

@@ -95,6 +95,7 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
     // A number that was dated ahead and is then released or voided no longer blocks a chronological series.
     const isAhead = holding.date > books.today(holding.series.sequence);
     if (to !== "confirmed" && holding.state !== "released" && isAhead) forgetDate(holding.series, holding.date);
+    if (to !== "confirmed" && isAhead) limitLastDate(books, holding);
     holding.state = to;
     holding.changedBy = call;
     holding.isReusable = isReusable(holding);
@@ -226,13 +227,19 @@ export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
     rememberDate(series, date);
     forgetDate(series, holding.date);
   } else {
-    // Without the other numbers' dates, today is the best bound once the last one is corrected.
-    const isLast = series === findSeries(sequence, series.period, series.scopeKey) && holding.counter === series.runEnd;
-    const today = books.today(sequence);
-    if (isLast && call.level >= NEW_SERIES_LEVEL && memory.lastDate > today) memory.lastDate = today;
+    limitLastDate(books, holding);
     if (date > memory.lastDate) memory.lastDate = date;
   }
   holding.date = date;
+}
+
+/** Without the other numbers' dates, today is the best bound once the last one is corrected or given up. */
+function limitLastDate(books: Books, { series, counter }: Holding): void {
+  const { sequence, memory } = series;
+  const isLast = series === findSeries(sequence, series.period, series.scopeKey) && counter === series.runEnd;
+  if (!isLast || books.level < NEW_SERIES_LEVEL || memory.recentDates !== undefined) return;
+  const today = books.today(sequence);
+  if (memory.lastDate > today) memory.lastDate = today;
 }
 
 function isFarBack(books: Books, { series, counter, date: oldDate }: Holding, date: string): boolean {

@@ -728,7 +728,11 @@ export interface StoredSeries {
   /** Level 9: the last epoch that a new series began with `force`. */
   forcedEpoch: number;
   /** Level 9: counters from this one on were skipped by the latest restore, or drawn after it. */
-  firstAfterRestore?: number | undefined;
+  firstAfterRestore?:
+    | number
+    | undefined;
+  /** Level 9: the entry in which it last skipped the whole safety distance. */
+  restoredIndex: number;
 }
 
 /** Runs that imports added between the runs of a series, ascending. */
@@ -963,15 +967,22 @@ export interface StoredFormat {
 export interface NoteRestore {
   /** The ids of the clusters that this one continues. Field 1 is reserved for a prefix in all commands. */
   predecessors: string[];
-  distance: number;
-  extras: ExtraDistance[];
   reason: string;
+  skip: RestoreSkip | undefined;
 }
 
-/** Slots that a sequence skips on top of the distance, because the lost data is known to have used them. */
-export interface ExtraDistance {
+/** What one restore leaves for series to skip at their next draw. */
+export interface RestoreSkip {
+  /** The restore's first entry. Series that it advanced have nothing left to skip. */
+  since: number;
+  distance: number;
+  lost: LostCounter[];
+}
+
+/** The highest counter that a sequence is known to have used in the lost data. */
+export interface LostCounter {
   prefix: string;
-  slots: number;
+  counter: number;
 }
 
 export interface RestoreNoted {
@@ -990,8 +1001,7 @@ export interface StoredRestore {
   /** Milliseconds since the epoch. */
   time: number;
   predecessors: string[];
-  distance: number;
-  extras: ExtraDistance[];
+  skips: RestoreSkip[];
 }
 
 function createBaseCommand(): Command {
@@ -7170,6 +7180,7 @@ function createBaseStoredSeries(): StoredSeries {
     recentDays: [],
     forcedEpoch: 0,
     firstAfterRestore: undefined,
+    restoredIndex: 0,
   };
 }
 
@@ -7243,6 +7254,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.firstAfterRestore !== undefined) {
       writer.uint32(960).uint64(message.firstAfterRestore);
+    }
+    if (message.restoredIndex !== 0) {
+      writer.uint32(968).uint64(message.restoredIndex);
     }
     return writer;
   },
@@ -7442,6 +7456,14 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.firstAfterRestore = longToNumber(reader.uint64());
+            continue;
+          }
+          case 121: {
+            if (tag !== 968) {
+              break;
+            }
+
+            message.restoredIndex = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -9483,7 +9505,7 @@ export const StoredFormat: MessageFns<StoredFormat> = {
 };
 
 function createBaseNoteRestore(): NoteRestore {
-  return { predecessors: [], distance: 0, extras: [], reason: "" };
+  return { predecessors: [], reason: "", skip: undefined };
 }
 
 export const NoteRestore: MessageFns<NoteRestore> = {
@@ -9491,14 +9513,11 @@ export const NoteRestore: MessageFns<NoteRestore> = {
     for (const v of message.predecessors) {
       writer.uint32(18).string(v!);
     }
-    if (message.distance !== 0) {
-      writer.uint32(24).uint64(message.distance);
-    }
-    for (const v of message.extras) {
-      ExtraDistance.encode(v!, writer.uint32(34).fork()).join();
-    }
     if (message.reason !== "") {
       writer.uint32(42).string(message.reason);
+    }
+    if (message.skip !== undefined) {
+      RestoreSkip.encode(message.skip, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -9524,28 +9543,20 @@ export const NoteRestore: MessageFns<NoteRestore> = {
             message.predecessors.push(reader.string());
             continue;
           }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.distance = longToNumber(reader.uint64());
-            continue;
-          }
-          case 4: {
-            if (tag !== 34) {
-              break;
-            }
-
-            message.extras.push(ExtraDistance.decode(reader, reader.uint32()));
-            continue;
-          }
           case 5: {
             if (tag !== 42) {
               break;
             }
 
             message.reason = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.skip = RestoreSkip.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -9561,22 +9572,25 @@ export const NoteRestore: MessageFns<NoteRestore> = {
   },
 };
 
-function createBaseExtraDistance(): ExtraDistance {
-  return { prefix: "", slots: 0 };
+function createBaseRestoreSkip(): RestoreSkip {
+  return { since: 0, distance: 0, lost: [] };
 }
 
-export const ExtraDistance: MessageFns<ExtraDistance> = {
-  encode(message: ExtraDistance, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.prefix !== "") {
-      writer.uint32(10).string(message.prefix);
+export const RestoreSkip: MessageFns<RestoreSkip> = {
+  encode(message: RestoreSkip, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.since !== 0) {
+      writer.uint32(8).uint64(message.since);
     }
-    if (message.slots !== 0) {
-      writer.uint32(16).uint64(message.slots);
+    if (message.distance !== 0) {
+      writer.uint32(16).uint64(message.distance);
+    }
+    for (const v of message.lost) {
+      LostCounter.encode(v!, writer.uint32(26).fork()).join();
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): ExtraDistance {
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreSkip {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -9585,7 +9599,72 @@ export const ExtraDistance: MessageFns<ExtraDistance> = {
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseExtraDistance();
+      const message = createBaseRestoreSkip();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.since = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.distance = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.lost.push(LostCounter.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLostCounter(): LostCounter {
+  return { prefix: "", counter: 0 };
+}
+
+export const LostCounter: MessageFns<LostCounter> = {
+  encode(message: LostCounter, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.counter !== 0) {
+      writer.uint32(16).uint64(message.counter);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LostCounter {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLostCounter();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -9602,7 +9681,7 @@ export const ExtraDistance: MessageFns<ExtraDistance> = {
               break;
             }
 
-            message.slots = longToNumber(reader.uint64());
+            message.counter = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -9746,7 +9825,7 @@ export const SkippingEnded: MessageFns<SkippingEnded> = {
 };
 
 function createBaseStoredRestore(): StoredRestore {
-  return { time: 0, predecessors: [], distance: 0, extras: [] };
+  return { time: 0, predecessors: [], skips: [] };
 }
 
 export const StoredRestore: MessageFns<StoredRestore> = {
@@ -9757,11 +9836,8 @@ export const StoredRestore: MessageFns<StoredRestore> = {
     for (const v of message.predecessors) {
       writer.uint32(18).string(v!);
     }
-    if (message.distance !== 0) {
-      writer.uint32(24).uint64(message.distance);
-    }
-    for (const v of message.extras) {
-      ExtraDistance.encode(v!, writer.uint32(34).fork()).join();
+    for (const v of message.skips) {
+      RestoreSkip.encode(v!, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -9795,20 +9871,12 @@ export const StoredRestore: MessageFns<StoredRestore> = {
             message.predecessors.push(reader.string());
             continue;
           }
-          case 3: {
-            if (tag !== 24) {
+          case 5: {
+            if (tag !== 42) {
               break;
             }
 
-            message.distance = longToNumber(reader.uint64());
-            continue;
-          }
-          case 4: {
-            if (tag !== 34) {
-              break;
-            }
-
-            message.extras.push(ExtraDistance.decode(reader, reader.uint32()));
+            message.skips.push(RestoreSkip.decode(reader, reader.uint32()));
             continue;
           }
         }
