@@ -26,8 +26,12 @@ export async function readFormats(client: Reader, prefix: string): Promise<Seque
   const current = parseDefinition(prefix, config);
   const readEarlier = tenantOf(prefix) === "" ? earlierDefinitions : earlierVersions;
   const earlier = current.version > 1 ? (await readEarlier(client, prefix, current.version)).reverse() : [];
-  const seen = new Set([formatKey(current)]);
-  const distinct = earlier.filter((definition) => !seen.has(formatKey(definition)) && seen.add(formatKey(definition)));
+  // A deleted sequence may have used the same format beyond today's maximum.
+  const maxima = new Map([[formatKey(current), current.maximum]]);
+  const distinct = earlier.filter((definition) => {
+    const key = formatKey(definition);
+    return definition.maximum > (maxima.get(key) ?? -1) && maxima.set(key, definition.maximum);
+  });
   const mayHaveReused = [current, ...earlier].some(({ gapPolicy }) => gapPolicy === "reuse");
   return { formats: [current, ...distinct], timeZone: config.time_zone, mayHaveReused };
 }

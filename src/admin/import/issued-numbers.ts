@@ -79,7 +79,7 @@ async function* listEnded(client: Reader, prefix: string): AsyncGenerator<Ended>
 async function* replayEnded(client: Reader, prefix: string): AsyncGenerator<Ended> {
   const unused = new Map<string, Unused>();
   for await (const record of auditRecords(client, prefix, {})) {
-    if (record.kind === "drawn") replayRecord(unused, { ...record, ranges: record.reused ?? [] });
+    if (record.kind === "drawn") replayRecord(unused, withReusedOnly(record));
     else if (record.kind === "confirmed" || record.kind in UNUSED_STATES) replayRecord(unused, record);
   }
   yield* [...unused.values()].sort((a, b) => a.first - b.first);
@@ -114,9 +114,16 @@ function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
 async function addReuses(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {
   for (const kind of ["drawn", "reserved"]) {
     for await (const record of auditRecords(client, prefix, { kind, to: asOf })) {
-      if (record.reused) reconciliation.reuse(parseIssue({ ...record, ranges: record.reused }), record.step ?? 1);
+      if (record.reused) reconciliation.reuse(parseIssue(withReusedOnly(record)), record.step ?? 1);
     }
   }
+}
+
+/** Reused numbers come first. The ranges in `reused` only show where they end, because they may have an earlier step. */
+function withReusedOnly(record: AuditEntry): AuditEntry {
+  const end = record.reused?.at(-1)?.last_counter ?? -1;
+  const ranges = (record.ranges ?? []).filter((range) => range.first_counter <= end);
+  return { ...record, ranges: ranges.map((range) => ({ ...range, last_counter: Math.min(end, range.last_counter) })) };
 }
 
 async function addCorrections(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {

@@ -98,6 +98,26 @@ t.test(
   },
 );
 
+t.test("reconcile knows which counters were reused after a change of step", async (t) => {
+  const desk = await listDesk(t);
+  const { world } = desk;
+  world.configured("INV", { template: "OLD-{SEQ}", gapPolicy: "reuse" });
+  world.apply(reserve("INV", 1000, { count: 3 }));
+  world.time += 2000;
+  world.configured("INV", { template: "NEW-{SEQ}", step: 2 });
+  world.apply(batch("INV", 4, { contiguous: false }));
+  t.same(await findings(desk, "Invoice\nNEW-1\nNEW-2\nNEW-3\nNEW-5"), []);
+});
+
+t.test("reconcile accepts a deleted sequence's numbers above the new one's maximum", async (t) => {
+  const desk = await listDesk(t);
+  const { world } = desk;
+  world.apply(batch("INV", 3));
+  world.apply({ kind: "delete", prefix: "INV", provenance: NOBODY, force: true, reason: "a test" });
+  world.configured("INV", { maximum: 1 });
+  t.same(await findings(desk, "Invoice\nINV000002\nINV000003"), ["absent INV000001"]);
+});
+
 t.test(
   "a Folio export reconciles cleanly even if the sequence's step and format changed between records",
   async (t) => {
