@@ -15,6 +15,8 @@ export interface ReportLookups {
   skipped(series: SeriesName, range: SlotRange): Promise<readonly (SlotRange & { readonly day: number })[]>;
   /** Lists the counters that resets and imports moved over, ascending, including those between two steps. */
   passed(series: SeriesName): readonly SlotRange[];
+  /** Anything shorter is only the room between two steps, in every series. */
+  readonly shortestJump: number;
 }
 
 interface Run extends SlotRange {
@@ -129,7 +131,7 @@ export class ReportWriter {
     for (const [index, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
       const before = index === 0 ? undefined : runs[start + index - 1];
       const hole = before && within({ ...run, first: before.last + run.step }, { first: 0, last: run.first - 1 });
-      const shortestJump = steps[start + index] ?? 1;
+      const shortestJump = Math.max(steps[start + index] ?? 1, this.#lookups.shortestJump);
       for (const range of without(hole, own)) await this.#listUndrawn(series, range, run, shortestJump);
       for (const range of without(within(run, { first: bounds.first + 1, last: bounds.last }), own)) {
         if (this.#hasRoom(this.#otherPeriods)) this.#otherPeriods.push(await this.otherPeriod(series, range));

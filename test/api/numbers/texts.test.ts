@@ -499,6 +499,18 @@ t.test("a reset that goes back over a gap claims no new gap, and gives its reaso
   t.match((await restart({ new_value: 23 })).body, { message: /numbers after 20 up to 23 are recorded as skipped$/ });
 });
 
+t.test("a report doesn't blame other settings for the room that a reset's larger step left", async (t) => {
+  const { get, next, define, restart, importing } = await start(t);
+  await define("N{SEQ}");
+  await restart({ new_value: 3 });
+  await importing([{ full_number: "N1", document_date: "2026-12-01" }]);
+  await define("N{SEQ}", { step: 10 });
+  await restart({ new_value: 33 });
+  await define("N{SEQ}", { step: 2 });
+  t.equal(await next({ document_date: "2026-12-02" }), "N35");
+  t.same((await get("/periods/INV/report?period=2026-12")).body["jumps"], []);
+});
+
 t.test("gaps leaves out the numbers that a reset at level 8 went back over, even within one log entry", async (t) => {
   const { world, get, define, importing } = await start(t);
   world.level = 8;

@@ -60,12 +60,14 @@ export class PeriodQueries {
   }
 
   /** The first version of the definition, and each one that changed its calendar. */
-  #calendarChanges({ prefix, version }: Definition): readonly Definition[] {
-    const versions = Array.from({ length: version }, (_, index) =>
-      this.#machine.tables.definitionVersion(prefix, index + 1),
-    );
+  #calendarChanges(definition: Definition): readonly Definition[] {
+    const versions = this.#versions(definition);
     const texts = versions.map((version) => JSON.stringify(toCalendar(version, "")));
     return versions.filter((_, index) => texts[index] !== texts[index - 1]);
+  }
+
+  #versions({ prefix, version }: Definition): readonly Definition[] {
+    return Array.from({ length: version }, (_, index) => this.#machine.tables.definitionVersion(prefix, index + 1));
   }
 
   report(sequence: Sequence, query: PeriodReportQuery, pause: Pause): Promise<PeriodReportAnswer> {
@@ -86,7 +88,7 @@ export class PeriodQueries {
     // Draws after the close are listed one by one.
     const mayMergeDraws = () => records.closed === undefined;
     await this.#index.read(prefix, { months, lastRecord: query.record, mayMergeDraws }, visit, pause);
-    const lists = await new ReportWriter(records, this.#lookups(prefix, dates, pause), time).write();
+    const lists = await new ReportWriter(records, this.#lookups(sequence, dates, pause), time).write();
     // Records from before the audit chain can only be proved all together.
     const since = first?.["record"] === 0 ? 0 : first === undefined ? time : Date.parse(String(first["time"]));
     return {
@@ -110,7 +112,11 @@ export class PeriodQueries {
     }
   }
 
-  #lookups(prefix: string, dates: RecordDays, pause: Pause): ReportLookups {
+  #lookups({ definition, ledger }: Sequence, dates: RecordDays, pause: Pause): ReportLookups {
+    const { prefix } = definition;
+    // Without a floor, no change of settings has moved a counter, but any earlier step may have left room.
+    const hadFloor = ledger.floor.generation > ledger.firstGeneration;
+    const steps = hadFloor ? [] : this.#versions(definition).map(({ step }) => step);
     const history = new SlotHistory(this.#state, this.#machine, pause);
     const {
       tables,
@@ -141,6 +147,7 @@ export class PeriodQueries {
         };
       },
       runs: runsOf,
+      shortestJump: steps.reduce((a, b) => Math.max(a, b), 1),
       passed: ({ period, scope_key: scopeKey, epoch }) =>
         tables.dates.skipped(newSeries(prefix, period, scopeKey, epoch)),
       skipped: async ({ period, scope_key: scopeKey, epoch }, range) => {
