@@ -6,7 +6,7 @@ import { storesIn } from "../../node/data-dir/identity.js";
 import { BEFORE_RESTORE, findReplacedData } from "../../node/data-dir/known-files.js";
 import { onMirror } from "../../node/data-dir/mirror.js";
 import { openToRecover, runOn } from "../../node/data-dir/stores.js";
-import { type Reach, readReaches } from "../../node/recovery/issued.js";
+import { type ReplacedData, readReaches, readSkipping } from "../../node/recovery/issued.js";
 import { OfflineNode } from "../../node/recovery/offline-node.js";
 import { endOf } from "../../node/recovery/stores.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
@@ -22,16 +22,17 @@ const STAGING = "restore-in-progress";
 /**
  * Reads the position of each series from a stopped node's folder. If an earlier restore has emptied the folder, it reads
  * the data that was moved aside. Data that can't be read is reported and left out: damage is a reason to restore.
+ * @param after the time of the newest entry that is restored
  */
-export async function readReplaced(dataDir: string): Promise<readonly Reach[]> {
-  await requireUnused(dataDir);
-  const reaches = await readNode(dataDir);
-  const earlier = reaches.length === 0 ? findReplacedData(dataDir) : undefined;
-  return earlier === undefined ? reaches : readNode(earlier);
+export async function readReplaced(folder: string, after: number): Promise<ReplacedData> {
+  await requireUnused(folder);
+  const found = await readNode(folder, after);
+  const earlier = found.reaches.length === 0 ? findReplacedData(folder) : undefined;
+  return { folder, ...(earlier === undefined ? found : await readNode(earlier, after)) };
 }
 
-async function readNode(dataDir: string): Promise<readonly Reach[]> {
-  if ((await storesIn(dataDir)).length === 0) return [];
+async function readNode(dataDir: string, after: number): Promise<Omit<ReplacedData, "folder">> {
+  if ((await storesIn(dataDir)).length === 0) return { reaches: [] };
   try {
     return await onMirror(dataDir, async (mirror) => {
       const nodeId = await findOwner(mirror, await readdir(mirror));
@@ -41,13 +42,14 @@ async function readNode(dataDir: string): Promise<readonly Reach[]> {
         const node = new OfflineNode(stores, { nodeId, nonce: "", end: endOf(stores.log.recovery) });
         await node.applyLog();
         await node.checkpoint();
-        return readReaches(stores.state);
+        const reaches = await readReaches(stores.state, { after, last: node.end.index });
+        return { reaches, skipping: await readSkipping(stores.state) };
       });
     });
   } catch (error) {
     if (!(error instanceof StorageFailure || error instanceof InvariantViolation)) throw error;
     notice(`${dataDir} can't be read, so the safety distance isn't checked against it: ${error.message}`);
-    return [];
+    return { reaches: [] };
   }
 }
 

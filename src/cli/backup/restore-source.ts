@@ -20,9 +20,9 @@ import { nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, isUrl, parseArchive } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { fillStores } from "../../node/data-dir/fill-stores.js";
-import { type LaterHistory, mergeReaches, readReaches, recentRate } from "../../node/recovery/issued.js";
+import { type LaterHistory, mergeReaches, readReaches, readSkipping, recentRate } from "../../node/recovery/issued.js";
 import { DigestMismatch, loadState, type RestoreSource } from "../../node/recovery/restore.js";
-import { mountMachines } from "../../node/state-machines.js";
+import { appliedTimeIn } from "../../raft/state-machine/header.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { explainFileError } from "../base/file-errors.js";
@@ -39,6 +39,8 @@ export interface Source {
   load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
   /** What an archive holds; undefined for a file. */
   readonly archive: ReturnType<typeof describeArchive> | undefined;
+  /** Entries up to this time are restored, in ms since the epoch. */
+  time(): Promise<number>;
   /** What an archive knows after the point that is restored; undefined if nothing. For a file, that is BACKUP_TO. */
   later(): Promise<(LaterHistory & { readonly isComplete: boolean }) | undefined>;
   close(): void;
@@ -102,17 +104,19 @@ export async function openSource(text: string, options: SourceOptions): Promise<
 }
 
 function fileSource(file: string): Source {
-  let header: SnapshotHeader | undefined;
+  let verified: ReturnType<typeof verifyFile> | undefined;
+  const verify = () => {
+    verified ??= verifyFile(file);
+    return verified;
+  };
   return {
     archive: undefined,
-    verify: async () => {
-      header = await verifyFile(file);
-      return describeBackup(file, header);
-    },
+    verify: async () => describeBackup(file, (await verify()).header),
+    time: async () => (await verify()).time,
     load: (run) => run({ parts: readSnapshotFile(readWithProgress(file, "writing the new node's data")) }, file),
     later: async () => {
-      const { clusterId, time } = header ?? (await verifyFile(file));
-      return readFromBackupTo([clusterId], time);
+      const { header, time } = await verify();
+      return readFromBackupTo([header.clusterId], time);
     },
     close: () => undefined,
   };
@@ -142,18 +146,24 @@ export async function readFromBackupTo(clusterIds: readonly string[], after: num
   }
 }
 
-/** Reads the whole file. @throws CommandFailure if it is missing or damaged */
-async function verifyFile(file: string): Promise<SnapshotHeader> {
+/**
+ * Reads the whole file.
+ * @returns its header, and the time of its newest entry. A node that was cut off takes its backup long after that.
+ * @throws CommandFailure if it is missing or damaged
+ */
+async function verifyFile(file: string): Promise<{ readonly header: SnapshotHeader; readonly time: number }> {
   let header: SnapshotHeader | undefined;
+  let time = 0;
   try {
     for await (const part of readSnapshotFile(readWithProgress(file, "checking the backup"))) {
       if (part.kind === "header") header = part.header;
+      if (part.kind === "rows") time = appliedTimeIn(part.rows) ?? time;
     }
   } catch (error) {
     throw explainFileError(file, error);
   }
   invariant(header !== undefined, "a snapshot must begin with its header");
-  return header;
+  return { header, time };
 }
 
 async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {
@@ -187,6 +197,7 @@ function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster
   return {
     archive,
     verify: async () => undefined,
+    time: async () => Math.min(until ?? Number.POSITIVE_INFINITY, restored.end.time),
     load: async (run) => {
       const loadUntil = (time: number | undefined) =>
         loadArchived(target, restored, { until: time, warn: notice }, (source, { key }) =>
@@ -289,7 +300,6 @@ async function readLater(
   return {
     ...last,
     reaches: mergeReaches(all.flatMap(({ reaches }) => reaches)),
-    firstUseDistance: Math.max(...all.map(({ firstUseDistance }) => firstUseDistance)),
     isComplete: all.every(({ isComplete }) => isComplete),
   };
 }
@@ -303,11 +313,10 @@ async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, af
         fillStores({ dataDir, nodeId: 1, notice }, async ({ state }) => {
           const { position, time } = await loadState(state, source);
           const reaches = await readReaches(state, { after, last: position.index });
-          const firstUseDistance = mountMachines(state).sequence.skipping?.distance ?? 0;
           return {
             clusters,
             reaches,
-            firstUseDistance,
+            skipping: await readSkipping(state),
             time,
             rate: recentRate(state, { index: position.index, time }),
           };
@@ -321,9 +330,7 @@ async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, af
     notice(
       `part of the archive is unreadable, so only the safety distance protects its numbers from reuse: ${error.message}`,
     );
-    const known = isBroken(error)
-      ? await replay(error.intactUntil)
-      : { clusters, reaches: [], firstUseDistance: 0, time: after, rate: 0 };
+    const known = isBroken(error) ? await replay(error.intactUntil) : { clusters, reaches: [], time: after, rate: 0 };
     return { ...known, isComplete: false };
   }
 }

@@ -8,7 +8,7 @@ import { retire } from "../../node/archive/layout.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
 import { findReplacedData } from "../../node/data-dir/known-files.js";
 import { isBeingRestored } from "../../node/data-dir/markers.js";
-import type { Reach } from "../../node/recovery/issued.js";
+import type { ReplacedData } from "../../node/recovery/issued.js";
 import { type RestoreReport, restore } from "../../node/recovery/restore.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
 import { requireEmpty, requireUnused } from "../base/data-dir.js";
@@ -187,8 +187,8 @@ async function comparedFolders(options: RestoreOptions): Promise<readonly string
 /** Reads what must not be repeated. @returns the restore itself */
 async function prepare(source: Source, compared: readonly string[], options: RestoreOptions, { isDryRun = false }) {
   const { safetyDistance = 0, keepKeys = false } = options;
-  const replaced: { folder: string; reaches: readonly Reach[] }[] = [];
-  for (const folder of compared) replaced.push({ folder, reaches: await readReplaced(folder) });
+  const replaced: ReplacedData[] = [];
+  for (const folder of compared) replaced.push(await readReplaced(folder, await source.time()));
   const later = await source.later();
   if (later?.isComplete === false && safetyDistance === "auto" && !isDryRun) {
     const why = "auto can't account for numbers that are missing from the archive";

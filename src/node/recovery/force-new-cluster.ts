@@ -10,7 +10,7 @@ import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { type Survey, survey } from "./inspect.js";
-import { beyond, type LaterHistory, type Reach, readReaches } from "./issued.js";
+import { beyond, type LaterHistory, type ReplacedData, readReaches } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
 import { continued, type PlanKeeper, type RecoveryPlan } from "./plan.js";
@@ -126,8 +126,7 @@ interface Beginning extends RecoveryPlan {
   readonly reason: string;
   /** The surviving data can't show which keys were revoked since. */
   readonly revokesKeys: boolean;
-  /** How far the data had come that a restore replaces. */
-  readonly replaced?: readonly Reach[];
+  readonly replaced?: readonly ReplacedData[];
 }
 
 /** Makes the node the only member, then skips the safety distance in every series. */
@@ -157,8 +156,11 @@ export async function continueAlone(
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
-    replaced: beyond(replaced, restored),
-    laterDistance: later?.firstUseDistance ?? 0,
+    replaced: beyond(
+      replaced.flatMap(({ reaches }) => reaches),
+      restored,
+    ),
+    inherited: [later, ...replaced].flatMap((other) => other?.skipping ?? []),
     predecessors,
     provenance,
     reason,

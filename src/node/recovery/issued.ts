@@ -2,10 +2,12 @@ import { type JournalEntry, readJournal } from "../../raft/state-machine/journal
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { NumberFormat } from "../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
+import { decodeCommand } from "../../sequence/machine/codec/commands.js";
 import { ALL_SERIES } from "../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../sequence/machine/codec/rows.js";
 import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import type { RestoreSkip } from "../../sequence/state/state.js";
 import type { SeriesName } from "./known-series.js";
 import { rowsOf } from "./stores.js";
 
@@ -33,11 +35,37 @@ interface FormatReach {
 export interface LaterHistory {
   readonly clusters: readonly string[];
   readonly reaches: readonly Reach[];
-  /** The distance that its new series skipped, if it was itself restored. */
-  readonly firstUseDistance: number;
+  readonly skipping?: Skipping | undefined;
   /** The time of its newest entry, in ms since the epoch. */
   readonly time: number;
   readonly rate: number;
+}
+
+/** The data of a stopped node, which a restore replaces. */
+export interface ReplacedData {
+  readonly folder: string;
+  readonly reaches: readonly Reach[];
+  readonly skipping?: Skipping | undefined;
+}
+
+/** What restores have left for a state's series to skip. The lost numbers behind that still mustn't be repeated. */
+export interface Skipping {
+  readonly skips: readonly RestoreSkip[];
+  /** The series that have nothing left to skip, by `seriesId`. */
+  readonly advanced: ReadonlySet<string>;
+}
+
+/** @param state checkpointed @returns undefined if it skips nothing */
+export async function readSkipping(state: StateStore): Promise<Skipping | undefined> {
+  const { skips = [] } = new SequenceMachine(state).tables.restore() ?? {};
+  const [newest] = skips;
+  if (newest === undefined) return undefined;
+  const advanced = new Set<string>();
+  for await (const rows of rowsOf(state, ALL_SERIES)) {
+    for (const series of rows.map(seriesOfRow))
+      if (series.restoredIndex >= newest.since) advanced.add(seriesId(series));
+  }
+  return { skips, advanced };
 }
 
 export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
@@ -54,12 +82,14 @@ export async function readReaches(
 ): Promise<readonly Reach[]> {
   const machine = new SequenceMachine(state);
   const reaches = new Map<string, Reach>();
-  const note = (name: SeriesName, counter: number, hasDrawn: boolean, format?: NumberFormat) => {
+  const note = (name: SeriesName, counter: number, isDraw: boolean, format?: NumberFormat) => {
     const { prefix, period, scopeKey } = name;
     const { start = 1, step = 1 } = machine.tables.sequence(prefix)?.definition ?? {};
-    const highest = Math.max(counter, reaches.get(seriesId(name))?.highest ?? counter);
+    const before = reaches.get(seriesId(name));
+    const highest = Math.max(counter, before?.highest ?? counter);
     const slots = Math.max(1, Math.ceil((highest - start) / step) + 1);
-    const formats = addFormat(reaches.get(seriesId(name))?.formats ?? [], format, counter);
+    const formats = addFormat(before?.formats ?? [], format, counter);
+    const hasDrawn = isDraw || before?.hasDrawn === true;
     reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
   };
   for await (const rows of rowsOf(state, ALL_SERIES)) {
@@ -71,6 +101,8 @@ export async function readReaches(
       const name = seriesOf(use);
       for (const { last } of use.ranges) note(name, last, true, usedFormat(use));
     }
+    for (const { scopeKey = "", ...skip } of safetyResetsOf(machine, entry))
+      note({ ...skip, scopeKey }, skip.newValue, false);
   }
   return [...reaches.values()];
 }
@@ -120,6 +152,16 @@ function usesOf(machine: SequenceMachine, { index, time, commands }: JournalEntr
       ((result.kind === "drawn" || result.kind === "reserved") && !result.replayed) ||
       ((result.kind === "confirmed" || result.kind === "takenOver") && !result.repeated);
     return isNew ? [result] : [];
+  });
+}
+
+/** The entry's resets that skipped the safety distance of an earlier restore. */
+function safetyResetsOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
+  return commands.flatMap(({ machine: id, payload, record, ordinal }) => {
+    const command = id === machine.id && record.length > 0 ? decodeCommand(payload) : undefined;
+    if (command?.kind !== "reset" || command.mayBeIssued !== true) return [];
+    const result = machine.outcomeOf(payload, record, { index, ordinal, time });
+    return result.kind === "reset" ? [result] : [];
   });
 }
 

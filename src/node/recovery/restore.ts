@@ -8,7 +8,15 @@ import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
 import type { StateBuilder, StateRow, StateStore } from "../../raft/storage/state-store.js";
 import { mountMachines } from "../state-machines.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
-import { DISTANCE_MAX, proposeDistance, type Reach, readReaches, recentRate, seriesId } from "./issued.js";
+import {
+  DISTANCE_MAX,
+  proposeDistance,
+  type Reach,
+  type ReplacedData,
+  readReaches,
+  recentRate,
+  seriesId,
+} from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { CHECKPOINT_BYTES } from "./offline-node.js";
 import { checkpoint, RecoveryRefused, rowsOf, type Stores } from "./stores.js";
@@ -49,7 +57,7 @@ export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pic
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
   /** The data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
-  readonly replaced?: readonly { readonly folder: string; readonly reaches: readonly Reach[] }[];
+  readonly replaced?: readonly ReplacedData[];
 }
 
 /** A replay computed other results than the cluster that wrote the archive. */
@@ -108,7 +116,7 @@ export async function restore(
       term: Math.max(position.term, header.currentTerm) + 1,
       base: { position, configuration, keepsTail: false, stateGeneration: state.generation },
       by: "restore",
-      replaced: replaced.flatMap(({ reaches }) => reaches),
+      replaced,
       revokesKeys: cluster.keepsKeys !== true,
       reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
     },
@@ -126,7 +134,7 @@ interface Shortfall {
 /** Finds the series of the replaced data that is furthest ahead of what the restore knows. */
 function findShortfall(
   state: StateStore,
-  replaced: NonNullable<RestoredCluster["replaced"]>,
+  replaced: readonly ReplacedData[],
   known: readonly Reach[],
 ): Shortfall | undefined {
   const { tables } = mountMachines(state).sequence;

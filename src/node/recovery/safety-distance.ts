@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
-import { pendingSkip, slotsUpTo, totalDistance } from "../../sequence/commands/restore.js";
+import { pendingSkip, slotsUpTo } from "../../sequence/commands/restore.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
@@ -10,8 +10,8 @@ import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/res
 import { floorFor } from "../../sequence/state/ledger.js";
 import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import type { RestoreSkip } from "../../sequence/state/state.js";
-import { type Reach, seriesId } from "./issued.js";
+import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
+import { type Reach, type Skipping, seriesId } from "./issued.js";
 import {
   type CandidateSeries,
   candidateSeries,
@@ -43,8 +43,8 @@ export interface SkipOptions {
   readonly known?: readonly Reach[];
   /** Numbers in the data that the restore replaces. */
   readonly replaced?: readonly Reach[];
-  /** The slots that new series skipped in the lost data, if that was restored itself. */
-  readonly laterDistance?: number;
+  /** What the lost or replaced data still had to skip, if it was restored itself. */
+  readonly inherited?: readonly Skipping[];
   /** The ids of the clusters that the new one continues. */
   readonly predecessors?: readonly string[];
   readonly provenance: Provenance;
@@ -71,46 +71,60 @@ export async function skipAhead(
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
-  const { known = [], replaced = [], laterDistance = 0, predecessors = [], provenance, reason, window } = options;
-  const since = node.end.index + 1;
-  const report = await resetKnownSeries(node, state, options);
+  const { known = [], replaced = [], predecessors = [], provenance, reason, window } = options;
   const { tables } = node.machine;
-  // The state's own distances still count.
-  const distance = options.distance + Math.max(0, laterDistance - totalDistance(tables.restore()));
+  const since = node.end.index + 1;
+  // The state's own skips still count.
+  const own = tables.restore()?.skips ?? [];
+  const isNew = (skip: RestoreSkip) =>
+    !own.some((other) => other.since === skip.since && other.distance === skip.distance);
+  const inherited = (options.inherited ?? []).map((other) => ({ ...other, skips: other.skips.filter(isNew) }));
+  const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited });
   // The distance is meant to cover the replaced numbers, but may fall short of them with another start or step.
   const uncovered = replaced.map((reach) => ({ ...reach, highest: reach.highest - options.distance }));
-  const skip = { since, distance, lost: lostCounters(tables, [...known, ...uncovered], since) };
+  const lost = highestPerSequence([
+    ...[...known, ...uncovered].map((reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)))),
+    ...inherited.flatMap(({ skips }) => skips.flatMap((skip) => skip.lost)),
+  ]);
+  const skip = { since, distance: options.distance + inheritedDistance(inherited), lost };
   // A cluster that is held at an older level rejects this.
   await node.run([{ kind: "noteRestore", provenance, predecessors, skip, reason }], window.to);
   await node.checkpoint();
   return report;
 }
 
-/** The highest counter of each sequence among the issued numbers that no reset since that entry has covered. */
-function lostCounters(tables: SequenceTables, issued: readonly Reach[], since: number): RestoreSkip["lost"] {
-  const lost = new Map<string, number>();
-  for (const { prefix, period, scopeKey, highest, formats } of issued) {
-    const definition = tables.sequence(prefix)?.definition;
-    const series = tables.series(prefix, period, scopeKey);
-    const isAdvanced = series !== undefined && series.restoredIndex >= since;
-    // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
-    const others = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
-    const counter = Math.max(isAdvanced ? NO_FLOOR : highest, ...others.map((other) => other.highest));
-    if (counter > (lost.get(prefix) ?? NO_FLOOR)) lost.set(prefix, counter);
-  }
-  return [...lost].map(([prefix, counter]) => ({ prefix, counter }));
+/** The slots that the series, or any new one, still had to skip in the lost data. */
+function inheritedDistance(inherited: readonly Skipping[], series?: SeriesName): number {
+  const pending = inherited.filter(({ advanced }) => series === undefined || !advanced.has(seriesId(series)));
+  return Math.max(0, ...pending.map(({ skips }) => skips.reduce((sum, { distance }) => sum + distance, 0)));
 }
 
-async function resetKnownSeries(
-  node: OfflineNode,
-  state: StateStore,
-  options: SkipOptions,
-): Promise<readonly SkippedSeries[]> {
+/** The highest issued counter of a series that its reset doesn't cover; NO_FLOOR if there is none. */
+function lostCounter(tables: SequenceTables, reach: Reach, wasReset: boolean): LostCounter {
+  const { prefix, period, scopeKey, highest, formats } = reach;
+  const definition = tables.sequence(prefix)?.definition;
+  const isCovered = wasReset && highest <= (tables.series(prefix, period, scopeKey)?.guard ?? NO_FLOOR);
+  // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
+  const others = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
+  return { prefix, counter: Math.max(isCovered ? NO_FLOOR : highest, ...others.map((other) => other.highest)) };
+}
+
+function highestPerSequence(counters: readonly LostCounter[]): readonly LostCounter[] {
+  const highest = new Map<string, LostCounter>();
+  for (const lost of counters) {
+    if (lost.counter > (highest.get(lost.prefix)?.counter ?? NO_FLOOR)) highest.set(lost.prefix, lost);
+  }
+  return [...highest.values()];
+}
+
+/** @returns the report, and the series that were reset, by `seriesId` */
+async function resetKnownSeries(node: OfflineNode, state: StateStore, options: SkipOptions) {
   const { distance, known = [] } = options;
-  if (distance === 0 && known.length === 0) return [];
+  const report: SkippedSeries[] = [];
+  const advanced = new Set<string>();
+  if (distance === 0 && known.length === 0) return { report, advanced };
   // Series are found by scanning rows, which needs a checkpoint.
   await node.checkpoint();
-  const report: SkippedSeries[] = [];
   for await (const definition of definitionsOf(state)) {
     const plans: Plan[] = [];
     const own = known.filter(({ prefix }) => prefix === definition.prefix);
@@ -126,10 +140,10 @@ async function resetKnownSeries(
       else report.push(plan);
     }
     for (let at = 0; at < plans.length; at += RESETS_PER_ENTRY) {
-      report.push(...(await applyResets(node, plans.slice(at, at + RESETS_PER_ENTRY), options.window.to)));
+      report.push(...(await applyResets(node, plans.slice(at, at + RESETS_PER_ENTRY), options.window.to, advanced)));
     }
   }
-  return report;
+  return { report, advanced };
 }
 
 /** @param issued the highest counter that is known to have been issued since */
@@ -167,11 +181,9 @@ function planReset(
   }
   const room = roomFrom(definition, first);
   // In the lost data, the series may have skipped an earlier restore's distance before it drew.
-  const pending = Math.max(
-    pendingSkip(tables, definition, series, floor)?.slots ?? 0,
-    isKnown || issued >= 0 ? 0 : (options.laterDistance ?? 0),
-  );
-  const slots = Math.min(Math.max(pending, slotsUpTo(issued, first, definition.step)) + options.distance, room);
+  const own = pendingSkip(tables, definition, series, floor)?.slots ?? 0;
+  const reached = Math.max(own, slotsUpTo(issued, first, definition.step));
+  const slots = Math.min(reached + inheritedDistance(options.inherited ?? [], name) + options.distance, room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.
   if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };
@@ -181,11 +193,18 @@ function planReset(
   };
 }
 
-async function applyResets(node: OfflineNode, plans: readonly Plan[], time: number): Promise<readonly SkippedSeries[]> {
+/** @param advanced gets the series whose resets succeed */
+async function applyResets(
+  node: OfflineNode,
+  plans: readonly Plan[],
+  time: number,
+  advanced: Set<string>,
+): Promise<readonly SkippedSeries[]> {
   const results = await node.run(
     plans.map(({ reset }) => reset),
     time,
   );
+  for (const result of results) if (result.kind === "reset") advanced.add(seriesId({ scopeKey: "", ...result }));
   return plans.flatMap(({ done }, index) => (done === undefined ? [] : [withResult(done, results[index])]));
 }
 

@@ -34,7 +34,12 @@ export interface RestoreSkip {
   /** In slots. */
   readonly distance: number;
   /** The highest counters that some sequences are known to have used in the lost data. The distance starts after them. */
-  readonly lost: readonly { readonly prefix: string; readonly counter: number }[];
+  readonly lost: readonly LostCounter[];
+}
+
+export interface LostCounter {
+  readonly prefix: string;
+  readonly counter: number;
 }
 
 /**

@@ -1,7 +1,12 @@
+import { createReadStream } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
+import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { archiveWorld, drawAndStop } from "../archive/archived-node.js";
+import { batch, configure, draw, NOWHERE, release, reset } from "../../sequence/world.js";
+import { archiveWorld, drawAndStop, instantBetween } from "../archive/archived-node.js";
 
 const NEXT_YEAR = `${new Date().getUTCFullYear() + 1}-01-01`;
 const OFF = { BACKUP_TO: "" };
@@ -85,3 +90,119 @@ t.test(
     t.equal(await (await world.start("node")).draw("LOST"), 51);
   },
 );
+
+for (const { what, commands } of [
+  { what: "a forced reset", commands: [reset("INV", 0, { force: true })] },
+  { what: "a new series", commands: [configure("INV", { template: "B-{SEQ}" }), reset("INV", 0)] },
+]) {
+  t.test(`a restore with --replace repeats no number that the replaced data drew before ${what}`, async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "node", 5);
+    const node = await world.start("node", OFF);
+    t.equal(await node.draw("INV", { count: 500, batch: true }), 505);
+    for (const command of commands) t.not((await node.run(command)).kind, "refused");
+    await node.stop();
+    t.match(await world.restore(world.archive, "node", "--safety-distance", "auto", "--replace"), { code: 0 });
+    const next = await (await world.start("node", OFF)).draw("INV");
+    t.ok(next > 505, `the next number is ${next}`);
+  });
+}
+
+t.test("a second restore to a later time keeps the distance that a sequence hadn't skipped yet", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "first", 1);
+  const first = await world.start("first");
+  const tooEarly = await instantBetween();
+  await first.draw("NEW", { count: 5, batch: true });
+  const right = await instantBetween();
+  await first.draw("INV");
+  await first.stop();
+  const unarchived = await world.start("first", OFF);
+  t.equal(await unarchived.draw("NEW", { count: 500, batch: true }), 505);
+  await unarchived.stop();
+
+  t.match(await world.restore(world.archive, "second", "--until", tooEarly, "--safety-distance", "1000"), { code: 0 });
+  await drawAndStop(world, "second", 1);
+  t.match(await world.restore(world.archive, "third", "--until", right, "--safety-distance", "10"), { code: 0 });
+  const third = await world.start("third");
+  t.equal(await third.draw("INV"), 1014, "the first restore advanced this sequence");
+  const next = await third.draw("NEW");
+  t.ok(next > 505, `the next number is ${next}`);
+});
+
+t.test("a second restore keeps the distance that a counter had skipped before it started a new series", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "first", 5);
+  const time = await instantBetween();
+  t.equal(await drawAndStop(world, "first", 500, OFF), 505);
+  t.match(await world.restore(world.archive, "second", "--safety-distance", "1000"), { code: 0 });
+  const second = await world.start("second");
+  await second.run(configure("INV", { template: "B-{SEQ}" }));
+  t.match(await second.run(reset("INV", 0)), { isNewSeries: true });
+  await second.stop();
+
+  t.match(await world.restore(world.archive, "third", "--until", time, "--safety-distance", "10"), { code: 0 });
+  const next = await (await world.start("third")).draw("INV");
+  t.ok(next > 505, `the next number is ${next}`);
+});
+
+/** Rewrites a backup as if a node that was cut off had taken it just now. */
+async function makeStale(file: string): Promise<void> {
+  const encoder = new SnapshotEncoder();
+  const chunks: Uint8Array[] = [];
+  for await (const part of readSnapshotFile(createReadStream(file))) {
+    if (part.kind === "header") chunks.push(encoder.header({ ...part.header, time: Date.now(), mayBeStale: true }));
+    else chunks.push(part.kind === "rows" ? encoder.rows(part.rows) : encoder.end());
+  }
+  await writeFile(file, snapshotFile(chunks));
+}
+
+t.test("a restore of a stale backup doesn't reuse a released number that the archive has drawn again", async (t) => {
+  const world = await archiveWorld(t);
+  const file = world.path("stale.backup");
+  const old = await world.start("old", await withPort());
+  await old.run(configure("INV", { template: "INV-{SEQ}", gapPolicy: "reuse" }));
+  await old.run(batch("INV", 3));
+  t.match(await old.run(release({ prefix: "INV", counter: 2 })), { kind: "released" });
+  t.match(await old.folio("backup", file), { code: 0 });
+  t.match(await old.run(draw("INV")), { ranges: [{ first: 2 }] });
+  await old.stop();
+  await makeStale(file);
+
+  const node = ["--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  t.match(await folio(["restore", file, ...node], { BACKUP_TO: world.archive }), { code: 0 });
+  t.equal(await (await world.start("new")).draw("INV"), 4);
+});
+
+t.test("a restore with --replace keeps the distance that the replaced data hadn't skipped yet", async (t) => {
+  const world = await archiveWorld(t);
+  const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
+  const node = await world.start("node", { ...(await withPort()), ...OFF });
+  await node.draw("INV");
+  await node.folio("backup", older);
+  await node.draw("INV", { count: 900, batch: true });
+  await node.folio("backup", newer);
+  await node.draw("LOST", { count: 500, batch: true });
+  await node.stop();
+  t.match(await world.restore(older, "node", "--safety-distance", "1000", "--replace"), { code: 0 });
+  const second = await world.restore(newer, "node", "--safety-distance", "100", "--replace");
+  if (second.code === 0) {
+    const next = await (await world.start("node", OFF)).draw("LOST");
+    t.ok(next > 500, `the next number is ${next}`);
+  } else t.match(second.stderr, /Set --safety-distance to at least/);
+});
+
+t.test("a site that reached its maximum in the lost data doesn't exhaust the other sites", async (t) => {
+  const world = await archiveWorld(t);
+  const at = (site: string) => ({ scope: { ...NOWHERE, site } });
+  await drawAndStop(world, "old", 1);
+  const old = await world.start("old");
+  await old.run(configure("T", { template: "{SITE}-{SEQ:3}", scope: "site", maximum: 999 }));
+  await old.run(batch("T", 900, at("A")));
+  await old.run(batch("T", 5, at("B")));
+  const time = await instantBetween();
+  t.match(await old.run(batch("T", 99, at("A"))), { ranges: [{ last: 999 }] });
+  await old.stop();
+  t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
+  t.match(await (await world.start("new")).run(draw("T", at("B"))), { kind: "drawn", ranges: [{ first: 6 }] });
+});

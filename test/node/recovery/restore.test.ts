@@ -351,7 +351,7 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
     );
     const reaches = await readReaches(archive.state, { after: 0, last: end.index });
     await close(archive);
-    const later = isArchived ? { clusters: [], reaches, firstUseDistance: 0, time: NOVEMBER, rate: 0 } : undefined;
+    const later = isArchived ? { clusters: [], reaches, time: NOVEMBER, rate: 0 } : undefined;
     const stores = new Directory().open();
     await restore(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
     t.match((await goOn(stores, [...RENAME, draw("INV")])).at(-1), { kind: "drawn", ranges: [{ first: next }] });
@@ -368,7 +368,7 @@ async function restoreWithArchive(backedUp: readonly Command[], lost: readonly C
   const { end } = await restore(archive, partsOf(await backupOf(whole)), CLUSTER);
   const reaches = await readReaches(archive.state, { after: 0, last: end.index });
   await close(archive);
-  const later = { clusters: [], reaches, firstUseDistance: 0, time: NOVEMBER, rate: 0 };
+  const later = { clusters: [], reaches, time: NOVEMBER, rate: 0 };
   const stores = new Directory().open();
   await restore(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
   return stores;
@@ -431,6 +431,14 @@ for (const { when, backedUp, lost, afterwards } of [
     await close(stores);
   });
 }
+
+t.test("a series that a restore takes to its maximum doesn't exhaust the sequence's next period", async (t) => {
+  const daily = configure("INV", { template: "T{YYYY}{MM}{DD}-{SEQ:3}", resetRule: "daily", maximum: 999 });
+  const stores = await restoreWithArchive([daily, batch("INV", 900)], [batch("INV", 50)], 100);
+  const results = await goOn(stores, [draw("INV", { documentDate: "2026-11-21" })]);
+  t.same(drawnIn(results), ["T20261121-101"]);
+  await close(stores);
+});
 
 t.test("a restore to the time before a forced reset skips the numbers that were imported in between", async (t) => {
   const backedUp = [configure("INV", { template: "INV-{SEQ}" }), takeOver("INV", 1, { count: 50 })];

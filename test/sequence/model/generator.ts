@@ -319,10 +319,11 @@ const firstDefinition: fc.Arbitrary<DefinitionChange> = fc.oneof(
   { weight: 1, arbitrary: pick(...PROFILED.filter(({ validUntil }) => validUntil === undefined)) },
 );
 
-const backUpOrRestore: fc.Arbitrary<Step> = fc.oneof(
-  fc.record({ does: pick("backUp" as const) }),
-  fc.record({ does: pick("restore" as const), archiveDistance: pick(undefined, 0, 2) }),
-);
+const restore: fc.Arbitrary<Step> = fc.record({
+  does: pick("restore" as const),
+  archiveDistance: pick(undefined, 0, 2),
+});
+const backUpOrRestore: fc.Arbitrary<Step> = fc.oneof(fc.record({ does: pick("backUp" as const) }), restore);
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(STEPS),
@@ -380,31 +381,46 @@ const textStep = (prefixes: readonly number[]): fc.Arbitrary<Step> =>
     { weight: 2, arbitrary: backUpOrRestore },
   );
 
-/** Steps that a restore loses, and that are then likely to be taken again. */
-const restoreStep: fc.Arbitrary<Step> = fc.oneof(
-  ...commandSteps({
-    draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
-    configure: kind(12, { change: pick(...LOST_CHANGES), ifAbsent: pick(false), version }, configureOf),
-    release: { ...SEQUENCE_STEPS.release, weight: 6 },
-    reserve: { ...SEQUENCE_STEPS.reserve, weight: 2 },
-    settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
-    import: { ...SEQUENCE_STEPS.import, weight: 2 },
-    reset: { ...SEQUENCE_STEPS.reset, weight: 2 },
-    startOver: CLUSTER_STEPS.startOver,
-    delete: SEQUENCE_STEPS.delete,
-  }),
-  { weight: 10, arbitrary: backUpOrRestore },
-  { weight: 2, arbitrary: fc.record({ does: pick("raiseLevel" as const, "raiseLevel" as const, "restart" as const) }) },
+/** Steps of one sequence that decide what a restore must skip. */
+const lostStep: fc.Arbitrary<Step> = fc.oneof(
+  ...commandSteps(
+    {
+      draw: { ...SEQUENCE_STEPS.draw, weight: 18 },
+      configure: kind(12, { change: pick(...LOST_CHANGES), ifAbsent: pick(false), version }, configureOf),
+      release: { ...SEQUENCE_STEPS.release, weight: 6 },
+      reserve: { ...SEQUENCE_STEPS.reserve, weight: 2 },
+      settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
+      import: { ...SEQUENCE_STEPS.import, weight: 2 },
+      reset: { ...SEQUENCE_STEPS.reset, weight: 2 },
+      startOver: CLUSTER_STEPS.startOver,
+      delete: SEQUENCE_STEPS.delete,
+    },
+    { prefix: pick(0), key: pick(""), document: pick(""), date: pick("", "", "", "1-01-01") },
+  ),
+  { weight: 1, arbitrary: fc.record({ does: pick("restart" as const) }) },
 );
+
+/** Up to three disasters. After each restore, people do again what it has lost. */
+const disasters: fc.Arbitrary<Step[]> = fc
+  .array(fc.tuple(fc.array(lostStep, { maxLength: 10 }), fc.array(lostStep, { minLength: 2, maxLength: 6 }), restore), {
+    minLength: 1,
+    maxLength: 3,
+  })
+  .map((all) =>
+    all.flatMap(([kept, lost, restore]): Step[] => [
+      ...kept,
+      { does: "raiseLevel" },
+      { does: "backUp" },
+      ...lost,
+      restore,
+      ...lost,
+    ]),
+  );
 
 /** @param levels the levels that a life may start at */
 export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
-  const life = (
-    steps: fc.Arbitrary<Step>,
-    maxLength: number,
-    usesRest: readonly boolean[],
-    definition = firstDefinition,
-  ) =>
+  const upTo = (maxLength: number, steps: fc.Arbitrary<Step>) => fc.array(steps, { maxLength, size: "max" });
+  const life = (steps: fc.Arbitrary<Step[]>, usesRest: readonly boolean[], definition = firstDefinition) =>
     fc.record({
       level: pick(...levels),
       usesRest: pick(...usesRest),
@@ -412,15 +428,15 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
       skipped: fc.subarray([...Object.keys(STEPS).filter((name) => name !== "draw"), "wait", "restore"], {
         maxLength: 12,
       }),
-      steps: fc.array(steps, { maxLength, size: "max" }),
+      steps,
     });
   const mostly = [false, true, true, true];
   return fc.oneof(
-    { weight: 4, arbitrary: life(step, 160, [false, false, false, true]) },
-    { weight: 1, arbitrary: life(counterStep, 30, [false, false, false, true]) },
-    { weight: 2, arbitrary: life(restoreStep, 60, [false, false, false, true]) },
-    { weight: 2, arbitrary: life(textStep([0, 0, 0, 0, 1, 2]), 80, mostly, pick(...RIVAL_FORMATS)) },
-    { weight: 1, arbitrary: life(textStep([0, 0, 1, 3, 3, 4, 5]), 80, mostly, pick(...RIVAL_FORMATS)) },
+    { weight: 4, arbitrary: life(upTo(160, step), [false, false, false, true]) },
+    { weight: 1, arbitrary: life(upTo(30, counterStep), [false, false, false, true]) },
+    { weight: 2, arbitrary: life(disasters, [false, false, false, true], pick(...LOST_CHANGES)) },
+    { weight: 2, arbitrary: life(upTo(80, textStep([0, 0, 0, 0, 1, 2])), mostly, pick(...RIVAL_FORMATS)) },
+    { weight: 1, arbitrary: life(upTo(80, textStep([0, 0, 1, 3, 3, 4, 5])), mostly, pick(...RIVAL_FORMATS)) },
   );
 }
 

@@ -180,8 +180,8 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/node/recovery/safety-distance.js",
-        find: "{ since, distance, lost:",
-        replace: "{ since, distance: 0, lost:",
+        find: "distance: options.distance + inheritedDistance(inherited)",
+        replace: "distance: 0",
       },
     ],
   },
@@ -189,7 +189,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     bug: "archive-ignored",
     name: "a restore ignores archived numbers of series that it can't advance",
     patches: [
-      { file: "src/node/recovery/safety-distance.js", find: "isAdvanced ? NO_FLOOR : highest", replace: "NO_FLOOR" },
+      { file: "src/node/recovery/safety-distance.js", find: "isCovered ? NO_FLOOR : highest", replace: "NO_FLOOR" },
     ],
   },
   mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "&& hasRoom", ""),

@@ -20,9 +20,18 @@ import {
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
-import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
+import { forbidsGaps, lacksCentury } from "./formats.js";
 import { judgeImport } from "./imports.js";
-import { countersBetween, findTarget, firstAbove, noteRestored, passOver, type Target, useSeries } from "./numbers.js";
+import {
+  countersBetween,
+  findTarget,
+  firstAbove,
+  lostNames,
+  noteRestored,
+  passOver,
+  type Target,
+  useSeries,
+} from "./numbers.js";
 import { judgeCorrection, judgeSettlement } from "./settlements.js";
 
 type CallOf<Kind extends Command["kind"]> = Call<Extract<Command, { readonly kind: Kind }>>;
@@ -80,8 +89,7 @@ export function restoreBooks(books: Books, callCount: number, isArchived: boolea
   for (const text of books.lostTexts) restored.lostTexts.add(text);
   for (const holding of [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix))) {
     if (!lostIds.has(holding.drawId) || books.stateOf(holding) === "released") continue;
-    const { prefix } = holding.series.sequence;
-    restored.lostTexts.add((isArchived ? `${prefix} ` : tenantPart(prefix)) + holding.text);
+    restored.lostTexts.add(lostNames(holding)[isArchived ? 1 : 0]);
   }
   const { verdicts, time, steadyTime, level } = books;
   return Object.assign(restored, { verdicts, time, steadyTime, level });

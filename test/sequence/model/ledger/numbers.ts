@@ -229,8 +229,7 @@ export function issueNext(
   for (const counter of skipped) series.skipped.add(counter);
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
   if (distance !== undefined) noteRestored(series, call, next);
-  const owners = [tenantPart(wanted.prefix), `${wanted.prefix} `];
-  const lost = holdings.find(({ text }) => owners.some((owner) => books.lostTexts.has(owner + text)));
+  const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   const { memory } = series;
   if (target.sequence.settings.chronological && call.level >= NEW_SERIES_LEVEL) {
@@ -240,6 +239,12 @@ export function issueNext(
   series.hasDrawn ||= fresh.length > 0;
   series.runEnd = fresh.at(-1) ?? series.runEnd;
   return holdings;
+}
+
+/** The names under which `Books.lostTexts` may have the number. */
+export function lostNames({ series, text }: Holding): readonly [withoutArchive: string, withArchive: string] {
+  const { prefix } = series.sequence;
+  return [tenantPart(prefix) + text, `${prefix} ${text}`];
 }
 
 /** A chronological series accepts no date before this one. */
