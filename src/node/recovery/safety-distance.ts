@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
-import { pendingSkip, slotsUpTo } from "../../sequence/commands/restore.js";
+import { pendingSkip } from "../../sequence/commands/restore.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
@@ -182,7 +182,8 @@ function planReset(
   const room = roomFrom(definition, first);
   // In the lost data, the series may have skipped an earlier restore's distance before it drew.
   const own = pendingSkip(tables, definition, series, floor)?.slots ?? 0;
-  const reached = Math.max(own, slotsUpTo(issued, first, definition.step));
+  // The lost data may have had a smaller step, so the counter goes to the slot at or after its highest number.
+  const reached = Math.max(own, issued === NO_FLOOR ? 0 : Math.ceil((issued - first) / definition.step) + 1);
   const slots = Math.min(reached + inheritedDistance(options.inherited ?? [], name) + options.distance, room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.

@@ -132,12 +132,7 @@ export function pendingSkip(
   if (distance === 0 && highest === NO_FLOOR) return undefined;
   const first = nextCounter(definition, series?.current, floor);
   if (first === undefined) return { slots: distance, range: undefined };
-  const slots = slotsUpTo(highest, first, step) + distance;
+  const slots = Math.max(0, Math.floor((highest - first) / step) + 1) + distance;
   const fitting = Math.min(slots, roomFrom(definition, first));
   return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
-}
-
-/** How many slots from `first` on are at most `counter`. */
-export function slotsUpTo(counter: number, first: number, step: number): number {
-  return Math.max(0, Math.floor((counter - first) / step) + 1);
 }

@@ -440,6 +440,13 @@ t.test("a series that a restore takes to its maximum doesn't exhaust the sequenc
   await close(stores);
 });
 
+t.test("a restore skips archived numbers that lie between two of its steps", async (t) => {
+  const smaller = configure("INV", { step: 1 });
+  const stores = await restoreWithArchive([configure("INV", { step: 10 })], [smaller, batch("INV", 2)], 0);
+  t.same(drawnIn(await goOn(stores, [smaller, draw("INV")])), ["INV000012"]);
+  await close(stores);
+});
+
 t.test("a restore to the time before a forced reset skips the numbers that were imported in between", async (t) => {
   const backedUp = [configure("INV", { template: "INV-{SEQ}" }), takeOver("INV", 1, { count: 50 })];
   const lost = [takeOver("INV", 51, { count: 500 }), reset("INV", 0, { force: true })];
