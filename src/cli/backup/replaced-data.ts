@@ -18,6 +18,7 @@ import { notice } from "./new-cluster.js";
 
 /** The restored data is built here, inside the data folder, so that nothing is moved until it is complete. */
 const STAGING = "restore-in-progress";
+const NOTHING = { reaches: [], issued: [] };
 
 /**
  * Reads the position of each series from a stopped node's folder. If an earlier restore has emptied the folder, it reads
@@ -32,7 +33,7 @@ export async function readReplaced(folder: string, after: number): Promise<Repla
 }
 
 async function readNode(dataDir: string, after: number): Promise<Omit<ReplacedData, "folder">> {
-  if ((await storesIn(dataDir)).length === 0) return { reaches: [] };
+  if ((await storesIn(dataDir)).length === 0) return NOTHING;
   try {
     return await onMirror(dataDir, async (mirror) => {
       const nodeId = await findOwner(mirror, await readdir(mirror));
@@ -42,15 +43,24 @@ async function readNode(dataDir: string, after: number): Promise<Omit<ReplacedDa
         const node = new OfflineNode(stores, { nodeId, nonce: "", end: endOf(stores.log.recovery) });
         await node.applyLog();
         await node.checkpoint();
-        const reaches = await readReaches(stores.state, { after, last: node.end.index });
-        return { reaches, skipping: await readSkipping(stores.state) };
+        const reaches = await readReaches(stores.state);
+        const issued = await readReaches(stores.state, { after, last: node.end.index }).catch((error: unknown) => {
+          if (!isDamage(error)) throw error;
+          notice(`the journal in ${dataDir} can't be read, so only its counters are compared: ${error.message}`);
+          return reaches;
+        });
+        return { reaches, issued, skipping: await readSkipping(stores.state) };
       });
     });
   } catch (error) {
-    if (!(error instanceof StorageFailure || error instanceof InvariantViolation)) throw error;
+    if (!isDamage(error)) throw error;
     notice(`${dataDir} can't be read, so the safety distance isn't checked against it: ${error.message}`);
-    return { reaches: [] };
+    return NOTHING;
   }
+}
+
+function isDamage(error: unknown): error is Error {
+  return error instanceof StorageFailure || error instanceof InvariantViolation;
 }
 
 /**

@@ -163,7 +163,8 @@ async function verifyFile(file: string): Promise<{ readonly header: SnapshotHead
     throw explainFileError(file, error);
   }
   invariant(header !== undefined, "a snapshot must begin with its header");
-  return { header, time };
+  // If the cluster's clock had run ahead, it may have been set back to the real time since.
+  return { header, time: Math.min(time, header.time) };
 }
 
 async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {

@@ -156,11 +156,8 @@ export async function continueAlone(
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
-    replaced: beyond(
-      replaced.flatMap(({ reaches }) => reaches),
-      restored,
-    ),
-    inherited: [later, ...replaced].flatMap((other) => other?.skipping ?? []),
+    laterSkipping: later?.skipping,
+    replaced: replaced.map(({ issued, skipping }) => ({ issued: beyond(issued, restored), skipping })),
     predecessors,
     provenance,
     reason,

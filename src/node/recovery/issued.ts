@@ -1,5 +1,6 @@
 import { type JournalEntry, readJournal } from "../../raft/state-machine/journal.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
+import type { Command } from "../../sequence/command.js";
 import type { NumberFormat } from "../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { decodeCommand } from "../../sequence/machine/codec/commands.js";
@@ -7,7 +8,7 @@ import { ALL_SERIES } from "../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../sequence/machine/codec/rows.js";
 import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import type { RestoreSkip } from "../../sequence/state/state.js";
+import type { Restore } from "../../sequence/state/state.js";
 import type { SeriesName } from "./known-series.js";
 import { rowsOf } from "./stores.js";
 
@@ -44,20 +45,22 @@ export interface LaterHistory {
 /** The data of a stopped node, which a restore replaces. */
 export interface ReplacedData {
   readonly folder: string;
+  /** Where its counters stand. The safety distance must cover that. */
   readonly reaches: readonly Reach[];
+  /** Like `reaches`, but with what its journal shows after the point that is restored. */
+  readonly issued: readonly Reach[];
   readonly skipping?: Skipping | undefined;
 }
 
 /** What restores have left for a state's series to skip. The lost numbers behind that still mustn't be repeated. */
-export interface Skipping {
-  readonly skips: readonly RestoreSkip[];
+export interface Skipping extends Pick<Restore, "time" | "skips"> {
   /** The series that have nothing left to skip, by `seriesId`. */
   readonly advanced: ReadonlySet<string>;
 }
 
 /** @param state checkpointed @returns undefined if it skips nothing */
 export async function readSkipping(state: StateStore): Promise<Skipping | undefined> {
-  const { skips = [] } = new SequenceMachine(state).tables.restore() ?? {};
+  const { time = 0, skips = [] } = new SequenceMachine(state).tables.restore() ?? {};
   const [newest] = skips;
   if (newest === undefined) return undefined;
   const advanced = new Set<string>();
@@ -65,7 +68,7 @@ export async function readSkipping(state: StateStore): Promise<Skipping | undefi
     for (const series of rows.map(seriesOfRow))
       if (series.restoredIndex >= newest.since) advanced.add(seriesId(series));
   }
-  return { skips, advanced };
+  return { time, skips, advanced };
 }
 
 export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
@@ -98,11 +101,8 @@ export async function readReaches(
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
     if (entry.time <= (journal?.after ?? 0)) break;
     for (const use of usesOf(machine, entry)) {
-      const name = seriesOf(use);
-      for (const { last } of use.ranges) note(name, last, true, usedFormat(use));
+      for (const last of lastCounters(use)) note(seriesOf(use), last, use.kind !== "reset", usedFormat(use));
     }
-    for (const { scopeKey = "", ...skip } of safetyResetsOf(machine, entry))
-      note({ ...skip, scopeKey }, skip.newValue, false);
   }
   return [...reaches.values()];
 }
@@ -143,34 +143,36 @@ function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> 
   }
 }
 
-/** The entry's draws, reservations, confirmations and imports, without retries. */
+/** The entry's draws, reservations, confirmations and imports, without retries, and its resets by an earlier restore. */
 function usesOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
   return commands.flatMap(({ machine: id, payload, record, ordinal }) => {
     if (id !== machine.id || record.length === 0) return [];
     const result = machine.outcomeOf(payload, record, { index, ordinal, time });
     const isNew =
       ((result.kind === "drawn" || result.kind === "reserved") && !result.replayed) ||
-      ((result.kind === "confirmed" || result.kind === "takenOver") && !result.repeated);
+      ((result.kind === "confirmed" || result.kind === "takenOver") && !result.repeated) ||
+      (result.kind === "reset" && skipsDistance(decodeCommand(payload)));
     return isNew ? [result] : [];
   });
 }
 
-/** The entry's resets that skipped the safety distance of an earlier restore. */
-function safetyResetsOf(machine: SequenceMachine, { index, time, commands }: JournalEntry) {
-  return commands.flatMap(({ machine: id, payload, record, ordinal }) => {
-    const command = id === machine.id && record.length > 0 ? decodeCommand(payload) : undefined;
-    if (command?.kind !== "reset" || command.mayBeIssued !== true) return [];
-    const result = machine.outcomeOf(payload, record, { index, ordinal, time });
-    return result.kind === "reset" ? [result] : [];
-  });
+function skipsDistance(command: Command): boolean {
+  return command.kind === "reset" && command.mayBeIssued === true;
 }
 
-function usedFormat(use: ReturnType<typeof usesOf>[number]): NumberFormat | undefined {
+type Use = ReturnType<typeof usesOf>[number];
+
+function lastCounters(use: Use): readonly number[] {
+  return use.kind === "reset" ? [use.newValue] : use.ranges.map(({ last }) => last);
+}
+
+function usedFormat(use: Use): NumberFormat | undefined {
+  if (use.kind === "reset") return undefined;
   return use.kind === "confirmed" ? use.written?.definition : use.definition;
 }
 
-function seriesOf(use: ReturnType<typeof usesOf>[number]): SeriesName {
-  const scopeKey = use.kind === "confirmed" ? use.scopeKey : scopeKeyOf(use.definition.scope, use.scope);
+function seriesOf(use: Use): SeriesName {
+  const scopeKey = "definition" in use ? scopeKeyOf(use.definition.scope, use.scope) : (use.scopeKey ?? "");
   return { prefix: use.prefix, period: use.period, scopeKey };
 }
 
@@ -192,7 +194,7 @@ export function recentRate(state: StateStore, newest: { readonly index: number; 
     if (within.length === 0 || read > COMMANDS_READ_MAX) break;
     read += entry.commands.length;
     for (const use of usesOf(machine, entry)) {
-      if (use.kind === "confirmed" || use.kind === "takenOver") continue;
+      if (use.kind !== "drawn" && use.kind !== "reserved") continue;
       for (const { counts } of within) counts.set(use.prefix, (counts.get(use.prefix) ?? 0) + use.count);
     }
   }

@@ -1,7 +1,8 @@
 import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
-import { pendingSkip } from "../../sequence/commands/restore.js";
+import { pendingSkip, totalDistance } from "../../sequence/commands/restore.js";
+import type { Definition } from "../../sequence/definition/definition.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
@@ -11,7 +12,7 @@ import { floorFor } from "../../sequence/state/ledger.js";
 import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
-import { type Reach, type Skipping, seriesId } from "./issued.js";
+import { mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
 import {
   type CandidateSeries,
   candidateSeries,
@@ -41,10 +42,10 @@ export interface SkipOptions {
   readonly distance: number;
   /** Numbers that were issued although the state lacks them. The distance starts after them. */
   readonly known?: readonly Reach[];
-  /** Numbers in the data that the restore replaces. */
-  readonly replaced?: readonly Reach[];
-  /** What the lost or replaced data still had to skip, if it was restored itself. */
-  readonly inherited?: readonly Skipping[];
+  /** What the lost data still had to skip, if it was restored itself. */
+  readonly laterSkipping?: Skipping | undefined;
+  /** The data that the restore replaces. It lacks no number, so counters only have to reach its own. */
+  readonly replaced?: readonly Omit<ReplacedData, "folder" | "reaches">[];
   /** The ids of the clusters that the new one continues. */
   readonly predecessors?: readonly string[];
   readonly provenance: Provenance;
@@ -71,20 +72,21 @@ export async function skipAhead(
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
-  const { known = [], replaced = [], predecessors = [], provenance, reason, window } = options;
+  const { known = [], replaced = [], laterSkipping, predecessors = [], provenance, reason, window } = options;
   const { tables } = node.machine;
   const since = node.end.index + 1;
-  // The state's own skips still count.
-  const own = tables.restore()?.skips ?? [];
-  const isNew = (skip: RestoreSkip) =>
-    !own.some((other) => other.since === skip.since && other.distance === skip.distance);
-  const inherited = (options.inherited ?? []).map((other) => ({ ...other, skips: other.skips.filter(isNew) }));
-  const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited });
-  // The distance is meant to cover the replaced numbers, but may fall short of them with another start or step.
-  const uncovered = replaced.map((reach) => ({ ...reach, highest: reach.highest - options.distance }));
+  const inherited = [
+    ...inherit(tables, laterSkipping, 0),
+    ...replaced.flatMap(({ skipping }) => inherit(tables, skipping, options.distance)),
+  ];
+  const passed = replaced.flatMap(({ issued }) => issued);
+  const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited, passed });
+  const lostOf = (reach: Reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)));
   const lost = highestPerSequence([
-    ...[...known, ...uncovered].map((reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)))),
-    ...inherited.flatMap(({ skips }) => skips.flatMap((skip) => skip.lost)),
+    ...known.map(lostOf),
+    // The distance follows a lost counter, and needn't add to these.
+    ...passed.map(lostOf).map(({ prefix, counter }) => ({ prefix, counter: counter - options.distance })),
+    ...inherited.flatMap((other) => other.lost),
   ]);
   const skip = { since, distance: options.distance + inheritedDistance(inherited), lost };
   // A cluster that is held at an older level rejects this.
@@ -93,10 +95,30 @@ export async function skipAhead(
   return report;
 }
 
-/** The slots that the series, or any new one, still had to skip in the lost data. */
-function inheritedDistance(inherited: readonly Skipping[], series?: SeriesName): number {
+/** What other data still had to skip, because of restores that this state doesn't know. */
+interface Inherited extends Pick<RestoreSkip, "distance" | "lost">, Pick<Skipping, "advanced"> {}
+
+interface ResetOptions extends SkipOptions {
+  readonly inherited: readonly Inherited[];
+  /** The numbers of the replaced data. */
+  readonly passed: readonly Reach[];
+}
+
+/** @param covered how much of its distance the new one includes */
+function inherit(tables: SequenceTables, other: Skipping | undefined, covered: number): readonly Inherited[] {
+  const own = tables.restore();
+  if (other === undefined || other.time === own?.time) return [];
+  const skips = other.skips.filter(
+    ({ since, distance }) => !own?.skips.some((skip) => skip.since === since && skip.distance === distance),
+  );
+  const distance = Math.max(0, totalDistance({ skips }) - covered);
+  return [{ distance, lost: skips.flatMap(({ lost }) => lost), advanced: other.advanced }];
+}
+
+/** The slots that the series, or any new one, still had to skip there. */
+function inheritedDistance(inherited: readonly Inherited[], series?: SeriesName): number {
   const pending = inherited.filter(({ advanced }) => series === undefined || !advanced.has(seriesId(series)));
-  return Math.max(0, ...pending.map(({ skips }) => skips.reduce((sum, { distance }) => sum + distance, 0)));
+  return Math.max(0, ...pending.map(({ distance }) => distance));
 }
 
 /** The highest issued counter of a series that its reset doesn't cover; NO_FLOOR if there is none. */
@@ -118,24 +140,22 @@ function highestPerSequence(counters: readonly LostCounter[]): readonly LostCoun
 }
 
 /** @returns the report, and the series that were reset, by `seriesId` */
-async function resetKnownSeries(node: OfflineNode, state: StateStore, options: SkipOptions) {
-  const { distance, known = [] } = options;
+async function resetKnownSeries(node: OfflineNode, state: StateStore, options: ResetOptions) {
+  const { distance, known = [], passed } = options;
   const report: SkippedSeries[] = [];
   const advanced = new Set<string>();
-  if (distance === 0 && known.length === 0) return { report, advanced };
+  if (distance === 0 && known.length + passed.length === 0) return { report, advanced };
   // Series are found by scanning rows, which needs a checkpoint.
   await node.checkpoint();
+  const [knownOf, passedOf] = [byPrefix(known), byPrefix(passed)];
   for await (const definition of definitionsOf(state)) {
     const plans: Plan[] = [];
-    const own = known.filter(({ prefix }) => prefix === definition.prefix);
-    const highest = new Map(own.map((reach) => [seriesId(reach), reach.highest]));
-    // Series of a later reset rule or scope may have produced the same texts as any series here.
-    const foreign = own.filter(({ period, scopeKey }) => !reaches(definition, period, scopeKey));
-    const floor = foreign.reduce((max, reach) => Math.max(max, reach.highest), NO_FLOOR);
-    for (const candidate of await candidateSeries(state, definition, options.window, own)) {
-      const issued = Math.max(floor, highest.get(seriesId(candidate)) ?? NO_FLOOR);
-      if (distance === 0 && issued === NO_FLOOR) continue;
-      const plan = planReset(node.machine.tables, candidate, issued, options);
+    const [archived = [], replaced = []] = [knownOf.get(definition.prefix), passedOf.get(definition.prefix)];
+    const [issuedIn, passedIn] = [highestIn(definition, archived), highestIn(definition, replaced)];
+    for (const candidate of await candidateSeries(state, definition, options.window, [...archived, ...replaced])) {
+      const counters = { issued: issuedIn(candidate), passed: passedIn(candidate) };
+      if (distance === 0 && Math.max(counters.issued, counters.passed) === NO_FLOOR) continue;
+      const plan = planReset(node.machine.tables, candidate, counters, options);
       if ("reset" in plan) plans.push(plan);
       else report.push(plan);
     }
@@ -146,12 +166,31 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: S
   return { report, advanced };
 }
 
-/** @param issued the highest counter that is known to have been issued since */
+function byPrefix(all: readonly Reach[]): ReadonlyMap<string, readonly Reach[]> {
+  const groups = new Map<string, Reach[]>();
+  for (const reach of all) {
+    const group = groups.get(reach.prefix) ?? [];
+    group.push(reach);
+    groups.set(reach.prefix, group);
+  }
+  return groups;
+}
+
+/** Looks up the counter that a series must pass because of these numbers; NO_FLOOR if there is none. */
+function highestIn(definition: Definition, own: readonly Reach[]): (series: SeriesName) => number {
+  const highest = new Map(mergeReaches(own).map((reach) => [seriesId(reach), reach.highest]));
+  // Series of a later reset rule or scope may have produced the same texts as any series here.
+  const foreign = own.filter(({ period, scopeKey }) => !reaches(definition, period, scopeKey));
+  const floor = foreign.reduce((max, reach) => Math.max(max, reach.highest), NO_FLOOR);
+  return (series) => Math.max(floor, highest.get(seriesId(series)) ?? NO_FLOOR);
+}
+
+/** The distance starts after the counter `issued`, and ends no earlier than `passed`. */
 function planReset(
   tables: SequenceTables,
   candidate: CandidateSeries,
-  issued: number,
-  options: SkipOptions,
+  { issued, passed }: { readonly issued: number; readonly passed: number },
+  options: ResetOptions,
 ): Plan | SkippedSeries {
   const { prefix, period, scopeKey, isKnown, isReachable } = candidate;
   const name = { prefix, period, scopeKey, isKnown };
@@ -180,11 +219,12 @@ function planReset(
     return { reset: resetTo(Math.max(series.current, floor)), done: exhausted };
   }
   const room = roomFrom(definition, first);
+  // The lost data may have had a smaller step, so this rounds up.
+  const slotsTo = (counter: number) => (counter === NO_FLOOR ? 0 : Math.ceil((counter - first) / definition.step) + 1);
   // In the lost data, the series may have skipped an earlier restore's distance before it drew.
-  const own = pendingSkip(tables, definition, series, floor)?.slots ?? 0;
-  // The lost data may have had a smaller step, so the counter goes to the slot at or after its highest number.
-  const reached = Math.max(own, issued === NO_FLOOR ? 0 : Math.ceil((issued - first) / definition.step) + 1);
-  const slots = Math.min(reached + inheritedDistance(options.inherited ?? [], name) + options.distance, room);
+  const reached = Math.max(pendingSkip(tables, definition, series, floor)?.slots ?? 0, slotsTo(issued));
+  const wanted = reached + inheritedDistance(options.inherited, name) + options.distance;
+  const slots = Math.min(Math.max(wanted, slotsTo(passed)), room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.
   if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };

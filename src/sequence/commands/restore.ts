@@ -88,8 +88,8 @@ export function isSkipping(restore: Restore | undefined): restore is Restore {
 }
 
 /** How many slots a new series skips. Distances add up: one that began in the lost data began after the earlier distance. */
-export function totalDistance(restore: Restore | undefined): number {
-  return (restore?.skips ?? []).reduce((sum, { distance }) => sum + distance, 0);
+export function totalDistance({ skips }: Pick<Restore, "skips">): number {
+  return skips.reduce((sum, { distance }) => sum + distance, 0);
 }
 
 /** Records that the series' counters from `first` on can't have been issued before the restore. */

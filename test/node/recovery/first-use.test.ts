@@ -1,11 +1,13 @@
 import { createReadStream } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { cp, readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { Level } from "level";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { batch, configure, draw, NOWHERE, release, reset } from "../../sequence/world.js";
+import { batch, configure, confirm, draw, NOBODY, NOWHERE, release, reserve, reset } from "../../sequence/world.js";
 import { archiveWorld, drawAndStop, instantBetween } from "../archive/archived-node.js";
 
 const NEXT_YEAR = `${new Date().getUTCFullYear() + 1}-01-01`;
@@ -205,4 +207,105 @@ t.test("a site that reached its maximum in the lost data doesn't exhaust the oth
   await old.stop();
   t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
   t.match(await (await world.start("new")).run(draw("T", at("B"))), { kind: "drawn", ranges: [{ first: 6 }] });
+});
+
+/** Flips a bit in the newest journal block of a stopped node. */
+async function damageJournal(dataDir: string): Promise<void> {
+  const name = (await readdir(dataDir)).find((each) => each.startsWith("state")) ?? "";
+  const level = new Level<string, Buffer>(join(dataDir, name), { valueEncoding: "buffer", createIfMissing: false });
+  const key = (await level.keys().all()).findLast((each) => /j\/\d{16}$/.test(each)) ?? "";
+  const row = await level.get(key);
+  row.writeUInt8(row.readUInt8(0) ^ 1, 0);
+  await level.put(key, row);
+  await level.close();
+}
+
+t.test("a restore with --replace still checks the counters if the replaced journal is damaged", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  t.equal(await drawAndStop(world, "node", 500, OFF), 505);
+  await damageJournal(world.path("node"));
+  t.match(await world.restore(world.archive, "node", "--safety-distance", "auto", "--replace"), { code: 0 });
+  const next = await (await world.start("node", OFF)).draw("INV");
+  t.ok(next > 505, `the next number is ${next}`);
+});
+
+t.test("running the same restore with --replace twice doesn't double the distance of new sequences", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  for (const run of ["first", "second"]) {
+    t.match(await world.restore(world.archive, "node", "--safety-distance", "1000", "--replace"), { code: 0 }, run);
+  }
+  const node = await world.start("node");
+  t.equal(await node.draw("INV"), 1006);
+  t.equal(await node.draw("NEW"), 1001);
+});
+
+t.test("a restore with --replace leaves no gap if the replaced data only confirmed a reservation", async (t) => {
+  const world = await archiveWorld(t);
+  const at = (site: string) => ({ scope: { ...NOWHERE, site } });
+  await drawAndStop(world, "node", 1);
+  const old = await world.start("node");
+  await old.run(configure("T", { template: "{SITE}-{SEQ}", scope: "site" }));
+  await old.run(batch("T", 900, at("A")));
+  await old.run(batch("T", 5, at("B")));
+  await old.run(reserve("T", 600_000, at("A")));
+  await old.stop();
+  const unarchived = await world.start("node", OFF);
+  t.match(await unarchived.run(confirm({ prefix: "T", scopeKey: "site=A", counter: 901 })), { kind: "confirmed" });
+  await unarchived.stop();
+  t.match(await world.restore(world.archive, "node", "--safety-distance", "0", "--replace"), { code: 0 });
+  const node = await world.start("node", OFF);
+  t.match(await node.run(draw("T", at("B"))), { ranges: [{ first: 6 }] });
+});
+
+t.test("a node that missed `folio end-skipping` doesn't bring the ended distance back into a restore", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "first", 5);
+  t.match(await world.restore(world.archive, "node", "--safety-distance", "1000"), { code: 0 });
+  await drawAndStop(world, "node", 1);
+  await cp(world.path("node"), world.path("behind"), { recursive: true });
+  const node = await world.start("node");
+  await node.run({ kind: "endSkipping", provenance: NOBODY, reason: "all is back" });
+  t.equal(await node.draw("NEW"), 1);
+  await node.stop();
+  const options = ["--safety-distance", "10", "--replace", world.path("behind")];
+  t.match(await world.restore(world.archive, "node", ...options), { code: 0 });
+  t.equal(await (await world.start("node")).draw("NEW"), 12);
+});
+
+t.test("a restore of a backup from before the clock was set back skips the archive's later numbers", async (t) => {
+  const world = await archiveWorld(t);
+  const file = world.path("ahead.backup");
+  const old = await world.start("old", await withPort());
+  const { now } = Date;
+  Date.now = () => now() + 3_600_000;
+  await old.draw("INV", { count: 5, batch: true }).finally(() => {
+    Date.now = now;
+  });
+  t.match(await old.folio("backup", file), { code: 0 });
+  t.match(await old.run({ kind: "setClockBack", provenance: NOBODY, reason: "ran fast" }), { kind: "clockSetBack" });
+  t.equal(await old.draw("INV", { count: 500, batch: true }), 505);
+  t.match(await old.run(reset("INV", 0, { force: true })), { kind: "reset" });
+  await old.stop();
+
+  const node = ["--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  t.match(await folio(["restore", file, ...node], { BACKUP_TO: world.archive }), { code: 0 });
+  t.equal(await (await world.start("new", OFF)).draw("INV"), 506);
+});
+
+t.test("a mistyped reset that the replaced data has undone doesn't exhaust the other sequences", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "node", 5);
+  const old = await world.start("node");
+  await old.run(configure("SHORT", { template: "S-{SEQ:5}", maximum: 99_999 }));
+  await old.draw("SHORT");
+  await old.stop();
+  const unarchived = await world.start("node", OFF);
+  await unarchived.run(reset("INV", 1_000_000));
+  await unarchived.draw("INV");
+  t.match(await unarchived.run(reset("INV", 5, { force: true })), { kind: "reset" });
+  await unarchived.stop();
+  t.match(await world.restore(world.archive, "node", "--safety-distance", "auto", "--replace"), { code: 0 });
+  t.match(await (await world.start("node", OFF)).run(draw("SHORT")), { kind: "drawn" });
 });

@@ -464,7 +464,8 @@ t.test(
       partsOf(await backupOf(oldCluster([batch("INV", 500), configure("INV", { start: 1000 })], 9))),
       CLUSTER,
     );
-    const replaced = [{ folder: "data", reaches: await readReaches(old.state) }];
+    const reaches = await readReaches(old.state);
+    const replaced = [{ folder: "data", reaches, issued: reaches }];
     await close(old);
     const stores = new Directory().open();
     await restore(stores, partsOf(await backupOf(oldCluster([], 9))), { ...CLUSTER, safetyDistance: 100, replaced });
