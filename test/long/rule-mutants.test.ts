@@ -9,18 +9,19 @@ type ModelModule = typeof import("../sequence/model/run.js");
 const LIVES_MAX = 3000;
 /** Where the search for a rarer fault starts: at a life that shows it. After a change to the generator, it goes on from there. */
 const FROM: Readonly<Record<string, number>> = {
-  "redated-key": 96,
-  "joined-fills": 133,
-  "void-import": 238,
-  "unlisted-hole": 122,
-  "changed-start": 307,
-  "void-confirmed": 5129,
-  "shared-reuse": 75,
-  "unguarded-fill": 5673,
-  "closed-reuse": 34,
-  "wrong-code": 48,
-  "wrong-next": 38,
-  "import-by-counter": 101,
+  "redated-key": 211,
+  "joined-fills": 278,
+  "void-import": 354,
+  "changed-start": 297,
+  "deleted-replay": 82,
+  "void-confirmed": 591,
+  "no-floor": 61,
+  "unguarded-fill": 638,
+  "wrong-code": 97,
+  "wrong-next": 48,
+  "import-by-counter": 31,
+  "archive-ignored": 487,
+  "clipped-distance": 150,
 };
 
 for (const mutant of RULE_MUTANTS) {

@@ -389,9 +389,9 @@ export class Reconciliation {
 
   /** Reads an issued number as the list's rows are read. Its own series may have followed another reset rule or scope. */
   #readSeries(fullNumber: string): NumberPlace | undefined {
-    for (const [, read] of this.#readers) {
+    for (const [{ maximum }, read] of this.#readers) {
       const found = read(fullNumber);
-      if (found !== undefined) return found.place;
+      if (found !== undefined && found.counter <= maximum) return found.place;
     }
     return undefined;
   }

@@ -112,10 +112,13 @@ t.test("reconcile knows which counters were reused after a change of step", asyn
 t.test("reconcile accepts a deleted sequence's numbers above the new one's maximum", async (t) => {
   const desk = await listDesk(t);
   const { world } = desk;
+  world.configured("INV", { template: "I{YYYY}-{SEQ}", start: 2 });
   world.apply(batch("INV", 3));
   world.apply({ kind: "delete", prefix: "INV", provenance: NOBODY, force: true, reason: "a test" });
-  world.configured("INV", { maximum: 1 });
-  t.same(await findings(desk, "Invoice\nINV000002\nINV000003"), ["absent INV000001"]);
+  for (const resetRule of ["never", "yearly"]) {
+    world.configured("INV", { template: "I{YYYY}-{SEQ}", maximum: 1, resetRule });
+    t.same(await findings(desk, "Invoice\nI2026-2\nI2026-4"), ["absent I2026-3"], resetRule);
+  }
 });
 
 t.test(
