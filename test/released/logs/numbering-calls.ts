@@ -57,12 +57,25 @@ const RESTORE_TENANTS = [
   build.draw("initech:A"),
 ].map(propose);
 
+/** Lists with the ends of a document's batch: after a change of step, and after a new series. */
+const LIST_BATCH = [
+  build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never" }),
+  build.batch("A", 3, { documentRef: "x" }),
+  build.configure("A", { step: 2 }),
+  build.takeOver("A", 1, { count: 2, documentRef: "x", expectedVersion: 2 }),
+  build.configure("A", { template: "{PREFIX}/{SEQ}", step: 1 }),
+  build.reset("A", 0),
+  build.takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 3 }),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
   [[6, TEAR_POOL], [7, DRAWS]],
   [[6, [...TEAR_POOL, ...DRAWS]], [8, DRAWS]],
   [[9, RESTORE_TENANTS]],
+  [[9, LIST_BATCH]],
+  [[8, LIST_BATCH], [9, DRAWS]],
 ];
 
 const DAY_MS = 86_400_000;
