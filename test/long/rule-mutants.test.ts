@@ -22,6 +22,7 @@ const FROM: Readonly<Record<string, number>> = {
   "import-by-counter": 31,
   "archive-ignored": 487,
   "clipped-distance": 150,
+  "restored-pool": 6630,
 };
 
 for (const mutant of RULE_MUTANTS) {
