@@ -190,7 +190,10 @@ const SEQUENCE_STEPS = {
       const { current = settings.start } = series ?? {};
       const distance = Math.trunc((halfSteps * settings.step) / 2);
       const more = { provenance, scope, period, ...expectedVersion(version, sequence.version) };
-      if (isRestore) return build.reset(prefix, current + Math.abs(distance), { ...more, mayBeIssued: true });
+      // A restore's reset includes what earlier restores left to skip, and this one wouldn't.
+      if (isRestore && scene.books.skips.length === 0) {
+        return build.reset(prefix, current + Math.abs(distance), { ...more, mayBeIssued: true });
+      }
       return build.reset(prefix, Math.max(0, current + distance), { ...more, force });
     },
   ),
