@@ -104,6 +104,8 @@ const SINCE = {
   reimportsReleased: 9,
   /** A document's batch only vouches for a list with the same step. */
   importsCompareSteps: 9,
+  /** An import doesn't record slots again that an old reset skipped after a forced reset or a floor. */
+  findsOldSkips: 9,
   /** A prefix can have a tenant, whose first draw copies a `perTenant` definition. Keys can be restricted by patterns. */
   tenants: 9,
 } as const;

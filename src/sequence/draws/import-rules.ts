@@ -21,7 +21,7 @@ import {
 import { fillFrom, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
-import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import { NO_FLOOR, type NumberRange, nextCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
@@ -159,11 +159,13 @@ export function holeAfter(state: SequenceState, old: ImportRequest, rules: Rules
   const { prefix, version, step } = old.sequence.definition;
   const issuedFrom = runFrom(state, found, 0)?.first ?? found.current + 1;
   let knownFrom = Math.min(issuedFrom, state.dates.skipped(found)[0]?.first ?? issuedFrom);
-  // Slots that were skipped before `strictImports` are only indexed by their first one, which was `start` at the time.
+  // Slots that were skipped before `strictImports` are only indexed by their first one: the next number at the time.
   const oldest = rules.gapsIgnoreStart ? 1 : version;
   for (let earlier = version; earlier >= oldest && knownFrom > range.last + 1; earlier--) {
-    const { start } = state.definitionVersion(prefix, earlier);
-    if (start < knownFrom && state.fills.mayBeUndated(found, start)) knownFrom = start;
+    const then = state.definitionVersion(prefix, earlier);
+    const aboveFloor = nextCounter(then, undefined, old.sequence.ledger.floor.counter) ?? then.start;
+    const firsts = rules.findsOldSkips ? [then.start, aboveFloor, found.guard + then.step] : [then.start];
+    for (const first of firsts) if (first < knownFrom && state.fills.mayBeUndated(found, first)) knownFrom = first;
   }
   const bounds = { first: range.last + 1, last: knownFrom - 1 };
   const hole = within({ first: range.first, last: bounds.last, step }, bounds);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
-import { batch, NOBODY, NOWHERE, release, takeOver, voided, World } from "../world.js";
+import { batch, configure, NOBODY, NOWHERE, release, reset, takeOver, voided, World } from "../world.js";
 
 const PLAIN = { template: "{PREFIX}-{SEQ}" } as const;
 const CONFLICT = { code: "CONFLICT" } as const;
@@ -400,3 +400,21 @@ t.test("a lookup finds an imported number in an epoch with no draws or skipped n
   world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
   t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: false }] }, "also after that epoch has ended");
 });
+
+for (const { after, moves } of [
+  { after: "a forced reset", moves: [reset("INV", 1, { force: true })] },
+  { after: "a change of reset rule", moves: [configure("INV", { resetRule: "yearly" })] },
+]) {
+  t.test(`an import records no gap that a reset at feature level 5 has recorded after ${after}`, (t) => {
+    const world = new World();
+    world.level = 5;
+    world.configured("INV", { template: "{YYYY}-{SEQ}" });
+    world.entry([batch("INV", 3), ...moves]);
+    t.match(world.apply(reset("INV", 9)), { skipped: { last: 9 } });
+    world.level = 9;
+    const expectedVersion = moves[0]?.kind === "configure" ? 2 : 1;
+    const result = world.apply(takeOver("INV", 5, { expectedVersion }));
+    t.same(result.kind === "takenOver" ? result.skipped : result, undefined);
+    t.end();
+  });
+}
