@@ -81,7 +81,8 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
     writeSurvey(known, possibleLoss(known, savedSuspicion(stores.state)));
     if (keeper.interrupted !== undefined) writeInterrupted(keeper.interrupted, safetyDistance);
     if (options.yes === undefined) await confirm();
-    const later = await readFromBackupTo(clustersIn(stores), keeper.interrupted?.knownUntil ?? known.newestTime);
+    const point = { time: keeper.interrupted?.knownUntil ?? known.newestTime, index: known.logEnd.index };
+    const later = await readFromBackupTo(clustersIn(stores), point);
     const address = options.address ?? own;
     const clusterId = systemRandomness.id();
     const cluster = { nodeId, address, clusterId, safetyDistance, now: systemClock.wall(), holdsLevel: holdsLevel() };

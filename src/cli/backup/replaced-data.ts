@@ -6,7 +6,7 @@ import { storesIn } from "../../node/data-dir/identity.js";
 import { BEFORE_RESTORE, findReplacedData } from "../../node/data-dir/known-files.js";
 import { onMirror } from "../../node/data-dir/mirror.js";
 import { openToRecover, runOn } from "../../node/data-dir/stores.js";
-import { type ReplacedData, readReaches, readSkipping } from "../../node/recovery/issued.js";
+import { type ReplacedData, type RestorePoint, readReaches, readSkipping } from "../../node/recovery/issued.js";
 import { OfflineNode } from "../../node/recovery/offline-node.js";
 import { endOf } from "../../node/recovery/stores.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
@@ -23,16 +23,15 @@ const NOTHING = { reaches: [], issued: [] };
 /**
  * Reads the position of each series from a stopped node's folder. If an earlier restore has emptied the folder, it reads
  * the data that was moved aside. Data that can't be read is reported and left out: damage is a reason to restore.
- * @param after the time of the newest entry that is restored
  */
-export async function readReplaced(folder: string, after: number): Promise<ReplacedData> {
+export async function readReplaced(folder: string, after: RestorePoint): Promise<ReplacedData> {
   await requireUnused(folder);
   const found = await readNode(folder, after);
   const earlier = found.reaches.length === 0 ? findReplacedData(folder) : undefined;
   return { folder, ...(earlier === undefined ? found : await readNode(earlier, after)) };
 }
 
-async function readNode(dataDir: string, after: number): Promise<Omit<ReplacedData, "folder">> {
+async function readNode(dataDir: string, after: RestorePoint): Promise<Omit<ReplacedData, "folder">> {
   if ((await storesIn(dataDir)).length === 0) return NOTHING;
   try {
     return await onMirror(dataDir, async (mirror) => {

@@ -20,7 +20,14 @@ import { nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, isUrl, parseArchive } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { fillStores } from "../../node/data-dir/fill-stores.js";
-import { type LaterHistory, mergeReaches, readReaches, readSkipping, recentRate } from "../../node/recovery/issued.js";
+import {
+  type LaterHistory,
+  mergeReaches,
+  type RestorePoint,
+  readReaches,
+  readSkipping,
+  recentRate,
+} from "../../node/recovery/issued.js";
 import { DigestMismatch, loadState, type RestoreSource } from "../../node/recovery/restore.js";
 import { appliedTimeIn } from "../../raft/state-machine/header.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
@@ -39,8 +46,7 @@ export interface Source {
   load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
   /** What an archive holds; undefined for a file. */
   readonly archive: ReturnType<typeof describeArchive> | undefined;
-  /** Entries up to this time are restored, in ms since the epoch. */
-  time(): Promise<number>;
+  point(): Promise<RestorePoint>;
   /** What an archive knows after the point that is restored; undefined if nothing. For a file, that is BACKUP_TO. */
   later(): Promise<(LaterHistory & { readonly isComplete: boolean }) | undefined>;
   close(): void;
@@ -112,11 +118,11 @@ function fileSource(file: string): Source {
   return {
     archive: undefined,
     verify: async () => describeBackup(file, (await verify()).header),
-    time: async () => (await verify()).time,
+    point: async () => (await verify()).point,
     load: (run) => run({ parts: readSnapshotFile(readWithProgress(file, "writing the new node's data")) }, file),
     later: async () => {
-      const { header, time } = await verify();
-      return readFromBackupTo([header.clusterId], time);
+      const { header, point } = await verify();
+      return readFromBackupTo([header.clusterId], point);
     },
     close: () => undefined,
   };
@@ -126,7 +132,7 @@ function fileSource(file: string): Source {
  * Reads what BACKUP_TO knows after a backup file or a surviving node. It has probably seen more numbers than they have.
  * @param clusterIds the clusters that the data has belonged to, oldest first
  */
-export async function readFromBackupTo(clusterIds: readonly string[], after: number) {
+export async function readFromBackupTo(clusterIds: readonly string[], after: RestorePoint) {
   const location = nodeEnvironment(process.env)["BACKUP_TO"] ?? "";
   if (location === "") return undefined;
   const { target, catalog } = await openArchive(location).catch((error: CommandFailure) => {
@@ -148,10 +154,10 @@ export async function readFromBackupTo(clusterIds: readonly string[], after: num
 
 /**
  * Reads the whole file.
- * @returns its header, and the time of its newest entry. A node that was cut off takes its backup long after that.
+ * @returns its header, and its newest entry. A node that was cut off takes its backup long after that entry.
  * @throws CommandFailure if it is missing or damaged
  */
-async function verifyFile(file: string): Promise<{ readonly header: SnapshotHeader; readonly time: number }> {
+async function verifyFile(file: string): Promise<{ readonly header: SnapshotHeader; readonly point: RestorePoint }> {
   let header: SnapshotHeader | undefined;
   let time = 0;
   try {
@@ -163,8 +169,7 @@ async function verifyFile(file: string): Promise<{ readonly header: SnapshotHead
     throw explainFileError(file, error);
   }
   invariant(header !== undefined, "a snapshot must begin with its header");
-  // If the cluster's clock had run ahead, it may have been set back to the real time since.
-  return { header, time: Math.min(time, header.time) };
+  return { header, point: { time, index: header.position.index } };
 }
 
 async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {
@@ -195,10 +200,11 @@ function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster
   // Whatever is restored, the numbers of the newest cluster in that line must not be repeated.
   const newest = currentClusters(catalog).find(({ predecessors }) => predecessors.includes(asked.id)) ?? asked;
   const isEnd = restored === newest && until === undefined;
+  const point = until === undefined || isPastEnd ? restored.end : { time: until };
   return {
     archive,
     verify: async () => undefined,
-    time: async () => Math.min(until ?? Number.POSITIVE_INFINITY, restored.end.time),
+    point: async () => point,
     load: async (run) => {
       const loadUntil = (time: number | undefined) =>
         loadArchived(target, restored, { until: time, warn: notice }, (source, { key }) =>
@@ -216,8 +222,7 @@ function archiveSource(target: ArchiveTarget, catalog: Catalog, { until, cluster
         throw explainArchiveError(error);
       }
     },
-    later: async () =>
-      isEnd ? undefined : readLater(target, catalog, { from: restored.id, newest, after: until ?? restored.end.time }),
+    later: async () => (isEnd ? undefined : readLater(target, catalog, { from: restored.id, newest, after: point })),
     close: () => target.close(),
   };
 }
@@ -284,13 +289,13 @@ function descendsFrom({ id, predecessors }: ArchivedCluster, ancestor: string): 
 }
 
 /**
- * Learns the numbers that were issued after a time, by the cluster `from` and by each one since. The newest alone isn't
+ * Learns the numbers that were issued after a point, by the cluster `from` and by each one since. The newest alone isn't
  * enough: if it was restored to an earlier time, it lacks some series of the others.
  */
 async function readLater(
   target: ArchiveTarget,
   catalog: Catalog,
-  { from, newest, after }: { readonly from: string; readonly newest: ArchivedCluster; readonly after: number },
+  { from, newest, after }: { readonly from: string; readonly newest: ArchivedCluster; readonly after: RestorePoint },
 ) {
   const last = await replayCluster(target, newest, after);
   const all = [last];
@@ -305,8 +310,8 @@ async function readLater(
   };
 }
 
-/** Replays a cluster as far as it can be, to learn the numbers that it issued after a time. */
-async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, after: number) {
+/** Replays a cluster as far as it can be, to learn the numbers that it issued after a point. */
+async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, after: RestorePoint) {
   const clusters = [cluster.id, ...cluster.predecessors];
   const replay = (until: number | undefined) =>
     loadArchived(target, cluster, { until, warn: () => undefined }, (source) =>
@@ -331,7 +336,9 @@ async function replayCluster(target: ArchiveTarget, cluster: ArchivedCluster, af
     notice(
       `part of the archive is unreadable, so only the safety distance protects its numbers from reuse: ${error.message}`,
     );
-    const known = isBroken(error) ? await replay(error.intactUntil) : { clusters, reaches: [], time: after, rate: 0 };
+    const known = isBroken(error)
+      ? await replay(error.intactUntil)
+      : { clusters, reaches: [], time: after.time, rate: 0 };
     return { ...known, isComplete: false };
   }
 }

@@ -188,7 +188,7 @@ async function comparedFolders(options: RestoreOptions): Promise<readonly string
 async function prepare(source: Source, compared: readonly string[], options: RestoreOptions, { isDryRun = false }) {
   const { safetyDistance = 0, keepKeys = false } = options;
   const replaced: ReplacedData[] = [];
-  for (const folder of compared) replaced.push(await readReplaced(folder, await source.time()));
+  for (const folder of compared) replaced.push(await readReplaced(folder, await source.point()));
   const later = await source.later();
   if (later?.isComplete === false && safetyDistance === "auto" && !isDryRun) {
     const why = "auto can't account for numbers that are missing from the archive";

@@ -32,6 +32,14 @@ interface FormatReach {
   readonly highest: number;
 }
 
+/** The last entry that a restore or recovery keeps. */
+export interface RestorePoint {
+  /** In ms since the epoch. */
+  readonly time: number;
+  /** Unknown before a replay up to a given time. */
+  readonly index?: number;
+}
+
 /** What happened after the point that is restored. */
 export interface LaterHistory {
   readonly clusters: readonly string[];
@@ -77,11 +85,11 @@ export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
 
 /**
  * Reads every series of a checkpointed state, including those of deleted sequences.
- * @param journal draws after this time count even if a forced reset or a deletion has since made the state forget them
+ * @param journal draws after this point count even if a forced reset or a deletion has since made the state forget them
  */
 export async function readReaches(
   state: StateStore,
-  journal?: { readonly after: number; readonly last: number },
+  journal?: { readonly after: RestorePoint; readonly last: number },
 ): Promise<readonly Reach[]> {
   const machine = new SequenceMachine(state);
   const reaches = new Map<string, Reach>();
@@ -99,12 +107,17 @@ export async function readReaches(
     for (const series of rows.map(seriesOfRow)) if (series.guard >= 0) note(series, series.guard, false);
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
-    if (entry.time <= (journal?.after ?? 0)) break;
+    if (journal === undefined || isRestored(entry, journal.after)) break;
     for (const use of usesOf(machine, entry)) {
       for (const last of lastCounters(use)) note(seriesOf(use), last, use.kind !== "reset", usedFormat(use));
     }
   }
   return [...reaches.values()];
+}
+
+/** The index tells even if the clock was set back, and the time even if another cluster has used the index. */
+function isRestored(entry: JournalEntry, { time, index = entry.index }: RestorePoint): boolean {
+  return entry.time <= time && entry.index <= index;
 }
 
 function addFormat(formats: readonly FormatReach[], format: NumberFormat | undefined, counter: number) {

@@ -86,9 +86,9 @@ export async function skipAhead(
     ...known.map(lostOf),
     // The distance follows a lost counter, and needn't add to these.
     ...passed.map(lostOf).map(({ prefix, counter }) => ({ prefix, counter: counter - options.distance })),
-    ...inherited.flatMap((other) => other.lost),
+    ...inherited.flatMap((other) => [...other.lost.values()]),
   ]);
-  const skip = { since, distance: options.distance + inheritedDistance(inherited), lost };
+  const skip = { since, distance: options.distance + inheritedDistance(inherited), lost: [...lost.values()] };
   // A cluster that is held at an older level rejects this.
   await node.run([{ kind: "noteRestore", provenance, predecessors, skip, reason }], window.to);
   await node.checkpoint();
@@ -96,7 +96,10 @@ export async function skipAhead(
 }
 
 /** What other data still had to skip, because of restores that this state doesn't know. */
-interface Inherited extends Pick<RestoreSkip, "distance" | "lost">, Pick<Skipping, "advanced"> {}
+interface Inherited extends Pick<RestoreSkip, "distance">, Pick<Skipping, "advanced"> {
+  /** By prefix. */
+  readonly lost: ReadonlyMap<string, LostCounter>;
+}
 
 interface ResetOptions extends SkipOptions {
   readonly inherited: readonly Inherited[];
@@ -112,13 +115,19 @@ function inherit(tables: SequenceTables, other: Skipping | undefined, covered: n
     ({ since, distance }) => !own?.skips.some((skip) => skip.since === since && skip.distance === distance),
   );
   const distance = Math.max(0, totalDistance({ skips }) - covered);
-  return [{ distance, lost: skips.flatMap(({ lost }) => lost), advanced: other.advanced }];
+  return [{ distance, lost: highestPerSequence(skips.flatMap(({ lost }) => lost)), advanced: other.advanced }];
 }
 
 /** The slots that the series, or any new one, still had to skip there. */
 function inheritedDistance(inherited: readonly Inherited[], series?: SeriesName): number {
   const pending = inherited.filter(({ advanced }) => series === undefined || !advanced.has(seriesId(series)));
   return Math.max(0, ...pending.map(({ distance }) => distance));
+}
+
+/** The lost counter that the series still had to pass there; NO_FLOOR if there is none. */
+function inheritedCounter(inherited: readonly Inherited[], series: SeriesName): number {
+  const pending = inherited.filter(({ advanced }) => !advanced.has(seriesId(series)));
+  return Math.max(NO_FLOOR, ...pending.map(({ lost }) => lost.get(series.prefix)?.counter ?? NO_FLOOR));
 }
 
 /** The highest issued counter of a series that its reset doesn't cover; NO_FLOOR if there is none. */
@@ -131,12 +140,12 @@ function lostCounter(tables: SequenceTables, reach: Reach, wasReset: boolean): L
   return { prefix, counter: Math.max(isCovered ? NO_FLOOR : highest, ...others.map((other) => other.highest)) };
 }
 
-function highestPerSequence(counters: readonly LostCounter[]): readonly LostCounter[] {
+function highestPerSequence(counters: readonly LostCounter[]): ReadonlyMap<string, LostCounter> {
   const highest = new Map<string, LostCounter>();
   for (const lost of counters) {
     if (lost.counter > (highest.get(lost.prefix)?.counter ?? NO_FLOOR)) highest.set(lost.prefix, lost);
   }
-  return [...highest.values()];
+  return highest;
 }
 
 /** @returns the report, and the series that were reset, by `seriesId` */
@@ -153,7 +162,8 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
     const [archived = [], replaced = []] = [knownOf.get(definition.prefix), passedOf.get(definition.prefix)];
     const [issuedIn, passedIn] = [highestIn(definition, archived), highestIn(definition, replaced)];
     for (const candidate of await candidateSeries(state, definition, options.window, [...archived, ...replaced])) {
-      const counters = { issued: issuedIn(candidate), passed: passedIn(candidate) };
+      const issued = Math.max(issuedIn(candidate), inheritedCounter(options.inherited, candidate));
+      const counters = { issued, passed: passedIn(candidate) };
       if (distance === 0 && Math.max(counters.issued, counters.passed) === NO_FLOOR) continue;
       const plan = planReset(node.machine.tables, candidate, counters, options);
       if ("reset" in plan) plans.push(plan);

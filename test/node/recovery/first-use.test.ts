@@ -280,10 +280,12 @@ t.test("a restore of a backup from before the clock was set back skips the archi
   const old = await world.start("old", await withPort());
   const { now } = Date;
   Date.now = () => now() + 3_600_000;
-  await old.draw("INV", { count: 5, batch: true }).finally(() => {
+  try {
+    await old.draw("INV", { count: 5, batch: true });
+    t.match(await old.folio("backup", file), { code: 0 });
+  } finally {
     Date.now = now;
-  });
-  t.match(await old.folio("backup", file), { code: 0 });
+  }
   t.match(await old.run({ kind: "setClockBack", provenance: NOBODY, reason: "ran fast" }), { kind: "clockSetBack" });
   t.equal(await old.draw("INV", { count: 500, batch: true }), 505);
   t.match(await old.run(reset("INV", 0, { force: true })), { kind: "reset" });
@@ -308,4 +310,22 @@ t.test("a mistyped reset that the replaced data has undone doesn't exhaust the o
   await unarchived.stop();
   t.match(await world.restore(world.archive, "node", "--safety-distance", "auto", "--replace"), { code: 0 });
   t.match(await (await world.start("node", OFF)).run(draw("SHORT")), { kind: "drawn" });
+});
+
+t.test("a restore with --replace skips the archived numbers that the replaced data hadn't skipped yet", async (t) => {
+  const world = await archiveWorld(t);
+  const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
+  const old = await world.start("old", await withPort());
+  await old.draw("INV");
+  await old.folio("backup", older);
+  await old.draw("LOST", { count: 100, batch: true });
+  await old.folio("backup", newer);
+  t.equal(await old.draw("LOST", { count: 405, batch: true }), 505);
+  await old.stop();
+  const node = ["--data-dir", world.path("node"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  t.match(await folio(["restore", older, ...node, "--safety-distance", "100"], { BACKUP_TO: world.archive }), {
+    code: 0,
+  });
+  t.match(await world.restore(newer, "node", "--safety-distance", "100", "--replace"), { code: 0 });
+  t.equal(await (await world.start("node", OFF)).draw("LOST"), 606);
 });

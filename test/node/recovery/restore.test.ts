@@ -349,7 +349,7 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
       partsOf(await backupOf(oldCluster([...backedUp, ...draws, batch("INV", 3)], 9))),
       CLUSTER,
     );
-    const reaches = await readReaches(archive.state, { after: 0, last: end.index });
+    const reaches = await readReaches(archive.state, { after: { time: 0 }, last: end.index });
     await close(archive);
     const later = isArchived ? { clusters: [], reaches, time: NOVEMBER, rate: 0 } : undefined;
     const stores = new Directory().open();
@@ -366,7 +366,7 @@ async function restoreWithArchive(backedUp: readonly Command[], lost: readonly C
   const rejected = whole.results.find((result) => (result as CommandResult).kind === "refused");
   if (rejected !== undefined) throw new Error(`a command was rejected: ${JSON.stringify(rejected)}`);
   const { end } = await restore(archive, partsOf(await backupOf(whole)), CLUSTER);
-  const reaches = await readReaches(archive.state, { after: 0, last: end.index });
+  const reaches = await readReaches(archive.state, { after: { time: 0 }, last: end.index });
   await close(archive);
   const later = { clusters: [], reaches, time: NOVEMBER, rate: 0 };
   const stores = new Directory().open();

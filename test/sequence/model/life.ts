@@ -141,7 +141,7 @@ export class LifeRun {
     await world.checkpoint();
     // Entries share their time here, so the lost ones begin a moment before the backup's.
     const archived = isArchived
-      ? await readReaches(world.state, { after: backup.world.time - 1, last: world.index })
+      ? await readReaches(world.state, { after: { time: backup.world.time - 1 }, last: world.index })
       : [];
     await world.install(backup.world);
     world.time = time;
