@@ -169,7 +169,8 @@ async function verifyFile(file: string): Promise<{ readonly header: SnapshotHead
     throw explainFileError(file, error);
   }
   invariant(header !== undefined, "a snapshot must begin with its header");
-  return { header, point: { time, index: header.position.index } };
+  // If the cluster's clock was ahead, another cluster's later entries can have earlier times.
+  return { header, point: { time: Math.min(time, header.time), index: header.position.index } };
 }
 
 async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {

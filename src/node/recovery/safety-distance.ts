@@ -75,9 +75,10 @@ export async function skipAhead(
   const { known = [], replaced = [], laterSkipping, predecessors = [], provenance, reason, window } = options;
   const { tables } = node.machine;
   const since = node.end.index + 1;
+  const archived = highestPerSequence(known.map(({ prefix, highest }) => ({ prefix, counter: highest })));
   const inherited = [
-    ...inherit(tables, laterSkipping, 0),
-    ...replaced.flatMap(({ skipping }) => inherit(tables, skipping, options.distance)),
+    ...inherit(tables, laterSkipping, { archived, covered: 0 }),
+    ...replaced.flatMap(({ skipping }) => inherit(tables, skipping, { archived, covered: options.distance })),
   ];
   const passed = replaced.flatMap(({ issued }) => issued);
   const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited, passed });
@@ -108,14 +109,27 @@ interface ResetOptions extends SkipOptions {
 }
 
 /** @param covered how much of its distance the new one includes */
-function inherit(tables: SequenceTables, other: Skipping | undefined, covered: number): readonly Inherited[] {
+function inherit(
+  tables: SequenceTables,
+  other: Skipping | undefined,
+  { archived, covered }: { readonly archived: ReadonlyMap<string, LostCounter>; readonly covered: number },
+): readonly Inherited[] {
   const own = tables.restore();
   if (other === undefined || other.time === own?.time) return [];
   const skips = other.skips.filter(
     ({ since, distance }) => !own?.skips.some((skip) => skip.since === since && skip.distance === distance),
   );
   const distance = Math.max(0, totalDistance({ skips }) - covered);
-  return [{ distance, lost: highestPerSequence(skips.flatMap(({ lost }) => lost)), advanced: other.advanced }];
+  // A lost counter concerns every series of its sequence, so it is dropped once this restore knows which one reached it.
+  const isUnknown = ({ prefix, counter }: LostCounter) =>
+    counter > Math.max(tables.sequence(prefix)?.ledger.highest ?? NO_FLOOR, archived.get(prefix)?.counter ?? NO_FLOOR);
+  return [
+    {
+      distance,
+      lost: highestPerSequence(skips.flatMap(({ lost }) => lost.filter(isUnknown))),
+      advanced: other.advanced,
+    },
+  ];
 }
 
 /** The slots that the series, or any new one, still had to skip there. */
