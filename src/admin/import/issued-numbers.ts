@@ -86,7 +86,7 @@ async function* replayEnded(client: Reader, prefix: string): AsyncGenerator<Ende
 }
 
 interface Unused extends Ended {
-  /** That of its reservation. */
+  /** The step with which the number was reserved. */
   readonly step: number;
 }
 

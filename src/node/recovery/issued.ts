@@ -60,7 +60,7 @@ export interface ReplacedData {
   readonly skipping?: Skipping | undefined;
 }
 
-/** What restores have left for a state's series to skip. The lost numbers behind that still mustn't be repeated. */
+/** A state's pending skips. They stand for numbers that earlier restores lost, so the next restore inherits them. */
 export interface Skipping extends Pick<Restore, "time" | "skips"> {
   /** The series that have nothing left to skip, by `seriesId`. */
   readonly advanced: ReadonlySet<string>;
@@ -115,7 +115,7 @@ export async function readReaches(
   return [...reaches.values()];
 }
 
-/** The index tells even if the clock was set back, and the time even if another cluster has used the index. */
+/** Compares both, because the clock may have been set back, and another cluster may have used the same index. */
 function isRestored(entry: JournalEntry, { time, index = entry.index }: RestorePoint): boolean {
   return entry.time <= time && entry.index <= index;
 }

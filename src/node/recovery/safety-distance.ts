@@ -42,9 +42,9 @@ export interface SkipOptions {
   readonly distance: number;
   /** Numbers that were issued although the state lacks them. The distance starts after them. */
   readonly known?: readonly Reach[];
-  /** What the lost data still had to skip, if it was restored itself. */
+  /** The pending skips of the archived cluster, if that cluster came from a restore too. */
   readonly laterSkipping?: Skipping | undefined;
-  /** The data that the restore replaces. It lacks no number, so counters only have to reach its own. */
+  /** The data that the restore replaces. Its numbers are all known, so no distance is added to them. */
   readonly replaced?: readonly Omit<ReplacedData, "folder" | "reaches">[];
   /** The ids of the clusters that the new one continues. */
   readonly predecessors?: readonly string[];
@@ -85,7 +85,7 @@ export async function skipAhead(
   const lostOf = (reach: Reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)));
   const lost = highestPerSequence([
     ...known.map(lostOf),
-    // The distance follows a lost counter, and needn't add to these.
+    // Draws add the distance to a lost counter, but replaced numbers need no distance.
     ...passed.map(lostOf).map(({ prefix, counter }) => ({ prefix, counter: counter - options.distance })),
     ...inherited.flatMap((other) => [...other.lost.values()]),
   ]);
@@ -96,7 +96,7 @@ export async function skipAhead(
   return report;
 }
 
-/** What other data still had to skip, because of restores that this state doesn't know. */
+/** The pending skips of archived or replaced data, from restores that the restored state doesn't contain. */
 interface Inherited extends Pick<RestoreSkip, "distance">, Pick<Skipping, "advanced"> {
   /** By prefix. */
   readonly lost: ReadonlyMap<string, LostCounter>;
@@ -108,7 +108,7 @@ interface ResetOptions extends SkipOptions {
   readonly passed: readonly Reach[];
 }
 
-/** @param covered how much of its distance the new one includes */
+/** @param covered the part of the inherited distance that the new distance already includes */
 function inherit(
   tables: SequenceTables,
   other: Skipping | undefined,
@@ -132,13 +132,13 @@ function inherit(
   ];
 }
 
-/** The slots that the series, or any new one, still had to skip there. */
+/** The inherited distance for this series. Without a series, the distance for new ones. */
 function inheritedDistance(inherited: readonly Inherited[], series?: SeriesName): number {
   const pending = inherited.filter(({ advanced }) => series === undefined || !advanced.has(seriesId(series)));
   return Math.max(0, ...pending.map(({ distance }) => distance));
 }
 
-/** The lost counter that the series still had to pass there; NO_FLOOR if there is none. */
+/** The highest inherited lost counter that applies to this series; NO_FLOOR if there is none. */
 function inheritedCounter(inherited: readonly Inherited[], series: SeriesName): number {
   const pending = inherited.filter(({ advanced }) => !advanced.has(seriesId(series)));
   return Math.max(NO_FLOOR, ...pending.map(({ lost }) => lost.get(series.prefix)?.counter ?? NO_FLOOR));

@@ -105,11 +105,11 @@ export function waiveSkipIfForced(state: SequenceState, series: Series, plan: Se
     markRestored(series, series.current + 1, index);
 }
 
-/** What a series must skip before its next draw. Until then it reuses no released number either. */
+/** The slots that a series skips at its next draw. Until then, it reuses no released number. */
 export interface PendingSkip {
   /** How many slots; 0 if the series is past the lost counters already. */
   readonly slots: number;
-  /** Those of them that fit below the maximum. */
+  /** The skipped slots that fit below the maximum. */
   readonly range: NumberRange | undefined;
 }
 

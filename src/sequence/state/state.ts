@@ -27,7 +27,7 @@ export interface Restore {
   readonly skips: readonly RestoreSkip[];
 }
 
-/** What one restore leaves for series to skip at their next draw. */
+/** One restore's safety distance and lost counters, which a series skips at its next draw. */
 export interface RestoreSkip {
   /** The restore's first entry. Series that were advanced since then have nothing left to skip. */
   readonly since: number;

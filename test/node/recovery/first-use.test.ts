@@ -110,27 +110,32 @@ for (const { what, commands } of [
   });
 }
 
-t.test("a second restore to a later time keeps the distance that a sequence hadn't skipped yet", async (t) => {
-  const world = await archiveWorld(t);
-  await drawAndStop(world, "first", 1);
-  const first = await world.start("first");
-  const tooEarly = await instantBetween();
-  await first.draw("NEW", { count: 5, batch: true });
-  const right = await instantBetween();
-  await first.draw("INV");
-  await first.stop();
-  const unarchived = await world.start("first", OFF);
-  t.equal(await unarchived.draw("NEW", { count: 500, batch: true }), 505);
-  await unarchived.stop();
+t.test(
+  "a second restore also applies the first one's safety distance to a sequence that hasn't drawn since",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "first", 1);
+    const first = await world.start("first");
+    const tooEarly = await instantBetween();
+    await first.draw("NEW", { count: 5, batch: true });
+    const right = await instantBetween();
+    await first.draw("INV");
+    await first.stop();
+    const unarchived = await world.start("first", OFF);
+    t.equal(await unarchived.draw("NEW", { count: 500, batch: true }), 505);
+    await unarchived.stop();
 
-  t.match(await world.restore(world.archive, "second", "--until", tooEarly, "--safety-distance", "1000"), { code: 0 });
-  await drawAndStop(world, "second", 1);
-  t.match(await world.restore(world.archive, "third", "--until", right, "--safety-distance", "10"), { code: 0 });
-  const third = await world.start("third");
-  t.equal(await third.draw("INV"), 1014, "the first restore advanced this sequence");
-  const next = await third.draw("NEW");
-  t.ok(next > 505, `the next number is ${next}`);
-});
+    t.match(await world.restore(world.archive, "second", "--until", tooEarly, "--safety-distance", "1000"), {
+      code: 0,
+    });
+    await drawAndStop(world, "second", 1);
+    t.match(await world.restore(world.archive, "third", "--until", right, "--safety-distance", "10"), { code: 0 });
+    const third = await world.start("third");
+    t.equal(await third.draw("INV"), 1014, "the first restore advanced this sequence");
+    const next = await third.draw("NEW");
+    t.ok(next > 505, `the next number is ${next}`);
+  },
+);
 
 t.test("a second restore keeps the distance that a counter had skipped before it started a new series", async (t) => {
   const world = await archiveWorld(t);
@@ -176,7 +181,7 @@ t.test("a restore of a stale backup doesn't reuse a released number that the arc
   t.equal(await (await world.start("new")).draw("INV"), 4);
 });
 
-t.test("a restore with --replace keeps the distance that the replaced data hadn't skipped yet", async (t) => {
+t.test("a second restore with --replace also applies the first one's safety distance to new sequences", async (t) => {
   const world = await archiveWorld(t);
   const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
   const node = await world.start("node", { ...(await withPort()), ...OFF });

@@ -432,7 +432,7 @@ for (const { when, backedUp, lost, afterwards } of [
   });
 }
 
-t.test("a series that a restore takes to its maximum doesn't exhaust the sequence's next period", async (t) => {
+t.test("if the safety distance exhausts today's counter, tomorrow's counter still issues numbers", async (t) => {
   const daily = configure("INV", { template: "T{YYYY}{MM}{DD}-{SEQ:3}", resetRule: "daily", maximum: 999 });
   const stores = await restoreWithArchive([daily, batch("INV", 900)], [batch("INV", 50)], 100);
   const results = await goOn(stores, [draw("INV", { documentDate: "2026-11-21" })]);
@@ -440,7 +440,7 @@ t.test("a series that a restore takes to its maximum doesn't exhaust the sequenc
   await close(stores);
 });
 
-t.test("a restore skips archived numbers that lie between two of its steps", async (t) => {
+t.test("a restore skips archived numbers that were drawn with a smaller step than the backup has", async (t) => {
   const smaller = configure("INV", { step: 1 });
   const stores = await restoreWithArchive([configure("INV", { step: 10 })], [smaller, batch("INV", 2)], 0);
   t.same(drawnIn(await goOn(stores, [smaller, draw("INV")])), ["INV000012"]);
