@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
-import { pendingSkip, totalDistance } from "../../sequence/commands/restore.js";
+import { pendingSkip } from "../../sequence/commands/restore.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
@@ -11,7 +11,8 @@ import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/res
 import { floorFor } from "../../sequence/state/ledger.js";
 import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
+import type { LostCounter } from "../../sequence/state/state.js";
+import { highestPerSequence, type Inherited, inherit, inheritedCounter, inheritedDistance } from "./inherited-skips.js";
 import { mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
 import {
   type CandidateSeries,
@@ -96,52 +97,10 @@ export async function skipAhead(
   return report;
 }
 
-/** The pending skips of archived or replaced data, from restores that the restored state doesn't contain. */
-interface Inherited extends Pick<RestoreSkip, "distance">, Pick<Skipping, "advanced"> {
-  /** By prefix. */
-  readonly lost: ReadonlyMap<string, LostCounter>;
-}
-
 interface ResetOptions extends SkipOptions {
   readonly inherited: readonly Inherited[];
   /** The numbers of the replaced data. */
   readonly passed: readonly Reach[];
-}
-
-/** @param covered the part of the inherited distance that the new distance already includes */
-function inherit(
-  tables: SequenceTables,
-  other: Skipping | undefined,
-  { archived, covered }: { readonly archived: ReadonlyMap<string, LostCounter>; readonly covered: number },
-): readonly Inherited[] {
-  const own = tables.restore();
-  if (other === undefined || other.time === own?.time) return [];
-  const skips = other.skips.filter(
-    ({ since, distance }) => !own?.skips.some((skip) => skip.since === since && skip.distance === distance),
-  );
-  const distance = Math.max(0, totalDistance({ skips }) - covered);
-  // A lost counter concerns every series of its sequence, so it is dropped once this restore knows which one reached it.
-  const isUnknown = ({ prefix, counter }: LostCounter) =>
-    counter > Math.max(tables.sequence(prefix)?.ledger.highest ?? NO_FLOOR, archived.get(prefix)?.counter ?? NO_FLOOR);
-  return [
-    {
-      distance,
-      lost: highestPerSequence(skips.flatMap(({ lost }) => lost.filter(isUnknown))),
-      advanced: other.advanced,
-    },
-  ];
-}
-
-/** The inherited distance for this series. Without a series, the distance for new ones. */
-function inheritedDistance(inherited: readonly Inherited[], series?: SeriesName): number {
-  const pending = inherited.filter(({ advanced }) => series === undefined || !advanced.has(seriesId(series)));
-  return Math.max(0, ...pending.map(({ distance }) => distance));
-}
-
-/** The highest inherited lost counter that applies to this series; NO_FLOOR if there is none. */
-function inheritedCounter(inherited: readonly Inherited[], series: SeriesName): number {
-  const pending = inherited.filter(({ advanced }) => !advanced.has(seriesId(series)));
-  return Math.max(NO_FLOOR, ...pending.map(({ lost }) => lost.get(series.prefix)?.counter ?? NO_FLOOR));
 }
 
 /** The highest issued counter of a series that its reset doesn't cover; NO_FLOOR if there is none. */
@@ -152,14 +111,6 @@ function lostCounter(tables: SequenceTables, reach: Reach, wasReset: boolean): L
   // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
   const others = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
   return { prefix, counter: Math.max(isCovered ? NO_FLOOR : highest, ...others.map((other) => other.highest)) };
-}
-
-function highestPerSequence(counters: readonly LostCounter[]): ReadonlyMap<string, LostCounter> {
-  const highest = new Map<string, LostCounter>();
-  for (const lost of counters) {
-    if (lost.counter > (highest.get(lost.prefix)?.counter ?? NO_FLOOR)) highest.set(lost.prefix, lost);
-  }
-  return highest;
 }
 
 /** @returns the report, and the series that were reset, by `seriesId` */
