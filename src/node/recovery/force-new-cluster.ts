@@ -127,14 +127,18 @@ interface Beginning extends RecoveryPlan {
   /** The surviving data can't show which keys were revoked since. */
   readonly revokesKeys: boolean;
   readonly replaced?: readonly ReplacedData[];
+  /** The state was replayed from an archive. */
+  readonly isArchived?: boolean;
 }
 
 /** Makes the node the only member, then skips the safety distance in every series. */
 export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
-  { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys, replaced = [] }: Beginning,
+  beginning: Beginning,
 ): Promise<Omit<RecoveryReport, "before">> {
+  const { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys } = beginning;
+  const { replaced = [], isArchived = false } = beginning;
   const { nodeId, address, clusterId, now, later } = cluster;
   const { log, state } = stores;
   // The data keeps its age, which decides whether it stops a cluster that started empty.
@@ -156,6 +160,7 @@ export async function continueAlone(
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
+    readsArchive: isArchived || later !== undefined,
     laterSkipping: later?.skipping,
     replaced: replaced.map(({ issued, skipping }) => ({ issued: beyond(issued, restored), skipping })),
     predecessors,

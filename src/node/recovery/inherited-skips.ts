@@ -2,7 +2,7 @@ import { totalDistance } from "../../sequence/commands/restore.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
 import { NO_FLOOR } from "../../sequence/state/series.js";
 import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
-import { type Skipping, seriesId } from "./issued.js";
+import { type Reach, type Skipping, seriesId } from "./issued.js";
 import type { SeriesName } from "./known-series.js";
 
 // The lost or replaced cluster may itself come from a restore. What its series hadn't skipped yet passes to the new one.
@@ -13,28 +13,37 @@ export interface Inherited extends Pick<RestoreSkip, "distance">, Pick<Skipping,
   readonly lost: ReadonlyMap<string, LostCounter>;
 }
 
-/** @param covered the part of the inherited distance that the new distance already includes */
-export function inherit(
-  tables: SequenceTables,
-  other: Skipping | undefined,
-  { archived, covered }: { readonly archived: ReadonlyMap<string, LostCounter>; readonly covered: number },
-): readonly Inherited[] {
+/** @returns nothing if the other data has no restore that the restored state lacks */
+export function inherit(tables: SequenceTables, other: Skipping | undefined): readonly Inherited[] {
   const own = tables.restore();
   if (other === undefined || other.time === own?.time) return [];
   const skips = other.skips.filter(
     ({ since, distance }) => !own?.skips.some((skip) => skip.since === since && skip.distance === distance),
   );
-  const distance = Math.max(0, totalDistance({ skips }) - covered);
-  // A lost counter concerns every series of its sequence, so it is dropped once this restore knows which one reached it.
-  const isUnknown = ({ prefix, counter }: LostCounter) =>
-    counter > Math.max(tables.sequence(prefix)?.ledger.highest ?? NO_FLOOR, archived.get(prefix)?.counter ?? NO_FLOOR);
-  return [
-    {
-      distance,
-      lost: highestPerSequence(skips.flatMap(({ lost }) => lost.filter(isUnknown))),
-      advanced: other.advanced,
-    },
-  ];
+  const lost = highestPerSequence(skips.flatMap((skip) => skip.lost));
+  return [{ distance: totalDistance({ skips }), lost, advanced: other.advanced }];
+}
+
+/**
+ * Replaced data has no lost end, so its series only skip for the sake of the numbers that its own restore lost.
+ * @param covered the new distance, which counts towards the inherited one
+ * @param archived the archive's numbers that the restored state lacks; undefined if the restore reads no archive
+ */
+export function inheritFromReplaced(
+  tables: SequenceTables,
+  other: Skipping | undefined,
+  { covered, archived }: { readonly covered: number; readonly archived: readonly Reach[] | undefined },
+): readonly Inherited[] {
+  const highest = highestPerSequence((archived ?? []).map(({ prefix, highest }) => ({ prefix, counter: highest })));
+  // A lost counter stands for every series of its sequence. Only an archive shows how far each of them got.
+  const isNeeded = ({ prefix, counter }: LostCounter) =>
+    archived === undefined ||
+    counter > Math.max(tables.sequence(prefix)?.ledger.highest ?? NO_FLOOR, highest.get(prefix)?.counter ?? NO_FLOOR);
+  return inherit(tables, other).map(({ distance, lost, advanced }) => ({
+    distance: Math.max(0, distance - covered),
+    lost: highestPerSequence([...lost.values()].filter(isNeeded)),
+    advanced,
+  }));
 }
 
 /** The inherited distance for this series. Without a series, the distance for new ones. */

@@ -117,6 +117,7 @@ export async function restore(
       base: { position, configuration, keepsTail: false, stateGeneration: state.generation },
       by: "restore",
       replaced,
+      isArchived: cluster.log !== undefined,
       revokesKeys: cluster.keepsKeys !== true,
       reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
     },

@@ -12,7 +12,14 @@ import { floorFor } from "../../sequence/state/ledger.js";
 import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { LostCounter } from "../../sequence/state/state.js";
-import { highestPerSequence, type Inherited, inherit, inheritedCounter, inheritedDistance } from "./inherited-skips.js";
+import {
+  highestPerSequence,
+  type Inherited,
+  inherit,
+  inheritedCounter,
+  inheritedDistance,
+  inheritFromReplaced,
+} from "./inherited-skips.js";
 import { mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
 import {
   type CandidateSeries,
@@ -43,6 +50,8 @@ export interface SkipOptions {
   readonly distance: number;
   /** Numbers that were issued although the state lacks them. The distance starts after them. */
   readonly known?: readonly Reach[];
+  /** The state and `known` together have every number of an archive. */
+  readonly readsArchive?: boolean;
   /** The pending skips of the archived cluster, if that cluster came from a restore too. */
   readonly laterSkipping?: Skipping | undefined;
   /** The data that the restore replaces. Its numbers are all known, so no distance is added to them. */
@@ -76,10 +85,12 @@ export async function skipAhead(
   const { known = [], replaced = [], laterSkipping, predecessors = [], provenance, reason, window } = options;
   const { tables } = node.machine;
   const since = node.end.index + 1;
-  const archived = highestPerSequence(known.map(({ prefix, highest }) => ({ prefix, counter: highest })));
+  const archived = options.readsArchive === true ? known : undefined;
   const inherited = [
-    ...inherit(tables, laterSkipping, { archived, covered: 0 }),
-    ...replaced.flatMap(({ skipping }) => inherit(tables, skipping, { archived, covered: options.distance })),
+    ...inherit(tables, laterSkipping),
+    ...replaced.flatMap(({ skipping }) =>
+      inheritFromReplaced(tables, skipping, { archived, covered: options.distance }),
+    ),
   ];
   const passed = replaced.flatMap(({ issued }) => issued);
   const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited, passed });
