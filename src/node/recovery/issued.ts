@@ -62,21 +62,19 @@ export interface ReplacedData {
 
 /** A state's pending skips. They stand for numbers that earlier restores lost, so the next restore inherits them. */
 export interface Skipping extends Pick<Restore, "time" | "skips"> {
-  /** The series that have nothing left to skip, by `seriesId`. */
-  readonly advanced: ReadonlySet<string>;
+  /** The entry in which each series last skipped, by `seriesId`. It still has the newer skips ahead of it. */
+  readonly restoredIndexes: ReadonlyMap<string, number>;
 }
 
 /** @param state checkpointed @returns undefined if it skips nothing */
 export async function readSkipping(state: StateStore): Promise<Skipping | undefined> {
   const { time = 0, skips = [] } = new SequenceMachine(state).tables.restore() ?? {};
-  const [newest] = skips;
-  if (newest === undefined) return undefined;
-  const advanced = new Set<string>();
+  if (skips.length === 0) return undefined;
+  const restoredIndexes = new Map<string, number>();
   for await (const rows of rowsOf(state, ALL_SERIES)) {
-    for (const series of rows.map(seriesOfRow))
-      if (series.restoredIndex >= newest.since) advanced.add(seriesId(series));
+    for (const series of rows.map(seriesOfRow)) restoredIndexes.set(seriesId(series), series.restoredIndex);
   }
-  return { time, skips, advanced };
+  return { time, skips, restoredIndexes };
 }
 
 export function seriesId({ prefix, period, scopeKey }: SeriesName): string {

@@ -16,8 +16,8 @@ import {
   highestPerSequence,
   type Inherited,
   inherit,
-  inheritedCounter,
-  inheritedDistance,
+  inheritedBy,
+  inheritedByNewSeries,
   inheritFromReplaced,
 } from "./inherited-skips.js";
 import { mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
@@ -89,19 +89,20 @@ export async function skipAhead(
   const inherited = [
     ...inherit(tables, laterSkipping),
     ...replaced.flatMap(({ skipping }) =>
-      inheritFromReplaced(tables, skipping, { archived, covered: options.distance }),
+      inheritFromReplaced(tables, skipping, { archived, distance: options.distance }),
     ),
   ];
   const passed = replaced.flatMap(({ issued }) => issued);
   const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited, passed });
   const lostOf = (reach: Reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)));
+  const earlier = inheritedByNewSeries(tables, inherited);
   const lost = highestPerSequence([
     ...known.map(lostOf),
     // Draws add the distance to a lost counter, but replaced numbers need no distance.
     ...passed.map(lostOf).map(({ prefix, counter }) => ({ prefix, counter: counter - options.distance })),
-    ...inherited.flatMap((other) => [...other.lost.values()]),
+    ...earlier.lost.values(),
   ]);
-  const skip = { since, distance: options.distance + inheritedDistance(inherited), lost: [...lost.values()] };
+  const skip = { since, distance: options.distance + earlier.distance, lost: [...lost.values()] };
   // A cluster that is held at an older level rejects this.
   await node.run([{ kind: "noteRestore", provenance, predecessors, skip, reason }], window.to);
   await node.checkpoint();
@@ -138,8 +139,9 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
     const [archived = [], replaced = []] = [knownOf.get(definition.prefix), passedOf.get(definition.prefix)];
     const [issuedIn, passedIn] = [highestIn(definition, archived), highestIn(definition, replaced)];
     for (const candidate of await candidateSeries(state, definition, options.window, [...archived, ...replaced])) {
-      const issued = Math.max(issuedIn(candidate), inheritedCounter(options.inherited, candidate));
-      const counters = { issued, passed: passedIn(candidate) };
+      const inherited = inheritedBy(options.inherited, candidate);
+      const issued = Math.max(issuedIn(candidate), inherited.counter);
+      const counters = { issued, passed: passedIn(candidate), inheritedDistance: inherited.distance };
       if (distance === 0 && Math.max(counters.issued, counters.passed) === NO_FLOOR) continue;
       const plan = planReset(node.machine.tables, candidate, counters, options);
       if ("reset" in plan) plans.push(plan);
@@ -171,12 +173,20 @@ function highestIn(definition: Definition, own: readonly Reach[]): (series: Seri
   return (series) => Math.max(floor, highest.get(seriesId(series)) ?? NO_FLOOR);
 }
 
-/** The distance starts after the counter `issued`, and ends no earlier than `passed`. */
+/** What one series must pass. */
+interface Counters {
+  /** The distances start after this counter. */
+  readonly issued: number;
+  /** They end no earlier than this one. */
+  readonly passed: number;
+  readonly inheritedDistance: number;
+}
+
 function planReset(
   tables: SequenceTables,
   candidate: CandidateSeries,
-  { issued, passed }: { readonly issued: number; readonly passed: number },
-  options: ResetOptions,
+  { issued, passed, inheritedDistance }: Counters,
+  options: SkipOptions,
 ): Plan | SkippedSeries {
   const { prefix, period, scopeKey, isKnown, isReachable } = candidate;
   const name = { prefix, period, scopeKey, isKnown };
@@ -208,8 +218,8 @@ function planReset(
   // The lost data may have had a smaller step, so this rounds up.
   const slotsTo = (counter: number) => (counter === NO_FLOOR ? 0 : Math.ceil((counter - first) / definition.step) + 1);
   // In the lost data, the series may have skipped an earlier restore's distance before it drew.
-  const reached = Math.max(pendingSkip(tables, definition, series, floor)?.slots ?? 0, slotsTo(issued));
-  const wanted = reached + inheritedDistance(options.inherited, name) + options.distance;
+  const own = pendingSkip(tables, definition, series, floor)?.slots ?? 0;
+  const wanted = Math.max(own, Math.max(0, slotsTo(issued)) + inheritedDistance) + options.distance;
   const slots = Math.min(Math.max(wanted, slotsTo(passed)), room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.

@@ -52,3 +52,25 @@ t.test("without the archive, --replace keeps a lost counter although the busiest
   t.match(await world.restore(newer, "node", "--replace"), { code: 0 });
   t.equal(await (await world.start("node", OFF)).draw("S", at("B")), 901);
 });
+
+t.test("a third restore passes the first one's distance, which the second cluster skipped again", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "first", 1);
+  t.match(await world.restore(world.archive, "second", "--safety-distance", "1000"), { code: 0 });
+  const second = await world.start("second");
+  await second.draw("INV");
+  await second.stop();
+  const tooEarly = await instantBetween();
+  const again = await world.start("second");
+  t.equal(await again.draw("NEW"), 1001);
+  await again.stop();
+  const right = await instantBetween();
+  t.match(await world.restore(world.archive, "third", "--until", tooEarly, "--safety-distance", "100"), { code: 0 });
+  await drawAndStop(world, "third", 1);
+  const unarchived = await world.start("third", OFF);
+  t.equal(await unarchived.draw("NEW"), 2102);
+  await unarchived.stop();
+
+  t.match(await world.restore(world.archive, "fourth", "--until", right, "--safety-distance", "10"), { code: 0 });
+  t.equal(await (await world.start("fourth")).draw("NEW"), 2112);
+});

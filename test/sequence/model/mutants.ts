@@ -180,7 +180,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/node/recovery/safety-distance.js",
-        find: "distance: options.distance + inheritedDistance(inherited)",
+        find: "distance: options.distance + earlier.distance",
         replace: "distance: 0",
       },
     ],
