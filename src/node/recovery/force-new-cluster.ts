@@ -10,7 +10,7 @@ import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { type Survey, survey } from "./inspect.js";
-import { beyond, type LaterHistory, type ReplacedData, readReaches } from "./issued.js";
+import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
 import { continued, type PlanKeeper, type RecoveryPlan } from "./plan.js";
@@ -141,8 +141,9 @@ export async function continueAlone(
   const { replaced = [], isArchived = false } = beginning;
   const { nodeId, address, clusterId, now, later } = cluster;
   const { log, state } = stores;
+  const old = readHeader(state).configuration;
   // The data keeps its age, which decides whether it stops a cluster that started empty.
-  const createdAt = readHeader(state).configuration?.history?.createdAt;
+  const createdAt = old?.history?.createdAt;
   const configuration: Configuration = {
     clusterId,
     members: [{ id: nodeId, kind: "voter", storeId: log.storeId, address }],
@@ -157,12 +158,17 @@ export async function continueAlone(
   const isCompared = later !== undefined || replaced.length > 0;
   if (isCompared) await node.checkpoint();
   const restored = isCompared ? await readReaches(state) : [];
+  // The state knows its own cluster's skips better than a node that is behind, which may have missed their end.
+  const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
     readsArchive: isArchived || later !== undefined,
-    laterSkipping: later?.skipping,
-    replaced: replaced.map(({ issued, skipping }) => ({ issued: beyond(issued, restored), skipping })),
+    laterSkipping: ofOther(later?.skipping),
+    replaced: replaced.map(({ issued, skipping }) => ({
+      issued: beyond(issued, restored),
+      skipping: ofOther(skipping),
+    })),
     predecessors,
     provenance,
     reason,

@@ -13,9 +13,8 @@ export interface Inherited extends Pick<Skipping, "skips" | "restoredIndexes"> {
   readonly covered: number;
 }
 
-/** @returns nothing if the other data comes from the same restore as the restored state */
-export function inherit(tables: SequenceTables, other: Skipping | undefined): readonly Inherited[] {
-  return other === undefined || other.time === tables.restore()?.time ? [] : [{ ...other, covered: 0 }];
+export function inheritFromArchive(other: Skipping | undefined): readonly Inherited[] {
+  return other === undefined ? [] : [{ ...other, covered: 0 }];
 }
 
 /**
@@ -27,16 +26,14 @@ export function inheritFromReplaced(
   other: Skipping | undefined,
   { distance, archived }: { readonly distance: number; readonly archived: readonly Reach[] | undefined },
 ): readonly Inherited[] {
+  if (other === undefined) return [];
   const highest = highestPerSequence((archived ?? []).map(({ prefix, highest }) => ({ prefix, counter: highest })));
   // A lost counter stands for every series of its sequence. Only an archive shows how far each of them got.
   const isNeeded = ({ prefix, counter }: LostCounter) =>
     archived === undefined ||
     counter > Math.max(tables.sequence(prefix)?.ledger.highest ?? NO_FLOOR, highest.get(prefix)?.counter ?? NO_FLOOR);
-  return inherit(tables, other).map(({ skips, restoredIndexes }) => ({
-    skips: skips.map((skip) => ({ ...skip, lost: skip.lost.filter(isNeeded) })),
-    restoredIndexes,
-    covered: distance,
-  }));
+  const skips = other.skips.map((skip) => (isOwn(tables, skip) ? skip : { ...skip, lost: skip.lost.filter(isNeeded) }));
+  return [{ ...other, skips, covered: distance }];
 }
 
 /** What the series would have skipped at its next draw in the other data: the distance, after the counter. */
@@ -51,10 +48,18 @@ export function inheritedBy(inherited: readonly Inherited[], series: SeriesName)
 
 /** What new series must skip in addition to the restored state's own skips. */
 export function inheritedByNewSeries(tables: SequenceTables, inherited: readonly Inherited[]) {
-  const own = tables.restore()?.skips ?? [];
-  const isOwn = (skip: RestoreSkip) =>
-    own.some(({ since, distance }) => since === skip.since && distance === skip.distance);
-  return combine(inherited.map(({ skips, covered }) => ({ skips: skips.filter((skip) => !isOwn(skip)), covered })));
+  return combine(
+    inherited.map(({ skips, covered }) => ({ skips: skips.filter((skip) => !isOwn(tables, skip)), covered })),
+  );
+}
+
+function isOwn(tables: SequenceTables, skip: RestoreSkip): boolean {
+  return tables.restore()?.skips.map(skipId).includes(skipId(skip)) === true;
+}
+
+/** Two restores of one backup begin at the same entry, so `since` alone doesn't identify a skip. */
+function skipId({ since, distance, lost }: RestoreSkip): string {
+  return JSON.stringify([since, distance, lost.map(({ prefix, counter }) => [prefix, counter])]);
 }
 
 function combine(inherited: readonly Pick<Inherited, "skips" | "covered">[]) {

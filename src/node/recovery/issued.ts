@@ -1,6 +1,8 @@
+import { readHeader } from "../../raft/state-machine/header.js";
 import { type JournalEntry, readJournal } from "../../raft/state-machine/journal.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import type { Command } from "../../sequence/command.js";
+import { isSkipping } from "../../sequence/commands/restore.js";
 import type { NumberFormat } from "../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { decodeCommand } from "../../sequence/machine/codec/commands.js";
@@ -61,20 +63,22 @@ export interface ReplacedData {
 }
 
 /** A state's pending skips. They stand for numbers that earlier restores lost, so the next restore inherits them. */
-export interface Skipping extends Pick<Restore, "time" | "skips"> {
+export interface Skipping extends Pick<Restore, "skips"> {
+  /** Every restore creates a cluster, so this identifies the newest one. */
+  readonly clusterId: string | undefined;
   /** The entry in which each series last skipped, by `seriesId`. It still has the newer skips ahead of it. */
   readonly restoredIndexes: ReadonlyMap<string, number>;
 }
 
 /** @param state checkpointed @returns undefined if it skips nothing */
 export async function readSkipping(state: StateStore): Promise<Skipping | undefined> {
-  const { time = 0, skips = [] } = new SequenceMachine(state).tables.restore() ?? {};
-  if (skips.length === 0) return undefined;
+  const restore = new SequenceMachine(state).tables.restore();
+  if (!isSkipping(restore)) return undefined;
   const restoredIndexes = new Map<string, number>();
   for await (const rows of rowsOf(state, ALL_SERIES)) {
     for (const series of rows.map(seriesOfRow)) restoredIndexes.set(seriesId(series), series.restoredIndex);
   }
-  return { time, skips, restoredIndexes };
+  return { clusterId: readHeader(state).configuration?.clusterId, skips: restore.skips, restoredIndexes };
 }
 
 export function seriesId({ prefix, period, scopeKey }: SeriesName): string {

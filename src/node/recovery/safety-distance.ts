@@ -15,9 +15,9 @@ import type { LostCounter } from "../../sequence/state/state.js";
 import {
   highestPerSequence,
   type Inherited,
-  inherit,
   inheritedBy,
   inheritedByNewSeries,
+  inheritFromArchive,
   inheritFromReplaced,
 } from "./inherited-skips.js";
 import { mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
@@ -52,7 +52,7 @@ export interface SkipOptions {
   readonly known?: readonly Reach[];
   /** The state and `known` together have every number of an archive. */
   readonly readsArchive?: boolean;
-  /** The pending skips of the archived cluster, if that cluster came from a restore too. */
+  /** The pending skips of the archived cluster, if that cluster came from a later restore. */
   readonly laterSkipping?: Skipping | undefined;
   /** The data that the restore replaces. Its numbers are all known, so no distance is added to them. */
   readonly replaced?: readonly Omit<ReplacedData, "folder" | "reaches">[];
@@ -87,7 +87,7 @@ export async function skipAhead(
   const since = node.end.index + 1;
   const archived = options.readsArchive === true ? known : undefined;
   const inherited = [
-    ...inherit(tables, laterSkipping),
+    ...inheritFromArchive(laterSkipping),
     ...replaced.flatMap(({ skipping }) =>
       inheritFromReplaced(tables, skipping, { archived, distance: options.distance }),
     ),

@@ -1,14 +1,20 @@
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
+import type { Drawn } from "../../../src/sequence/result.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { configure, NOWHERE } from "../../sequence/world.js";
+import { batch, configure, counters, DAY_MS, draw, NOBODY, NOVEMBER, NOWHERE } from "../../sequence/world.js";
 import { archiveWorld, drawAndStop, instantBetween } from "../archive/archived-node.js";
+import { Cluster, readArchive, readReplaced, restoreBackup } from "./memory-cluster.js";
 
 const OFF = { BACKUP_TO: "" };
 const BY_SITE = configure("S", { template: "{SITE}-{SEQ}", scope: "site" });
 
 function at(site: string, count = 1) {
   return { scope: { ...NOWHERE, site }, count, batch: true };
+}
+
+function options(digit: string, safetyDistance: number, now = NOVEMBER) {
+  return { clusterId: digit.repeat(32), safetyDistance, now };
 }
 
 t.test("a second restore passes the lost counter that a site may have skipped after the archive ended", async (t) => {
@@ -73,4 +79,73 @@ t.test("a third restore passes the first one's distance, which the second cluste
 
   t.match(await world.restore(world.archive, "fourth", "--until", right, "--safety-distance", "10"), { code: 0 });
   t.equal(await (await world.start("fourth")).draw("NEW"), 2112);
+});
+
+t.test("a second restore tells earlier restores apart while the cluster's clock is ahead", async (t) => {
+  const time = NOVEMBER + DAY_MS;
+  const first = await Cluster.create("a".repeat(32));
+  await first.run(draw("INV"), time);
+  const second = await restoreBackup(await first.backUp(), options("b", 10));
+  const backup = await second.backUp();
+  const third = await restoreBackup(backup, options("c", 1000));
+  const later = await readArchive([backup, await third.backUp()], backup);
+  t.match(await third.run(draw("NEW"), time), { ranges: [{ first: 1011 }] });
+
+  const fourth = await restoreBackup(backup, { ...options("d", 5), later });
+  t.match(await fourth.run(draw("NEW"), time), { ranges: [{ first: 1016 }] });
+});
+
+t.test("a second restore tells apart two restores of one backup that have the same distance", async (t) => {
+  const first = await Cluster.create("a".repeat(32));
+  await first.run(draw("INV"), NOVEMBER);
+  const origin = await first.backUp();
+  await first.run(batch("NEW", 50), NOVEMBER + 1);
+  const ends = [await first.backUp()];
+  const backup = await (await restoreBackup(origin, options("b", 100, NOVEMBER + 2))).backUp();
+  ends.push(backup);
+  const third = await restoreBackup(origin, {
+    ...options("c", 0, NOVEMBER + 3),
+    later: await readArchive(ends, origin),
+  });
+  ends.push(await third.backUp());
+  t.match(await third.run(draw("NEW"), NOVEMBER + 4), { ranges: [{ first: 151 }] });
+
+  const fourth = await restoreBackup(backup, {
+    ...options("d", 5, NOVEMBER + 5),
+    later: await readArchive(ends, backup),
+  });
+  const [next = 0] = counters((await fourth.run(draw("NEW"), NOVEMBER + 6)) as Drawn);
+  t.ok(next > 155, `the next number is ${next}`);
+});
+
+t.test("a backup that has ended its skipping still inherits the distance of another replaced cluster", async (t) => {
+  const time = NOVEMBER + DAY_MS;
+  const first = await Cluster.create("a".repeat(32));
+  await first.run(draw("INV"), time);
+  const origin = await first.backUp();
+  const second = await restoreBackup(origin, options("b", 1));
+  await second.run({ kind: "endSkipping", provenance: NOBODY, reason: "all have drawn" }, time);
+  await second.run(batch("INV", 1000), time);
+  const backup = await second.backUp();
+  t.match(await second.run(batch("NEW", 500), time), { ranges: [{ last: 500 }] });
+  const third = await restoreBackup(origin, options("c", 1001));
+
+  const fourth = await restoreBackup(backup, options("d", 0), [await readReplaced(await third.backUp(), backup)]);
+  t.match(await fourth.run(draw("NEW"), time), { ranges: [{ first: 1002 }] });
+});
+
+t.test("a distance that both the backup and the replaced data have counts once", async (t) => {
+  const first = await Cluster.create("a".repeat(32));
+  await first.run(draw("INV"), NOVEMBER);
+  const origin = await first.backUp();
+  await first.run(batch("LOST", 50), NOVEMBER);
+  const later = await readArchive([await first.backUp()], origin);
+  const second = await restoreBackup(origin, { ...options("b", 100), later });
+  t.match(await second.run(draw("LOST"), NOVEMBER), { ranges: [{ first: 151 }] });
+  const backup = await second.backUp();
+  const replaced = await readReplaced(await (await restoreBackup(backup, options("c", 10))).backUp(), backup);
+
+  const archived = { ...options("d", 10), later: await readArchive([backup], backup) };
+  const fourth = await restoreBackup(backup, archived, [replaced]);
+  t.match(await fourth.run(draw("NEW"), NOVEMBER), { ranges: [{ first: 111 }] });
 });

@@ -1,0 +1,145 @@
+import { recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
+import {
+  type LaterHistory,
+  mergeReaches,
+  type ReplacedData,
+  type RestorePoint,
+  readReaches,
+  readSkipping,
+} from "../../../src/node/recovery/issued.js";
+import { OfflineNode } from "../../../src/node/recovery/offline-node.js";
+import { loadState, restore } from "../../../src/node/recovery/restore.js";
+import { rowsOf, writeLog } from "../../../src/node/recovery/stores.js";
+import type { Configuration, Position } from "../../../src/raft/core/types.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
+import type { StateRow } from "../../../src/raft/storage/state-store.js";
+import type { Command } from "../../../src/sequence/command.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import { close, Directory, leave, type OpenStores } from "./directory.js";
+
+// Clusters of one node in memory, and what `folio restore` and `folio recover` do with their backups.
+
+const ADDRESS = "here:7070";
+
+/** The state of a cluster at one time: a backup file, a point in an archive, or the data of a node that is behind. */
+export interface Backup {
+  readonly cluster: Cluster;
+  readonly position: Position;
+  readonly time: number;
+  readonly rows: StateRow[];
+}
+
+export class Cluster {
+  readonly id: string;
+  readonly predecessors: readonly string[];
+  readonly #stores: OpenStores;
+  readonly #node: OfflineNode;
+
+  constructor(id: string, stores: OpenStores, end: Position) {
+    this.id = id;
+    this.#stores = stores;
+    this.#node = new OfflineNode(stores, { nodeId: 1, nonce: `node of ${id}`, end });
+    this.predecessors = this.#node.machine.tables.restore()?.predecessors ?? [];
+  }
+
+  static async create(id: string): Promise<Cluster> {
+    const directory = new Directory();
+    await leave(directory, { founding: configurationOf(id), entries: [], applied: 0 });
+    const cluster = new Cluster(id, directory.open(), { index: 0, term: 0 });
+    await cluster.#node.lead(configurationOf(id), 1);
+    await cluster.#node.raiseLevel();
+    return cluster;
+  }
+
+  descendsFrom(other: Cluster): boolean {
+    return this === other || this.predecessors.includes(other.id);
+  }
+
+  async run(command: Command, time: number): Promise<CommandResult> {
+    const [result] = await this.#node.run([command], time);
+    if (result === undefined || result.kind === "refused") throw new Error(`rejected: ${JSON.stringify(result)}`);
+    return result;
+  }
+
+  async backUp(): Promise<Backup> {
+    await this.#node.checkpoint();
+    const rows: StateRow[] = [];
+    for await (const page of rowsOf(this.#stores.state, { gte: "", lt: "\x7f" })) rows.push(...page);
+    return { cluster: this, position: this.#node.end, time: this.#node.time, rows };
+  }
+}
+
+function configurationOf(clusterId: string): Configuration {
+  return { clusterId, members: [{ id: 1, kind: "voter", storeId: new Directory().storeId, address: ADDRESS }] };
+}
+
+async function* partsOf({ cluster: { id }, position, time, rows }: Backup): AsyncGenerator<SnapshotPart> {
+  const source = { clusterId: id, configuration: configurationOf(id), nodeId: 1, version: "test", level: NEWEST_LEVEL };
+  yield { kind: "header", header: { ...source, position, currentTerm: position.term, time } };
+  yield { kind: "rows", rows };
+  yield { kind: "end", rows: rows.length, bytes: 0 };
+}
+
+async function readBackup(backup: Backup, after: RestorePoint) {
+  const { state } = new Directory().open();
+  await loadState(state, { parts: partsOf(backup) });
+  return {
+    reaches: await readReaches(state),
+    issued: await readReaches(state, { after, last: backup.position.index }),
+    skipping: await readSkipping(state),
+  };
+}
+
+function pointOf({ time, position }: Backup): RestorePoint {
+  return { time, index: position.index };
+}
+
+/**
+ * What an archive knows after a backup, as `readLater` in cli/backup/restore-source.ts reads it from real objects.
+ * @param ends where each of the archive's clusters ends, oldest first
+ */
+export async function readArchive(ends: readonly Backup[], backup: Backup): Promise<LaterHistory | undefined> {
+  const newest = ends.at(-1);
+  if (newest === undefined || !newest.cluster.descendsFrom(backup.cluster)) return undefined;
+  const line = ends.filter(({ cluster }) => newest.cluster.descendsFrom(cluster));
+  const later = line.filter(({ cluster }) => cluster.descendsFrom(backup.cluster));
+  const all = await Promise.all(later.map((end) => readBackup(end, pointOf(backup))));
+  return {
+    clusters: line.map(({ cluster }) => cluster.id),
+    reaches: mergeReaches(all.flatMap(({ issued }) => issued)),
+    skipping: all.at(-1)?.skipping,
+    time: newest.time,
+    rate: 0,
+  };
+}
+
+export async function readReplaced(data: Backup, backup: Backup): Promise<ReplacedData> {
+  return { folder: "data", ...(await readBackup(data, pointOf(backup))) };
+}
+
+interface Options {
+  readonly clusterId: string;
+  readonly safetyDistance: number;
+  readonly now: number;
+  readonly later?: LaterHistory | undefined;
+}
+
+export async function restoreBackup(backup: Backup, options: Options, replaced: readonly ReplacedData[] = []) {
+  const stores = new Directory().open();
+  const { end } = await restore(stores, partsOf(backup), { ...options, nodeId: 1, address: ADDRESS, replaced });
+  return new Cluster(options.clusterId, stores, end);
+}
+
+/** Recovers from a node that has installed this state, and received nothing since. */
+export async function recoverSurvivor(backup: Backup, options: Options): Promise<Cluster> {
+  const directory = new Directory();
+  const installing = directory.open();
+  const { position, configuration } = await loadState(installing.state, { parts: partsOf(backup) });
+  const base = { position, configuration, keepsTail: false, stateGeneration: installing.state.generation };
+  await writeLog(installing.log, { hardState: { term: position.term, votedFor: 1 }, base, entries: [] });
+  await close(installing);
+  const stores = directory.open();
+  const { end } = await recoverNewCluster(stores, { ...options, nodeId: 1, address: ADDRESS }, directory.planKeeper());
+  return new Cluster(options.clusterId, stores, end);
+}
