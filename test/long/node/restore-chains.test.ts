@@ -1,0 +1,10 @@
+import t from "tap";
+import { playChain } from "../../node/recovery/restore-chain.js";
+
+const CHAINS = 200;
+
+t.test("no chain of restores issues a number twice if each safety distance is large enough", async (t) => {
+  let failure: string | undefined;
+  for (let seed = 0; seed < CHAINS && failure === undefined; seed++) failure = await playChain(seed);
+  t.equal(failure, undefined);
+});
