@@ -8,6 +8,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import type { Members } from "../../../src/cli/launcher/control.js";
 import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { whyNoQuorum } from "../../../src/cli/launcher/readiness.js";
 import { next } from "../../cluster/harness/folio-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 
@@ -42,7 +43,10 @@ t.test("a node is restarted if removing it from the cluster fails", async (t) =>
 
   // Without a quorum, adding a node fails at once.
   for (const id of [2, 3]) await cluster.kill(id);
-  await t.rejects(cluster.addNode(), { name: "LaunchError", message: /^cannot add a node: no / });
+  // The reason depends on whether node 1 has already noticed, and stopped serving.
+  const views = [undefined, { ready: true, healthy: false, nodes: [] }];
+  const reasons = views.map((view) => whyNoQuorum(view, () => false)).join("|");
+  await t.rejects(cluster.addNode(), { name: "LaunchError", message: new RegExp(`^cannot add a node: (${reasons})$`) });
   t.notOk(existsSync(cluster.logPath(4)), "nothing was started");
   t.same(cluster.members, { ids: [1, 2, 3], joined: [] });
 });
