@@ -101,6 +101,16 @@ function formOf(definition: Definition, template: Template): Form {
   return { spelling: JSON.stringify(spelling), identity: identityText(definition) };
 }
 
+/** Whether the definitions could give one text to different slots, at any width of the counter. */
+export function mayShareTexts(a: Definition, b: Definition): boolean {
+  const [left, right] = [templateOf(a), templateOf(b)];
+  const digits = { least: 1, most: PADDING_MAX };
+  return (
+    !sameForm(formOf(a, left), formOf(b, right)) &&
+    mayCoincide({ items: left.items, digits }, { items: right.items, digits })
+  );
+}
+
 function sameForm(a: Form, b: Form): boolean {
   return a.spelling === b.spelling && a.identity === b.identity;
 }

@@ -161,6 +161,44 @@ t.test("validation reports a number that was issued twice without a release, wha
   t.match((await get("/validate?prefix=DAY")).body, { valid: true });
 });
 
+t.test("validation finds a text that was issued again in another series or with another counter", async (t) => {
+  const { world, app, get, post } = await startServer(t);
+  const draw = async (prefix: string, count: number) => await post("/batch", { prefix, count });
+  const remove = async (prefix: string) =>
+    await call(app, { method: "DELETE", url: `/api/v1/sequences/${prefix}?reason=x&force=true`, headers: ADMIN });
+  const problems = async (prefix: string) => {
+    const { body } = await get(`/validate?issued_twice=true&prefix=${prefix}`);
+    return (body as { series: { problems: string[] }[] }).series.flatMap((series) => series.problems);
+  };
+  const twice = "issued twice without a release in between";
+
+  world.configured("A", { template: "A1{SEQ}", padding: 0 });
+  await draw("A", 2);
+  await remove("A");
+  world.configured("A", { template: "A{SEQ}", padding: 0 });
+  await draw("A", 10);
+  t.strictSame(await problems("A"), []);
+  await draw("A", 15);
+  t.strictSame(await problems("A"), [`A11, A12 were ${twice}`], "another counter");
+
+  world.configured("B", { template: "B{YYYY}-{SEQ:4}" });
+  await draw("B", 2);
+  await post("/release", { prefix: "B", counter: 1, reason: "cancelled" });
+  world.configured("B", { resetRule: "yearly" });
+  await post("/reset", { prefix: "B", new_value: 0, reason: "by mistake", force: true });
+  await draw("B", 3);
+  t.strictSame(await problems("B"), [`B2026-0002 was ${twice}`], "a forced reset after a change of the reset rule");
+
+  world.configured("C", { template: "C{YYYY}-{SEQ:4}", start: 1000 });
+  await draw("C", 1);
+  await remove("C");
+  world.configured("C", { template: "C{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  await draw("C", 999);
+  t.strictSame(await problems("C"), []);
+  await draw("C", 1);
+  t.strictSame(await problems("C"), [`C2026-1000 was ${twice}; there may be others`], "the newest of a long series");
+});
+
 t.test("the CLI indicates when a drawn number is a reused one", async (t) => {
   const { app } = await startServer(t);
   const server = `--server http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;

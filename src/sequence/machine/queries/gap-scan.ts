@@ -69,7 +69,7 @@ export class GapScan {
     this.#pause = pause;
     this.#lives = lives;
     this.#search = search;
-    this.#repeated = new RepeatedNumberSearch(state, search, { lives, pause });
+    this.#repeated = new RepeatedNumberSearch(state, machine, search, { lives, pause });
   }
 
   /** Lists the numbers that no document uses, with who caused each gap, when and why. */

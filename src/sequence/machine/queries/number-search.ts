@@ -1,4 +1,5 @@
 import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { Definition } from "../../definition/definition.js";
 import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
 import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../query.js";
 import { FOUND_MAX } from "../../query.js";
@@ -85,7 +86,7 @@ export class NumberSearch {
     for (const text of new Set([fullNumber, fullNumber.normalize("NFC")])) {
       for (const item of await this.#writers(text, prefix, pause)) {
         if (numbers.length >= FOUND_MAX) return numbers;
-        numbers.push(...(await this.#findIn(lives, { prefix: item, fullNumber: text, drawsMost }, steadyTime)));
+        numbers.push(...(await this.findIn(lives, { prefix: item, fullNumber: text, drawsMost }, steadyTime)));
         await pause();
       }
     }
@@ -101,9 +102,10 @@ export class NumberSearch {
       : (await among(tenantOf(pattern))).filter((candidate) => selects(pattern, candidate));
   }
 
-  async #findIn(
+  /** Finds the draws of exactly this text in one sequence, oldest first. */
+  async findIn(
     uses: SlotHistory,
-    { prefix, fullNumber, drawsMost }: { prefix: string; fullNumber: string; drawsMost: number | undefined },
+    { prefix, fullNumber, drawsMost }: { prefix: string; fullNumber: string; drawsMost?: number | undefined },
     steadyTime: number,
   ): Promise<readonly FoundNumber[]> {
     const found = new Map<string, FoundNumber>();
@@ -151,12 +153,19 @@ export class NumberSearch {
     const sequence = tables.sequence(prefix);
     const versionOf = tables.definitionVersion.bind(tables);
     const slots = sequence === undefined ? [] : [...slotsOfNumber(sequence, versionOf, fullNumber)];
-    const last = tables.formerSequence(prefix)?.version ?? 0;
-    for (let version = last; version > Math.max(0, last - FORMER_VERSIONS_MAX); version--) {
-      const slot = readNumber(versionOf(prefix, version), fullNumber, ANY_WIDTH);
+    for (const definition of this.formerDefinitions(prefix)) {
+      const slot = readNumber(definition, fullNumber, ANY_WIDTH);
       if (slot !== undefined) slots.push(slot);
     }
     return slots;
+  }
+
+  /** The definitions of deleted sequences of this name, newest first. */
+  formerDefinitions(prefix: string): readonly Definition[] {
+    const { tables } = this.#machine;
+    const last = tables.formerSequence(prefix)?.version ?? 0;
+    const length = Math.min(last, FORMER_VERSIONS_MAX);
+    return Array.from({ length }, (_, age) => tables.definitionVersion(prefix, last - age));
   }
 }
 

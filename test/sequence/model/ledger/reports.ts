@@ -117,16 +117,14 @@ export async function judgeValidation(books: Books, folio: Folio, sequence: Sequ
         state === "skipped" ? skipped : slotsOf(series).filter((candidate) => books.stateOf(candidate) === state);
       same(`${state} numbers of ${name}`, count, expected.length);
     }
-    // Repeats of a counter between epochs are reported for the newest (docs/audit.md).
+    // A repeat is reported for the newest epoch of the series that issued the text again.
     const isOwn = ({ series: { period, scopeKey } }: Holding) => findSeries(sequence, period, scopeKey) === series;
-    const lives = books.holdings(prefix).filter(isOwn);
-    const twice = lives.filter(({ text, counter }, index) =>
-      lives
-        .slice(0, index)
-        .some(
-          (earlier) => earlier.text === text && earlier.counter === counter && books.stateOf(earlier) !== "released",
-        ),
-    );
+    const held = new Set<string>();
+    const twice = books.holdings(prefix).filter((holding) => {
+      const isRepeat = held.has(holding.text);
+      if (books.stateOf(holding) !== "released") held.add(holding.text);
+      return isRepeat && isOwn(holding);
+    });
     same(
       `repeated numbers of ${name}`,
       repeated.map(({ counter }) => counter),
