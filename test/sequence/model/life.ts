@@ -139,10 +139,8 @@ export class LifeRun {
     const distance = archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
     const isArchived = archiveDistance !== undefined;
     await world.checkpoint();
-    // Entries share their time here, so the lost ones begin a moment before the backup's.
-    const archived = isArchived
-      ? await readReaches(world.state, { after: { time: backup.world.time - 1 }, last: world.index })
-      : [];
+    const after = { time: backup.world.time, index: backup.world.index };
+    const archived = isArchived ? await readReaches(world.state, { after, last: world.index }) : [];
     await world.install(backup.world);
     world.time = time;
     const known = beyond(archived, await readReaches(world.state));
