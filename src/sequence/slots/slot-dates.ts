@@ -61,7 +61,10 @@ export function dateSkipped(
   state.dates.putSkipped(series, skipped);
 }
 
-/** The days that skipped slots count for. Slots that were skipped before `hardCloseFreezes` have an unknown day. */
+/**
+ * The days that skipped slots count for. Slots that were skipped before `hardCloseFreezes` have an unknown day. The
+ * counters between a list's steps count too, because reports no longer show gaps within an imported range.
+ */
 export function skippedDays(
   state: SequenceState,
   series: Series,

@@ -170,12 +170,18 @@ function orderReasons(target: Target, listed: readonly number[], added: readonly
   const beyond = added.filter((counter) => counter > reached);
   const fills = series?.hasDrawn ? added : added.filter((counter) => counter <= reached);
   const dates = series ? added.filter((counter) => counter <= reached).map((item) => gapDate(series, item)) : [];
+  const { step } = sequence.settings;
+  // Gaps between two steps of the list end with it.
+  const spanned = added
+    .filter((counter) => counter <= reached && added.includes(counter - step))
+    .flatMap((counter) => countersBetween(counter - step + 1, counter - 1))
+    .map((counter) => series && gapDate(series, counter));
   const must: Reasons = {
     "CONFLICT: Folio has drawn the numbers before them":
       beyond.length > 0 && series?.hasDrawn === true && reached === series.runEnd,
     "CONFLICT: another counter may have issued them":
       beyond.some((counter) => counter <= guard) || fills.some((counter) => counter <= floor),
-    "CONFLICT: they fill a gap of a hard-closed day": dates.some(
+    "CONFLICT: they fill a gap of a hard-closed day": [...dates, ...spanned].some(
       (date = "") => sequence.closedDays.get(date) === "hard",
     ),
     "CONFLICT: one would lie between two steps": series !== undefined && isOffStep(series, listed, added),
@@ -186,7 +192,7 @@ function orderReasons(target: Target, listed: readonly number[], added: readonly
       series.epoch > 0 &&
       fills.some((fill) => fill <= Math.min(series.guard, ...series.slots.keys())),
     "CONFLICT: they may fill an undated gap of a hard-closed day":
-      dates.includes(undefined) && hasHardClose(sequence, days),
+      [...dates, ...spanned].includes(undefined) && hasHardClose(sequence, days),
     "CONFLICT: an older level may have put numbers between two steps": mayBeOffStep(sequence),
   };
   return { must, may };
