@@ -106,6 +106,8 @@ const SINCE = {
   importsCompareSteps: 9,
   /** An import doesn't record slots again that an old reset skipped after a forced reset or a floor. */
   findsOldSkips: 9,
+  /** An import can't put a number between two steps where an import from level 6 has already put one. */
+  looksPastOffStepRuns: 9,
   /** A prefix can have a tenant, whose first draw copies a `perTenant` definition. Keys can be restricted by patterns. */
   tenants: 9,
 } as const;

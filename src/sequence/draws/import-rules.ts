@@ -214,7 +214,7 @@ function offStepProblem(
 ): Refused | undefined {
   if (!rules.offStepChecks || old.found === undefined) return undefined;
   for (const part of added) {
-    const counter = findOffStep(state, old.found, old.range, part);
+    const counter = findOffStep(state, old.found, old.range, part, rules);
     if (counter === undefined) continue;
     return refused("CONFLICT", "first", "importOffStep", { number: written(old, counter) });
   }

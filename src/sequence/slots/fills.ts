@@ -8,6 +8,8 @@ import { hasSlot, runFrom, runOf } from "./slots.js";
 export const FILLS_MAX = 20_000;
 /** How often one command's numbers may alternate between known and skipped. */
 export const PARTS_MAX = 1000;
+/** How many runs after a part of the list are checked for a neighbour before it. */
+const OFF_STEP_RUNS_MAX = 10;
 
 /** A range of numbers, split into known, skipped and unreached parts. */
 export interface Parts {
@@ -66,6 +68,7 @@ export function findOffStep(
   series: Series,
   list: NumberRange,
   part: SlotRange,
+  rules: Rules,
 ): number | undefined {
   const { first, last, step } = part;
   const has = (counter: number) =>
@@ -77,9 +80,14 @@ export function findOffStep(
   const run = runFrom(state, series, inner.first);
   const enclosed = run && within(run, inner);
   if (enclosed !== undefined) return enclosed.first;
-  const next = runFrom(state, series, last + 1);
-  const before = next && next.first - next.step;
-  return before !== undefined && before < first && runOf(state, series, before) !== undefined ? first : undefined;
+  let next = runFrom(state, series, last + 1);
+  // The next run may itself lie between two steps, if it is from before `offStepChecks`.
+  for (let left = rules.looksPastOffStepRuns ? OFF_STEP_RUNS_MAX : 1; left > 0; left--) {
+    if (next === undefined || next.first - next.step >= first) break;
+    if (runOf(state, series, next.first - next.step) !== undefined) return first;
+    next = runFrom(state, series, next.last + 1);
+  }
+  return undefined;
 }
 
 /** Issues slots that no run has. The caller puts the series. */

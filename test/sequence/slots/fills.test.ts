@@ -172,6 +172,34 @@ t.test("an import can't insert a number between two consecutive numbers when the
   t.equal(world.number("A", { documentRef: "a" }), "A-25");
 });
 
+t.test("an import can't add a second number between two steps where level 6 has put one", async (t) => {
+  const world = new World();
+  world.level = 6;
+  world.configured("A", { ...PLAIN, start: 20, step: 10 });
+  world.apply(takeOver("A", 6));
+  world.apply(takeOver("A", 0, { count: 2 }));
+  world.level = 9;
+  t.match(world.apply(takeOver("A", 5)), { code: "CONFLICT", detail: /A-5 would fall between two/ });
+});
+
+t.test("numbers that level 6 interleaved keep their own states after a forced reset", async (t) => {
+  const states = async (...voids: number[]) => {
+    const world = offStep(6);
+    world.apply(takeOver("A", 30));
+    world.level = 9;
+    for (const counter of voids) world.apply(voided("A", counter));
+    world.reset("A", 0, { force: true });
+    const found: (string | false)[] = [];
+    for (const fullNumber of ["A-20", "A-25", "A-30"]) {
+      const response = await world.query({ kind: "number", fullNumber, prefix: "A" });
+      found.push(response.kind === "number" && response.numbers.map(({ state }) => state).join());
+    }
+    return found;
+  };
+  t.strictSame(await states(25, 30), ["issued", "void", "void"]);
+  t.strictSame(await states(20, 30), ["void", "issued", "void"]);
+});
+
 t.test(
   "a number that lookups missed after an import at feature level 6 is found with its document after the upgrade",
   async (t) => {

@@ -9,7 +9,7 @@ import { type Rules, rulesAt } from "../../levels.js";
 import type { AuditRecord } from "../../query.js";
 import { compareMessageIds } from "../../report/records.js";
 import type { NumberRange } from "../../result.js";
-import { type ChangePosition, markOf } from "../../slots/slots.js";
+import { type ChangePosition, hasSlot, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
@@ -53,6 +53,8 @@ export interface SkippedSlots extends SlotRange {
 const EPOCHS_MAX = 100;
 /** Only this many of a number's newest changes are shown. */
 const CHANGES_MAX = 200;
+/** In an ended epoch, a mark is found behind at most this many rows of other runs. */
+const SPANNED_RUNS_MAX = 10;
 const BEFORE_ALL: ChangePosition = { index: 0, ordinal: 0 };
 const ROWS_PER_SCAN = 100;
 
@@ -87,7 +89,7 @@ export class SlotHistory {
     const uses: SlotUse[] = [];
     for (const index of await this.#entriesOf(prefix, slot)) {
       for (const first of await this.#firstDraws(index, prefix, slot)) {
-        const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking.epoch, most);
+        const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking, most);
         uses.push(...groupByUse([first, ...events], freeAt));
       }
     }
@@ -234,11 +236,11 @@ export class SlotHistory {
   async #laterEvents(
     prefix: string,
     slot: NumberSlot,
-    epoch: number,
+    firstDraw: DrawnNumbers,
     drawsMost: number,
   ): Promise<{ readonly events: readonly SlotEvent[]; readonly freeAt: number }> {
     const { counter } = slot;
-    const mark = await this.#markOf(prefix, slot, epoch);
+    const mark = await this.#markOf(prefix, slot, firstDraw);
     const events: SlotEvent[] = [];
     let isFirst = false;
     let draws = 0;
@@ -256,14 +258,20 @@ export class SlotHistory {
     return { events: events.reverse(), freeAt: mark?.freeAt ?? 0 };
   }
 
-  async #markOf(prefix: string, { period, scopeKey, counter }: NumberSlot, epoch: number) {
+  async #markOf(prefix: string, { period, scopeKey, counter }: NumberSlot, { epoch, definition }: DrawnNumbers) {
     const { tables } = this.#machine;
     const series = tables.series(prefix, period, scopeKey);
     if (series?.epoch === epoch) return markOf(tables, series, counter);
     // Frequently changed state only becomes rows when it is flushed.
     tables.flush();
-    const row = await this.#lastRow(marksRangeUpTo({ prefix, period, scopeKey }, epoch, counter));
-    return row && rangeWith(decodeMarks(row.value), counter);
+    // A fill from before `offStepChecks` may span other runs, whose rows then come between its row and the counter.
+    const limit = definition.step === 1 ? 1 : SPANNED_RUNS_MAX;
+    const range = marksRangeUpTo({ prefix, period, scopeKey }, epoch, counter);
+    for (const { value } of await scanRows(this.#state, { ...range, limit, reverse: true })) {
+      const mark = rangeWith(decodeMarks(value), counter);
+      if (hasSlot(mark, counter)) return mark;
+    }
+    return undefined;
   }
 
   async #lastRow(range: Pick<StateRange, "gte" | "lt">): Promise<StateRow | undefined> {
