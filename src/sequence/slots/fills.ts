@@ -83,8 +83,9 @@ export function findOffStep(
   let next = runFrom(state, series, last + 1);
   // The next run may itself lie between two steps, if it is from before `offStepChecks`.
   for (let left = rules.looksPastOffStepRuns ? OFF_STEP_RUNS_MAX : 1; left > 0; left--) {
-    if (next === undefined || next.first - next.step >= first) break;
-    if (runOf(state, series, next.first - next.step) !== undefined) return first;
+    if (next === undefined || next.first - Math.max(next.step, step) >= first) break;
+    const before = next.first - next.step;
+    if (before < first && runOf(state, series, before) !== undefined) return first;
     next = runFrom(state, series, next.last + 1);
   }
   return undefined;

@@ -196,7 +196,16 @@ t.test("validation finds a text that was issued again in another series or with 
   await draw("C", 999);
   t.strictSame(await problems("C"), []);
   await draw("C", 1);
-  t.strictSame(await problems("C"), [`C2026-1000 was ${twice}; there may be others`], "the newest of a long series");
+  t.strictSame(await problems("C"), [`C2026-1000 was ${twice}`]);
+  for (let batches = 0; batches < 5; batches++) await draw("C", 999);
+  t.strictSame(await problems("C"), [`C2026-1000 was ${twice}`], "still, when the series has grown long");
+
+  world.configured("D", { template: "D{YYYY}-{SEQ:4}" });
+  await draw("D", 1000);
+  await remove("D");
+  world.configured("D", { template: "D{YYYY}-{SEQ:4}", resetRule: "yearly", start: 2 });
+  await draw("D", 1);
+  t.strictSame(await problems("D"), [`D2026-0002 was ${twice}; there may be others`], "not in the sample, but newest");
 });
 
 t.test("the CLI indicates when a drawn number is a reused one", async (t) => {

@@ -173,13 +173,17 @@ t.test("an import can't insert a number between two consecutive numbers when the
 });
 
 t.test("an import can't add a second number between two steps where level 6 has put one", async (t) => {
-  const world = new World();
-  world.level = 6;
-  world.configured("A", { ...PLAIN, start: 20, step: 10 });
-  world.apply(takeOver("A", 6));
-  world.apply(takeOver("A", 0, { count: 2 }));
-  world.level = 9;
-  t.match(world.apply(takeOver("A", 5)), { code: "CONFLICT", detail: /A-5 would fall between two/ });
+  for (const step of [1, 10]) {
+    const world = new World();
+    world.level = 6;
+    world.configured("A", { ...PLAIN, start: 20, step });
+    world.apply(takeOver("A", 6));
+    const expectedVersion = world.configured("A", { step: 10 }).definition.version;
+    t.match(world.apply(takeOver("A", 0, { count: 2, expectedVersion })), { count: 2 });
+    world.level = 9;
+    const result = world.apply(takeOver("A", 3, { expectedVersion }));
+    t.match(result, { code: "CONFLICT", detail: /A-3 would fall between two/ });
+  }
 });
 
 t.test("numbers that level 6 interleaved keep their own states after a forced reset", async (t) => {

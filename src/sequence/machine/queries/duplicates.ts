@@ -2,16 +2,28 @@ import { StoredFills, Segment as StoredSegment } from "../../../generated/folio/
 import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { mayShareTexts } from "../../definition-checks/uniqueness.js";
+import type { NumberSlot } from "../../format/parse.js";
 import type { RepeatedNumber } from "../../slot-query.js";
 import type { NumberRange, Series } from "../../state/series.js";
 import { sizeOf } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
-import { epochOfFills, epochOfRow, fillsRange, runsRange, type SeriesRef } from "../codec/row-keys.js";
+import {
+  epochOfFills,
+  epochOfRow,
+  fillsRange,
+  runsRange,
+  type SeriesRef,
+  seriesKey,
+  seriesRange,
+} from "../codec/row-keys.js";
+import { seriesOfRow } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 
 /** How many slots of a series are looked up for each of the two kinds of repeats. */
 const SLOTS_MAX = 200;
+/** How many numbers of a sequence's forgotten series are sampled, and how many of its valid ones. */
+const SAMPLE_MAX = 1000;
 const ROWS_PER_SCAN = 100;
 
 export interface RepeatedNumbers {
@@ -22,18 +34,26 @@ export interface RepeatedNumbers {
 
 const NONE: RepeatedNumbers = { numbers: [], mayBeMore: false };
 
+/** The slots of a sequence whose texts another of its slots has too. */
+interface Suspects {
+  /** By `seriesKey`. */
+  readonly counters: Map<string, number[]>;
+  /** They come from a sample. */
+  isPartial: boolean;
+}
+
 /**
  * Finds numbers that were issued again while in use. That can only happen after a forced reset, or after the sequence
  * was deleted and created again. Usually an earlier epoch has the text in the same slot. If the format or the reset rule
- * has changed too, any slot may have it, and the counters don't show which. Then a long series is only sampled.
+ * has changed too, any slot may have it, and the counters don't show which. An instance serves one query.
  */
 export class RepeatedNumberSearch {
   readonly #state: StateStore;
   readonly #machine: SequenceMachine;
   readonly #search: NumberSearch;
   readonly #reading: SlotReading;
-  /** The last result of `#mayCrossSlots`, because the series of a sequence are checked one after another. */
-  #crossing = { key: "", isPossible: false };
+  /** The series of a sequence are checked one after another. */
+  #last: { readonly prefix: string; readonly suspects: Suspects | undefined } | undefined;
 
   constructor(state: StateStore, machine: SequenceMachine, search: NumberSearch, reading: SlotReading) {
     this.#state = state;
@@ -44,19 +64,22 @@ export class RepeatedNumberSearch {
 
   async of(series: Series, steadyTime: number): Promise<RepeatedNumbers> {
     if (series.hasEnded) return NONE;
-    // Epochs that only new series have begun share no text.
-    const hasRestarted = series.epoch !== series.keptEpochs;
-    const mayCross = await this.#mayCrossSlots(series.prefix, hasRestarted);
-    if (!hasRestarted && !mayCross) return NONE;
-    const runs = await allRuns(this.#state, series, this.#reading.pause, series);
-    const selections = [firstCounters(drawnAgain(runs)), ...(mayCross ? [spreadCounters(runs)] : [])];
+    const { prefix, segment } = series;
+    if (this.#last?.prefix !== prefix) this.#last = { prefix, suspects: await this.#findSuspects(prefix, steadyTime) };
+    const { suspects } = this.#last;
+    const runs = hasRestarted(series) ? await allRuns(this.#state, series, this.#reading.pause, series) : [];
+    const sameSlot = firstCounters(drawnAgain(runs));
+    const otherSlot = suspects?.counters.get(seriesKey(series)) ?? [];
+    // A series that is repeating numbers now may not have reached the sample yet.
+    const newest = otherSlot.length > 0 && segment !== undefined ? [segment.last] : [];
     const numbers: RepeatedNumber[] = [];
-    for (const counter of [...new Set(selections.flatMap(({ counters }) => counters))].sort((a, b) => a - b)) {
+    for (const counter of [...new Set([...sameSlot.counters, ...otherSlot, ...newest])].sort((a, b) => a - b)) {
+      if (!hasRestarted(series) && counter > series.current) break;
       await this.#reading.pause();
-      const fullNumber = await this.#repeatedAt(series, counter, mayCross, steadyTime);
+      const fullNumber = await this.#repeatedAt(series, counter, suspects !== undefined, steadyTime);
       if (fullNumber !== undefined) numbers.push({ counter, fullNumber });
     }
-    return { numbers, mayBeMore: selections.some(({ isPartial }) => isPartial) };
+    return { numbers, mayBeMore: sameSlot.isPartial || suspects?.isPartial === true };
   }
 
   /** A text that this slot was given while an earlier draw still held it. */
@@ -68,36 +91,85 @@ export class RepeatedNumberSearch {
         ? await this.#search.findIn(lives, { prefix, fullNumber }, steadyTime)
         : own.filter((use) => use.fullNumber === fullNumber);
       const holder = uses.findIndex(({ state }) => state !== "released");
-      const newest = uses.findLastIndex(
-        (use) => use.counter === counter && use.period === period && use.scopeKey === scopeKey,
-      );
+      const newest = uses.findLastIndex((use) => isSameSlot(use, { period, scopeKey, counter }));
       if (holder !== -1 && holder < newest) return fullNumber;
     }
     return undefined;
   }
 
-  /** Whether two slots may have one text. Unless the series has restarted, one of them must be a deleted sequence's. */
-  async #mayCrossSlots(prefix: string, hasRestarted: boolean): Promise<boolean> {
+  /** Starts from the earlier numbers, so that the work doesn't grow with later ones. undefined: no slots share a text. */
+  async #findSuspects(prefix: string, steadyTime: number): Promise<Suspects | undefined> {
+    if (!(await this.#mayShareTexts(prefix))) return undefined;
+    const { tables } = this.#machine;
+    const [forgotten, others]: [Series[], Series[]] = [[], []];
+    let isAnyRestarted = false;
+    for await (const row of eachRow(
+      this.#state,
+      { ...seriesRange(prefix), limit: ROWS_PER_SCAN },
+      this.#reading.pause,
+    )) {
+      const stored = seriesOfRow(row);
+      // The tables hide the series of a deleted sequence.
+      const isDeleted = tables.series(prefix, stored.period, stored.scopeKey) === undefined;
+      isAnyRestarted ||= hasRestarted(stored);
+      (isDeleted || hasRestarted(stored) ? forgotten : others).push(stored);
+    }
+    if (forgotten.length === 0) return undefined;
+    const suspects: Suspects = { counters: new Map(), isPartial: false };
+    await this.#sample(forgotten, suspects, steadyTime);
+    // A forced reset below a floor repeats the texts of series that are still valid.
+    if (isAnyRestarted) await this.#sample(others, suspects, steadyTime);
+    return suspects;
+  }
+
+  /** Adds the other slots that texts of these series can name. */
+  async #sample(sources: readonly Series[], suspects: Suspects, steadyTime: number): Promise<void> {
+    const { lives, pause } = this.#reading;
+    const most = Math.max(2, Math.min(SLOTS_MAX, Math.floor(SAMPLE_MAX / sources.length)));
+    suspects.isPartial ||= sources.length * most > SAMPLE_MAX;
+    for (const source of sources.slice(-Math.floor(SAMPLE_MAX / most))) {
+      const { prefix, period, scopeKey } = source;
+      const { counters, isPartial } = spreadCounters(await allRuns(this.#state, source, pause, source), most);
+      suspects.isPartial ||= isPartial;
+      for (const counter of counters) {
+        await pause();
+        const own = { period, scopeKey, counter };
+        const uses = await this.#search.numbersAt(lives, prefix, own, steadyTime);
+        for (const slot of uses.flatMap(({ fullNumber }) => this.#search.slotsOf(prefix, fullNumber))) {
+          if (isSameSlot(slot, own)) continue;
+          const key = seriesKey({ prefix, ...slot });
+          if (suspects.counters.get(key)?.push(slot.counter) === undefined) suspects.counters.set(key, [slot.counter]);
+        }
+      }
+    }
+  }
+
+  /** Whether two of the sequence's definitions, including deleted ones, could give one text to different slots. */
+  async #mayShareTexts(prefix: string): Promise<boolean> {
     const { tables } = this.#machine;
     const sequence = tables.sequence(prefix);
     if (sequence === undefined) return false;
-    const { definition, ledger } = sequence;
-    const key = JSON.stringify([prefix, definition.version, hasRestarted]);
-    if (this.#crossing.key === key) return this.#crossing.isPossible;
-    const former = this.#search.formerDefinitions(prefix);
-    const past = ledger.pastForms.map(({ version }) => tables.definitionVersion(prefix, version));
-    const all = [definition, ...past, ...former];
-    let isPossible = false;
-    for (const earlier of hasRestarted ? all : former) {
-      isPossible ||= all.some((other) => mayShareTexts(earlier, other));
+    const past = sequence.ledger.pastForms.map(({ version }) => tables.definitionVersion(prefix, version));
+    const later = [sequence.definition];
+    for (const earlier of [...past, ...this.#search.formerDefinitions(prefix)]) {
+      if (later.some((other) => mayShareTexts(earlier, other))) return true;
+      later.push(earlier);
       await this.#reading.pause();
     }
-    this.#crossing = { key, isPossible };
-    return isPossible;
+    return false;
   }
 }
 
-/** At most `SLOTS_MAX` of the counters in some runs. */
+/** Whether a forced reset or a deletion ended one of its epochs. Those that only new series have ended share no text. */
+function hasRestarted({ epoch, keptEpochs }: Series): boolean {
+  return epoch !== keptEpochs;
+}
+
+function isSameSlot(a: NumberSlot, b: NumberSlot): boolean {
+  return a.counter === b.counter && a.period === b.period && a.scopeKey === b.scopeKey;
+}
+
+/** Some or all of the counters in some runs. */
 interface Selection {
   readonly counters: readonly number[];
   readonly isPartial: boolean;
@@ -129,9 +201,9 @@ function firstCounters(runs: readonly Run[]): Selection {
 }
 
 /** Counters at even distances, including the first and the last. */
-function spreadCounters(runs: readonly Run[]): Selection {
+function spreadCounters(runs: readonly Run[], most: number): Selection {
   const total = runs.reduce((sum, run) => sum + sizeOf(run), 0);
-  const stride = Math.max(1, (total - 1) / (SLOTS_MAX - 1));
+  const stride = Math.max(1, (total - 1) / (most - 1));
   const counters: number[] = [];
   const position = () => Math.round(counters.length * stride);
   let passed = 0;
@@ -139,7 +211,7 @@ function spreadCounters(runs: readonly Run[]): Selection {
     while (position() < passed + sizeOf(run)) counters.push(run.first + (position() - passed) * run.step);
     passed += sizeOf(run);
   }
-  return { counters, isPartial: total > SLOTS_MAX };
+  return { counters, isPartial: total > most };
 }
 
 interface Run extends NumberRange {

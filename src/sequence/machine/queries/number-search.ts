@@ -109,7 +109,7 @@ export class NumberSearch {
     steadyTime: number,
   ): Promise<readonly FoundNumber[]> {
     const found = new Map<string, FoundNumber>();
-    for (const slot of this.#slots(prefix, fullNumber)) {
+    for (const slot of this.slotsOf(prefix, fullNumber)) {
       let numbers = await this.numbersAt(uses, prefix, slot, steadyTime, drawsMost);
       // After a change of format, the newest draws may have another text, and hide an older one that matches.
       const isOther = numbers.some((number) => number.fullNumber !== fullNumber);
@@ -148,7 +148,8 @@ export class NumberSearch {
     });
   }
 
-  #slots(prefix: string, fullNumber: string): readonly NumberSlot[] {
+  /** The slots that the text can name in this sequence, or in a deleted one of its name. */
+  slotsOf(prefix: string, fullNumber: string): readonly NumberSlot[] {
     const { tables } = this.#machine;
     const sequence = tables.sequence(prefix);
     const versionOf = tables.definitionVersion.bind(tables);
@@ -157,7 +158,7 @@ export class NumberSearch {
       const slot = readNumber(definition, fullNumber, ANY_WIDTH);
       if (slot !== undefined) slots.push(slot);
     }
-    return slots;
+    return [...new Map(slots.map((slot) => [JSON.stringify(slot), slot])).values()];
   }
 
   /** The definitions of deleted sequences of this name, newest first. */
