@@ -88,7 +88,7 @@ const SINCE = {
   messageIds: 9,
   /** A restore only lets an import list the numbers drawn before it without their documents. */
   restoreCoversOlderNumbers: 9,
-  /** A number from before a restore stays a gap, even if it is only released afterwards. */
+  /** A number from before a restore, or imported since, stays a gap even if it is only released afterwards. */
   restoreEndsReuse: 9,
   /** In a format that it hasn't used, a counter can start again without force. A command names its number's epoch. */
   newSeries: 9,

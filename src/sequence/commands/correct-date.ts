@@ -14,10 +14,9 @@ import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import type { FoundSlot, NumberName } from "../settlement/number.js";
 import { findNumber, type NumberRef } from "../settlement/number.js";
 import { limitLastDay, recountDay } from "../slots/slot-dates.js";
-import { FIRST_DRAW, fillFrom, hasSlot, type LastChange, markSlots, stateOf } from "../slots/slots.js";
+import { FIRST_DRAW, isImportedSlot, type LastChange, markSlots, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
-import { NO_FLOOR } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Moves a number that is in use to another document date. The number itself doesn't change. */
@@ -129,8 +128,7 @@ function applyCorrectDate(
 function farBackProblem(state: SequenceState, { sequence, series, slot }: FoundSlot, day: number, from: number) {
   const { anyDate, daysBack, prefix } = sequence.definition;
   const { initial, most } = DEFINITION_SETTINGS.daysBack;
-  const isImported =
-    slot.first <= (series.takenUntil ?? NO_FLOOR) || hasSlot(fillFrom(state, series, slot.first), slot.first);
+  const isImported = isImportedSlot(state, series, slot.first);
   const limit = isImported ? most : Math.max(initial, daysBack);
   if (anyDate || from - day <= limit) return undefined;
   return invalid("documentDate", "farDate", {

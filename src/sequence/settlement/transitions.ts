@@ -19,9 +19,9 @@ import {
   tidyPool,
 } from "../slots/pool.js";
 import { frozenSlotProblem, limitLastDay, recountDay } from "../slots/slot-dates.js";
-import { FIRST_DRAW, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
+import { FIRST_DRAW, isImportedSlot, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
-import { NO_FLOOR, type Series } from "../state/series.js";
+import type { Series } from "../state/series.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import { mayBecome } from "../state/slot-states.js";
 import type { SequenceState } from "../state/state.js";
@@ -79,7 +79,6 @@ export function settleSlots(
   const earlier: LastChange[] = [];
   const limits = limitsOf(sequence, series, rules);
   const isReusable = to === "released" && sequence.definition.gapPolicy === "reuse";
-  const floor = Math.max(limits.floor, lastBeforeRestore(series, rules));
   if (series.pooled >= POOL_RANGES_MAX) tidyPool(state, series, steadyTime, limits);
   for (const { mark, ...slots } of stretches) {
     const { first, last } = slots;
@@ -90,7 +89,7 @@ export function settleSlots(
       series.gaps = Math.max(0, series.gaps - (sizeOf(slots) - pooled));
     }
     if (to === "released") {
-      if (isReusable && first > floor) {
+      if (isReusable && first > limits.floor && !precedesRestore(state, series, first, rules)) {
         putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, rules) }, rules);
       } else series.gaps += sizeOf(slots);
     }
@@ -122,9 +121,14 @@ function forgetFutureDay(
   state.putSeries(newest);
 }
 
-/** The entries that a restore lost may have released any older number too, and given it to another document. */
-function lastBeforeRestore({ firstAfterRestore = 0 }: Series, rules: Rules): number {
-  return rules.restoreEndsReuse ? firstAfterRestore - 1 : NO_FLOOR;
+/**
+ * The entries that a restore lost may have released any older number too, and given it to another document. They may
+ * also have issued an imported counter, even with another text.
+ */
+function precedesRestore(state: SequenceState, series: Series, counter: number, rules: Rules): boolean {
+  const { firstAfterRestore } = series;
+  if (!rules.restoreEndsReuse || firstAfterRestore === undefined) return false;
+  return counter < firstAfterRestore || isImportedSlot(state, series, counter);
 }
 
 function limitsOf(sequence: Sequence, { period }: Series, rules: Rules): ReuseLimits {

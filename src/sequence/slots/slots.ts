@@ -1,6 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import { NEWEST_RULES } from "../levels.js";
-import type { Segment, Series } from "../state/series.js";
+import { NO_FLOOR, type Segment, type Series } from "../state/series.js";
 import type { ChangePosition, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange } from "../state/slot-ranges.js";
 import type { MarkedState } from "../state/slot-states.js";
@@ -46,6 +46,11 @@ export function runFrom(state: Runs, series: Series, counter: number): Segment |
 export function fillFrom(state: Runs, series: Series, counter: number): Segment | undefined {
   const fills = state.fills.of(series);
   return fills[indexFrom(fills, counter)];
+}
+
+/** Whether an import issued the slot, which must be in a run. */
+export function isImportedSlot(state: Runs, series: Series, counter: number): boolean {
+  return counter <= (series.takenUntil ?? NO_FLOOR) || hasSlot(fillFrom(state, series, counter), counter);
 }
 
 function countedRunFrom(state: Runs, series: Series, counter: number): Segment | undefined {

@@ -39,6 +39,14 @@ t.test("at feature level 6 and above, importing older numbers fills the gaps lef
   t.equal(world.number("A"), "A-107");
 });
 
+t.test("a number that is imported after a restore stays a gap when it is released", async (t) => {
+  const world = restored();
+  const expectedVersion = world.configured("A", { gapPolicy: "reuse" }).definition.version;
+  t.match(world.apply(takeOver("A", 4, { expectedVersion })), { count: 1 });
+  t.match(world.apply(release({ prefix: "A", counter: 4, date: "2026-11-20" })), { kind: "released" });
+  t.equal(world.number("A"), "A-14", "the lost data may have given 4 to another document");
+});
+
 t.test(
   "after a restore from backup, importing the full list of issued numbers reassigns lost numbers to their documents",
   async (t) => {

@@ -21,7 +21,6 @@ import {
   enterNumbers,
   findTarget,
   latestDate,
-  lostNames,
   malformedReasons,
   nextCounter,
   passOver,
@@ -91,8 +90,6 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
   for (const counter of counters) series.imported.add(counter);
-  // An imported number is no longer lost, so its holder may release it for reuse.
-  for (const name of holdings.flatMap(lostNames)) books.lostTexts.delete(name);
   const { step } = target.sequence.settings;
   const isBesideGap = (counter: number) =>
     [...series.skipped].some((candidate) => Math.abs(candidate - counter) < step);

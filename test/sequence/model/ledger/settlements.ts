@@ -68,8 +68,8 @@ function documentReasons(books: Books, call: Settling): Reasons {
 }
 
 /** A released number stays a gap if the sequence has no such period now, another counter may have had its text, or a restore may have lost its reuse. */
-function isReusable({ counter, series: { sequence, period, firstAfterRestore } }: Holding): boolean {
-  if (Number.isFinite(firstAfterRestore) && counter < firstAfterRestore) return false;
+function isReusable({ counter, series: { sequence, period, firstAfterRestore, imported } }: Holding): boolean {
+  if (Number.isFinite(firstAfterRestore) && (counter < firstAfterRestore || imported.has(counter))) return false;
   const { settings, datedYears, floor } = sequence;
   const { first } = daysOfPeriod(period.replace(/-FY\d+$/, ""), settings);
   const isAboveFloor = first > floor.lastDate || counter > floor.counter;
