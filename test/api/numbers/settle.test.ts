@@ -206,6 +206,10 @@ t.test("validation finds a text that was issued again in another series or with 
   world.configured("D", { template: "D{YYYY}-{SEQ:4}", resetRule: "yearly", start: 2 });
   await draw("D", 1);
   t.strictSame(await problems("D"), [`D2026-0002 was ${twice}; there may be others`], "not in the sample, but newest");
+
+  world.configured("A", { template: "NEW{SEQ}" });
+  t.match(await post("/reset", { prefix: "A", new_value: 0, reason: "a new name" }), { status: 200 });
+  t.strictSame(await problems("A"), [`A11, A12 were ${twice}`], "still, after a new series has begun");
 });
 
 t.test("the CLI indicates when a drawn number is a reused one", async (t) => {

@@ -65,6 +65,7 @@ export class RepeatedNumberSearch {
   async of(series: Series, steadyTime: number): Promise<RepeatedNumbers> {
     if (series.hasEnded) return NONE;
     const { prefix, segment } = series;
+    if (!hasRestarted(series) && this.#machine.tables.formerSequence(prefix) === undefined) return NONE;
     if (this.#last?.prefix !== prefix) this.#last = { prefix, suspects: await this.#findSuspects(prefix, steadyTime) };
     const { suspects } = this.#last;
     const runs = hasRestarted(series) ? await allRuns(this.#state, series, this.#reading.pause, series) : [];
@@ -74,7 +75,7 @@ export class RepeatedNumberSearch {
     const newest = otherSlot.length > 0 && segment !== undefined ? [segment.last] : [];
     const numbers: RepeatedNumber[] = [];
     for (const counter of [...new Set([...sameSlot.counters, ...otherSlot, ...newest])].sort((a, b) => a - b)) {
-      if (!hasRestarted(series) && counter > series.current) break;
+      if (series.epoch === 0 && counter > series.current) break;
       await this.#reading.pause();
       const fullNumber = await this.#repeatedAt(series, counter, suspects !== undefined, steadyTime);
       if (fullNumber !== undefined) numbers.push({ counter, fullNumber });
