@@ -5,7 +5,7 @@ import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
 import { type Reach, type Skipping, seriesId } from "./issued.js";
 import type { SeriesName } from "./known-series.js";
 
-// The lost or replaced cluster may itself come from a restore. What its series hadn't skipped yet passes to the new one.
+// The lost or replaced cluster may itself come from a restore. The new cluster inherits its pending skips.
 
 /** The pending skips of archived or replaced data. */
 export interface Inherited extends Pick<Skipping, "skips" | "restoredIndexes"> {
@@ -36,7 +36,7 @@ export function inheritFromReplaced(
   return [{ ...other, skips, covered: distance }];
 }
 
-/** What the series would have skipped at its next draw in the other data: the distance, after the counter. */
+/** The lost counter and the distance that the series still had to skip in the archived or replaced data. */
 export function inheritedBy(inherited: readonly Inherited[], series: SeriesName) {
   const pending = inherited.map(({ skips, restoredIndexes, covered }) => {
     const restoredIndex = restoredIndexes.get(seriesId(series)) ?? 0;
@@ -46,7 +46,7 @@ export function inheritedBy(inherited: readonly Inherited[], series: SeriesName)
   return { distance, counter: lost.get(series.prefix)?.counter ?? NO_FLOOR };
 }
 
-/** What new series must skip in addition to the restored state's own skips. */
+/** The distance and lost counters that new series inherit, without the restored state's own skips. */
 export function inheritedByNewSeries(tables: SequenceTables, inherited: readonly Inherited[]) {
   return combine(
     inherited.map(({ skips, covered }) => ({ skips: skips.filter((skip) => !isOwn(tables, skip)), covered })),

@@ -173,11 +173,11 @@ function highestIn(definition: Definition, own: readonly Reach[]): (series: Seri
   return (series) => Math.max(floor, highest.get(seriesId(series)) ?? NO_FLOOR);
 }
 
-/** What one series must pass. */
+/** The counters and the inherited distance that one series' reset must skip. */
 interface Counters {
   /** The distances start after this counter. */
   readonly issued: number;
-  /** They end no earlier than this one. */
+  /** The reset goes at least to this counter. */
   readonly passed: number;
   readonly inheritedDistance: number;
 }

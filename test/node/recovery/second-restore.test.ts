@@ -17,7 +17,7 @@ function options(digit: string, safetyDistance: number, now = NOVEMBER) {
   return { clusterId: digit.repeat(32), safetyDistance, now };
 }
 
-t.test("a second restore passes the lost counter that a site may have skipped after the archive ended", async (t) => {
+t.test("a second restore doesn't repeat numbers that a site drew after the archive ended", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "first", 1);
   const first = await world.start("first");
@@ -42,24 +42,27 @@ t.test("a second restore passes the lost counter that a site may have skipped af
   t.equal(await third.draw("S", at("new")), 611);
 });
 
-t.test("without the archive, --replace keeps a lost counter although the busiest site has reached it", async (t) => {
-  const world = await archiveWorld(t);
-  const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
-  const old = await world.start("old", { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) });
-  await old.draw("INV");
-  await old.folio("backup", older);
-  await old.run(BY_SITE);
-  await old.draw("S", at("HQ", 900));
-  await old.folio("backup", newer);
-  t.equal(await old.draw("S", at("B", 505)), 505);
-  await old.stop();
-  const node = ["--data-dir", world.path("node"), "--node-id", "1", "--address", "127.0.0.1:7070"];
-  t.match(await folio(["restore", older, ...node], { BACKUP_TO: world.archive }), { code: 0 });
-  t.match(await world.restore(newer, "node", "--replace"), { code: 0 });
-  t.equal(await (await world.start("node", OFF)).draw("S", at("B")), 901);
-});
+t.test(
+  "restore --replace without an archive doesn't repeat a site's numbers that the first restore lost",
+  async (t) => {
+    const world = await archiveWorld(t);
+    const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
+    const old = await world.start("old", { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) });
+    await old.draw("INV");
+    await old.folio("backup", older);
+    await old.run(BY_SITE);
+    await old.draw("S", at("HQ", 900));
+    await old.folio("backup", newer);
+    t.equal(await old.draw("S", at("B", 505)), 505);
+    await old.stop();
+    const node = ["--data-dir", world.path("node"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+    t.match(await folio(["restore", older, ...node], { BACKUP_TO: world.archive }), { code: 0 });
+    t.match(await world.restore(newer, "node", "--replace"), { code: 0 });
+    t.equal(await (await world.start("node", OFF)).draw("S", at("B")), 901);
+  },
+);
 
-t.test("a third restore passes the first one's distance, which the second cluster skipped again", async (t) => {
+t.test("a third restore doesn't repeat the numbers of a sequence that skipped two safety distances", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "first", 1);
   t.match(await world.restore(world.archive, "second", "--safety-distance", "1000"), { code: 0 });
@@ -81,7 +84,7 @@ t.test("a third restore passes the first one's distance, which the second cluste
   t.equal(await (await world.start("fourth")).draw("NEW"), 2112);
 });
 
-t.test("a second restore tells earlier restores apart while the cluster's clock is ahead", async (t) => {
+t.test("a restore skips the safety distances of two earlier restores that have the same timestamp", async (t) => {
   const time = NOVEMBER + DAY_MS;
   const first = await Cluster.create("a".repeat(32));
   await first.run(draw("INV"), time);
@@ -95,7 +98,7 @@ t.test("a second restore tells earlier restores apart while the cluster's clock 
   t.match(await fourth.run(draw("NEW"), time), { ranges: [{ first: 1016 }] });
 });
 
-t.test("a second restore tells apart two restores of one backup that have the same distance", async (t) => {
+t.test("a restore repeats no number after one backup was restored twice with the same safety distance", async (t) => {
   const first = await Cluster.create("a".repeat(32));
   await first.run(draw("INV"), NOVEMBER);
   const origin = await first.backUp();
@@ -118,34 +121,40 @@ t.test("a second restore tells apart two restores of one backup that have the sa
   t.ok(next > 155, `the next number is ${next}`);
 });
 
-t.test("a backup that has ended its skipping still inherits the distance of another replaced cluster", async (t) => {
-  const time = NOVEMBER + DAY_MS;
-  const first = await Cluster.create("a".repeat(32));
-  await first.run(draw("INV"), time);
-  const origin = await first.backUp();
-  const second = await restoreBackup(origin, options("b", 1));
-  await second.run({ kind: "endSkipping", provenance: NOBODY, reason: "all have drawn" }, time);
-  await second.run(batch("INV", 1000), time);
-  const backup = await second.backUp();
-  t.match(await second.run(batch("NEW", 500), time), { ranges: [{ last: 500 }] });
-  const third = await restoreBackup(origin, options("c", 1001));
+t.test(
+  "restore --replace skips the replaced data's safety distance even if the backup was taken after end-skipping",
+  async (t) => {
+    const time = NOVEMBER + DAY_MS;
+    const first = await Cluster.create("a".repeat(32));
+    await first.run(draw("INV"), time);
+    const origin = await first.backUp();
+    const second = await restoreBackup(origin, options("b", 1));
+    await second.run({ kind: "endSkipping", provenance: NOBODY, reason: "all have drawn" }, time);
+    await second.run(batch("INV", 1000), time);
+    const backup = await second.backUp();
+    t.match(await second.run(batch("NEW", 500), time), { ranges: [{ last: 500 }] });
+    const third = await restoreBackup(origin, options("c", 1001));
 
-  const fourth = await restoreBackup(backup, options("d", 0), [await readReplaced(await third.backUp(), backup)]);
-  t.match(await fourth.run(draw("NEW"), time), { ranges: [{ first: 1002 }] });
-});
+    const fourth = await restoreBackup(backup, options("d", 0), [await readReplaced(await third.backUp(), backup)]);
+    t.match(await fourth.run(draw("NEW"), time), { ranges: [{ first: 1002 }] });
+  },
+);
 
-t.test("a distance that both the backup and the replaced data have counts once", async (t) => {
-  const first = await Cluster.create("a".repeat(32));
-  await first.run(draw("INV"), NOVEMBER);
-  const origin = await first.backUp();
-  await first.run(batch("LOST", 50), NOVEMBER);
-  const later = await readArchive([await first.backUp()], origin);
-  const second = await restoreBackup(origin, { ...options("b", 100), later });
-  t.match(await second.run(draw("LOST"), NOVEMBER), { ranges: [{ first: 151 }] });
-  const backup = await second.backUp();
-  const replaced = await readReplaced(await (await restoreBackup(backup, options("c", 10))).backUp(), backup);
+t.test(
+  "restore --replace skips a pending safety distance once if both the backup and the replaced data have it",
+  async (t) => {
+    const first = await Cluster.create("a".repeat(32));
+    await first.run(draw("INV"), NOVEMBER);
+    const origin = await first.backUp();
+    await first.run(batch("LOST", 50), NOVEMBER);
+    const later = await readArchive([await first.backUp()], origin);
+    const second = await restoreBackup(origin, { ...options("b", 100), later });
+    t.match(await second.run(draw("LOST"), NOVEMBER), { ranges: [{ first: 151 }] });
+    const backup = await second.backUp();
+    const replaced = await readReplaced(await (await restoreBackup(backup, options("c", 10))).backUp(), backup);
 
-  const archived = { ...options("d", 10), later: await readArchive([backup], backup) };
-  const fourth = await restoreBackup(backup, archived, [replaced]);
-  t.match(await fourth.run(draw("NEW"), NOVEMBER), { ranges: [{ first: 111 }] });
-});
+    const archived = { ...options("d", 10), later: await readArchive([backup], backup) };
+    const fourth = await restoreBackup(backup, archived, [replaced]);
+    t.match(await fourth.run(draw("NEW"), NOVEMBER), { ranges: [{ first: 111 }] });
+  },
+);

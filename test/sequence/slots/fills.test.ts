@@ -180,37 +180,43 @@ t.test("an import can't insert a number between two consecutive numbers when the
   t.equal(world.number("A", { documentRef: "a" }), "A-25");
 });
 
-t.test("an import can't add a second number between two steps where level 6 has put one", async (t) => {
-  for (const step of [1, 10]) {
-    const world = new World();
-    world.level = 6;
-    world.configured("A", { ...PLAIN, start: 20, step });
-    world.apply(takeOver("A", 6));
-    const expectedVersion = world.configured("A", { step: 10 }).definition.version;
-    t.match(world.apply(takeOver("A", 0, { count: 2, expectedVersion })), { count: 2 });
-    world.level = 9;
-    const result = world.apply(takeOver("A", 3, { expectedVersion }));
-    t.match(result, { code: "CONFLICT", detail: /A-3 would fall between two/ });
-  }
-});
-
-t.test("numbers that level 6 interleaved keep their own states after a forced reset", async (t) => {
-  const states = async (...voids: number[]) => {
-    const world = offStep(6);
-    world.apply(takeOver("A", 30));
-    world.level = 9;
-    for (const counter of voids) world.apply(voided("A", counter));
-    world.reset("A", 0, { force: true });
-    const found: (string | false)[] = [];
-    for (const fullNumber of ["A-20", "A-25", "A-30"]) {
-      const response = await world.query({ kind: "number", fullNumber, prefix: "A" });
-      found.push(response.kind === "number" && response.numbers.map(({ state }) => state).join());
+t.test(
+  "with step 10, importing 3 between 0 and 10 is rejected even if an older version already imported 6",
+  async (t) => {
+    for (const step of [1, 10]) {
+      const world = new World();
+      world.level = 6;
+      world.configured("A", { ...PLAIN, start: 20, step });
+      world.apply(takeOver("A", 6));
+      const expectedVersion = world.configured("A", { step: 10 }).definition.version;
+      t.match(world.apply(takeOver("A", 0, { count: 2, expectedVersion })), { count: 2 });
+      world.level = 9;
+      const result = world.apply(takeOver("A", 3, { expectedVersion }));
+      t.match(result, { code: "CONFLICT", detail: /A-3 would fall between two/ });
     }
-    return found;
-  };
-  t.strictSame(await states(25, 30), ["issued", "void", "void"]);
-  t.strictSame(await states(20, 30), ["void", "issued", "void"]);
-});
+  },
+);
+
+t.test(
+  "after a forced reset, looking up a number that an older version imported off the step shows whether it is void",
+  async (t) => {
+    const states = async (...voids: number[]) => {
+      const world = offStep(6);
+      world.apply(takeOver("A", 30));
+      world.level = 9;
+      for (const counter of voids) world.apply(voided("A", counter));
+      world.reset("A", 0, { force: true });
+      const found: (string | false)[] = [];
+      for (const fullNumber of ["A-20", "A-25", "A-30"]) {
+        const response = await world.query({ kind: "number", fullNumber, prefix: "A" });
+        found.push(response.kind === "number" && response.numbers.map(({ state }) => state).join());
+      }
+      return found;
+    };
+    t.strictSame(await states(25, 30), ["issued", "void", "void"]);
+    t.strictSame(await states(20, 30), ["void", "issued", "void"]);
+  },
+);
 
 t.test(
   "a number that lookups missed after an import at feature level 6 is found with its document after the upgrade",

@@ -38,7 +38,7 @@ const NONE: RepeatedNumbers = { numbers: [], mayBeMore: false };
 interface Suspects {
   /** By `seriesKey`. */
   readonly counters: Map<string, number[]>;
-  /** They come from a sample. */
+  /** Only some of the sequence's numbers were checked. */
   isPartial: boolean;
 }
 
@@ -98,7 +98,7 @@ export class RepeatedNumberSearch {
     return undefined;
   }
 
-  /** Starts from the earlier numbers, so that the work doesn't grow with later ones. undefined: no slots share a text. */
+  /** Samples the earlier numbers, so the work doesn't grow with later draws. @returns undefined if no slots can share a text */
   async #findSuspects(prefix: string, steadyTime: number): Promise<Suspects | undefined> {
     if (!(await this.#mayShareTexts(prefix))) return undefined;
     const { tables } = this.#machine;
