@@ -41,6 +41,8 @@ const UNREACHABLE = [
   /^sequence\/machine\/dry-run\.ts /,
   // Only levels with this flag set `wasRestored`.
   /strictImports is false in rules\.strictImports && series\.wasRestored/,
+  // Only levels with this flag set `firstAfterRestore`.
+  /restoreEndsReuse is false in !rules\.restoreEndsReuse \|\| firstAfterRestore === undefined/,
   // Only levels with this flag keep a document in an earlier epoch.
   /newSeries is false in rules\.newSeries && document\.epoch/,
 ];
