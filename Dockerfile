@@ -21,7 +21,7 @@ RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs > sbom.cdx.json
 FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="Folio" \
   org.opencontainers.image.description="Raft-replicated sequential document numbers for ERP and billing systems" \
-  org.opencontainers.image.version="0.9.0" \
+  org.opencontainers.image.version="0.10.0" \
   org.opencontainers.image.licenses="MIT"
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data /archive
