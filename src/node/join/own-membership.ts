@@ -47,15 +47,19 @@ export class OwnMembership {
   }
 
   async #run(): Promise<void> {
-    const { config, replica, joining, hasJustJoined } = this.#options;
-    const canExpire = config.nodeId >= FIRST_JOINER_ID && !config.voter && config.join.length > 0;
-    if (config.autoRejoin || canExpire) {
-      if (!hasJustJoined) await this.#rejoin(() => replica.isStarting);
-      // Until the node has caught up, its own list of members may be out of date.
-      while (replica.isStarting) await this.#pause(POLL_MS);
-    }
-    if (canExpire && config.learnerExpiryMs > 0) await this.#rejoinAfterOutages();
+    const { config, replica, hasJustJoined } = this.#options;
+    // A future voter is a learner until it has caught up, and expires like any other.
+    const isLearner = !config.voter || hasJustJoined || this.#kind() === "learner";
+    const canExpire = config.nodeId >= FIRST_JOINER_ID && config.join.length > 0 && isLearner;
+    if ((config.autoRejoin || canExpire) && !hasJustJoined) await this.#rejoin(() => replica.isStarting);
+    await Promise.all([canExpire && config.learnerExpiryMs > 0 && this.#rejoinAfterOutages(), this.#askForVote()]);
+  }
+
+  async #askForVote(): Promise<void> {
+    const { config, replica, joining } = this.#options;
     if (!config.voter || (config.join.length === 0 && !config.autoRejoin)) return;
+    // Until the node has caught up, its own list of members may be out of date.
+    while (config.autoRejoin && replica.isStarting) await this.#pause(POLL_MS);
     const asking = { ...joining, addresses: () => this.#addresses(), stopping: this.#stopped.signal };
     await becomeVoter(asking, config.nodeId, () => this.#kind());
   }
@@ -89,16 +93,24 @@ export class OwnMembership {
     return addresses.filter((_, index) => isJoinable(clusterIds[index]));
   }
 
-  /** A learner that was cut off for long may have expired. One that saw its own removal was removed by an operator. */
+  /**
+   * A learner that was cut off for long may have expired, even before it caught up. One that had caught up and saw its
+   * own removal was removed by an operator.
+   */
   async #rejoinAfterOutages(): Promise<never> {
     const { config, replica } = this.#options;
     // The wall clock, because it keeps running while the machine is suspended.
     let lastContactAt = Date.now();
+    let hasCaughtUp = false;
     for (;;) {
+      hasCaughtUp ||= !replica.isStarting;
+      // Read before the pause: after an outage, the node may learn of its expiry before this loop runs again.
+      const kind = this.#kind();
+      const canExpire = kind === "learner" || (kind === undefined && !hasCaughtUp);
       await this.#pause(REJOIN_PAUSE_MS);
-      const mayHaveExpired = Date.now() - lastContactAt >= config.learnerExpiryMs / 2;
+      const mayHaveExpired = canExpire && Date.now() - lastContactAt >= config.learnerExpiryMs / 2;
       if (mayHaveExpired) await this.#rejoin(() => true);
-      if (mayHaveExpired || replica.view().healthy || this.#kind() === undefined) lastContactAt = Date.now();
+      if (replica.view().healthy || mayHaveExpired || !canExpire) lastContactAt = Date.now();
     }
   }
 

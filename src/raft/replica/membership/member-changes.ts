@@ -47,7 +47,11 @@ interface OwnMembership {
   readonly core: RaftCore | undefined;
   readonly reason: string;
   readonly unrecordedCluster: OlderCluster | undefined;
-  readonly silence: { check(core: RaftCore, now: number): void; durationMs(member: Member): number };
+  readonly silence: {
+    check(core: RaftCore, now: number): void;
+    heard(storeId: string): void;
+    durationMs(member: Member): number;
+  };
   hello(): Hello;
   reportedAddress(member: NodeId): string | undefined;
 }
@@ -182,6 +186,8 @@ export class MemberChanges {
 
   #add(core: RaftCore, pending: Pending, request: Addition, now: number): Outcome | undefined {
     const { storeId, address, level = FIRST_LEVEL, leastId, replaces } = request;
+    // Otherwise a learner could expire for its earlier silence, just after it was told that it is a member.
+    this.#options.membership.silence.heard(storeId);
     const rejection = this.#options.level.checkJoin(core, level);
     if (rejection !== undefined) {
       pending.why = rejection.reason;

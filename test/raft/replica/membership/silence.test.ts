@@ -78,6 +78,19 @@ t.test("a learner expires only if it is unreachable and its id was assigned auto
   t.equal(members(cluster), "1v 2v 3v 4l 6l 7v");
 });
 
+t.test("a learner's silence starts over when it asks to be added, whether or not it has just expired", async (t) => {
+  for (const hasExpired of [false, true]) {
+    const cluster = await clusterOf(3, { learnerExpiry: { leastId: 4, silenceMs: LONG_MS } });
+    const request = { kind: "add", nodeId: 4, storeId: "till", address: "till:7070" } as const;
+    cluster.changed(request);
+    cluster.time.advance(LONG_MS - 2000);
+    if (hasExpired) cluster.time.until(() => members(cluster) === "1v 2v 3v");
+    cluster.changed(request);
+    cluster.time.advance(LONG_MS - 2000);
+    t.equal(members(cluster), "1v 2v 3v 4l", hasExpired ? "added again" : "still a member");
+  }
+});
+
 t.test(
   "wiped initial members never create a new cluster once any of them has contacted a surviving member",
   async (t) => {
