@@ -15,7 +15,7 @@ export interface LevelRejection {
 interface ClusterLevelOptions {
   readonly newest: number | undefined;
   /** An operator holds the level, to allow a downgrade. A new cluster has no version to go back to. */
-  readonly isHeld: boolean;
+  readonly isHeld: () => boolean;
   readonly applied: () => { readonly level: number; readonly index: LogIndex };
   readonly reportedBy: (peer: NodeId) => number | undefined;
   /** The level that a peer holds the cluster at; undefined: none. */
@@ -36,22 +36,32 @@ export class ClusterLevel {
   /** The raise that this leader proposed last. */
   #proposed: (Position & { readonly level: number }) | undefined;
   #announced: number;
+  #isHoldAnnounced = false;
 
   constructor(options: ClusterLevelOptions) {
     this.#options = options;
     this.newest = options.newest ?? NEWEST_LEVEL;
     this.reportedBy = options.reportedBy;
-    const { level } = options.applied();
-    this.#announced = level;
-    if (this.heldAt !== undefined && level < this.newest) {
-      const end = "the upgrade completes once no node has HOLD_LEVEL set";
-      options.observer.notice("info", `This node holds the cluster at its current feature level: ${end}.`, { level });
-    }
+    this.#announced = this.current;
+    this.#announceHold();
+  }
+
+  /** A node that joins only knows the cluster's level once it has applied something. */
+  #announceHold(): void {
+    if (this.#isHoldAnnounced || !this.#options.isHeld()) return;
+    const { level, index } = this.#options.applied();
+    if (index === 0) return;
+    this.#isHoldAnnounced = true;
+    if (level >= this.newest) return;
+    const end = "the upgrade completes once no node has HOLD_LEVEL set";
+    this.#options.observer.notice("info", `This node holds the cluster at its current feature level: ${end}.`, {
+      level,
+    });
   }
 
   /** The highest level that this node allows the cluster; undefined: no limit. */
   get heldAt(): number | undefined {
-    return this.#options.isHeld ? this.current : undefined;
+    return this.#options.isHeld() ? this.current : undefined;
   }
 
   /** The level as of the newest applied entry. */
@@ -62,11 +72,15 @@ export class ClusterLevel {
   /** The encoded group that raises the level; undefined if no raise is due, or one is already pending. */
   raiseDue(core: RaftCore): { readonly level: number; readonly group: Uint8Array } | undefined {
     const { current } = this;
-    if (this.#options.isHeld || current >= this.newest || this.#isRaisePending(core)) return undefined;
+    if (current >= this.newest || this.#isRaisePending(core)) return undefined;
+    // A node that joins or restarts before a new cluster's first raise must not leave it at the first level.
+    const isNew = current === FIRST_LEVEL && core.configuration.history?.startedEmpty === true;
+    if (!isNew && this.#options.isHeld()) return undefined;
     let level = this.newest;
     // A removed peer still gets entries for a moment, but its level no longer counts.
     for (const peer of core.peers) {
-      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, this.#options.heldBy(peer) ?? level);
+      const heldAt = isNew ? undefined : this.#options.heldBy(peer);
+      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, heldAt ?? level);
     }
     if (level <= current) return undefined;
     const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level } } }).finish();
@@ -100,6 +114,7 @@ export class ClusterLevel {
 
   /** Logs for the operator when an applied entry completes an upgrade. */
   applied(): void {
+    this.#announceHold();
     const { current } = this;
     if (current === this.#announced) return;
     this.#announced = current;

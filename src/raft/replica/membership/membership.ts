@@ -1,3 +1,4 @@
+import { isVoter } from "../../core/quorum.js";
 import { RaftCore } from "../../core/raft.js";
 import type { Configuration, LogIndex, Member, NodeId, OlderCluster } from "../../core/types.js";
 import type { Description, Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
@@ -36,6 +37,8 @@ export class Membership {
   #applied: Configuration | undefined;
   /** The start of the listening period, in monotonic ms; undefined before and after it. */
   #listensSince: number | undefined;
+  /** This process creates the cluster with the other founders, or still expects to. */
+  #createsCluster: boolean;
   #core: RaftCore | undefined;
 
   constructor(context: ReplicaContext) {
@@ -43,9 +46,10 @@ export class Membership {
     const { log, observer, clock, memberChangeStarted: begun } = ports;
     const { nodeId, address, version, founders, sequencesHash = "", contacts = [], named = [] } = options;
     const { recovery, storeId } = log;
+    this.#createsCluster = recovery.empty && founders.length > 0;
     const level = new ClusterLevel({
       newest: options.newestLevel,
-      isHeld: options.holdsLevel === true && !recovery.empty,
+      isHeld: () => options.holdsLevel === true && !this.#createsCluster,
       applied: () => ({ level: replicated.level, index: replicated.applied.index }),
       reportedBy: (peer) => this.#identities.reportedLevel(peer),
       heldBy: (peer) => this.#identities.levelHeldBy(peer),
@@ -323,6 +327,8 @@ export class Membership {
     const appliedIndex = this.#context.replicated.applied.index;
     // The configuration at the log's base has committed.
     if (baseConfiguration.clusterId !== "") this.#identities.commitClusterId();
+    // An empty store is only a voter in a cluster that it creates. An existing cluster adds it as a learner.
+    this.#createsCluster &&= isVoter(baseConfiguration, this.#context.options.nodeId);
     const core = openCore(this.#context.options, this.#context.ports, { baseConfiguration, appliedIndex });
     this.#core = core;
     this.changed(core.configuration);
@@ -450,7 +456,7 @@ class MemberSilence {
     this.#checkedAt = now;
   }
 
-  /** Records a hello. Two processes with one id take the stream from each other, so a check alone could miss the member. */
+  /** Records a hello or a request to join. Two processes with one id take the stream from each other, so a check alone could miss the member. */
   heard(storeId: string): void {
     this.#heardAt.delete(storeId);
   }

@@ -98,6 +98,49 @@ t.test("a joining node that pins the feature level is admitted, even if it resta
   t.equal(joiner.replica?.level, NEWEST_LEVEL);
 });
 
+t.test("the feature level stays pinned when every old node is replaced by a new machine", async (t) => {
+  const cluster = await mixedCluster(3, 3);
+  const joiners = [4, 5, 6].map((id) => cluster.joiner(id));
+  for (const joiner of joiners) {
+    joiner.holdsLevel = true;
+    await joiner.start();
+    const { id, storeId, address } = joiner;
+    cluster.changed({ kind: "add", nodeId: id, storeId, address });
+    cluster.changed({ kind: "promote", nodeId: id });
+  }
+  for (const nodeId of [1, 2, 3]) cluster.changed({ kind: "remove", nodeId });
+  cluster.time.advance(5000);
+  t.same(levels(cluster).slice(3), [1, 1, 1]);
+  for (const { notices } of joiners) t.equal(notices.filter((notice) => notice.includes("HOLD_LEVEL")).length, 1);
+
+  for (const joiner of joiners) {
+    joiner.holdsLevel = false;
+    await upgrade(joiner);
+  }
+  cluster.time.until(() => joiners.every(({ replica }) => replica?.level === NEWEST_LEVEL));
+});
+
+t.test("an initial member that rejoins with an empty disk can pin the feature level", async (t) => {
+  const cluster = await mixedCluster(3, 1);
+  cluster.options = { autoRejoin: true };
+  const node = cluster.node(3);
+  await node.crash();
+  node.wipe();
+  node.holdsLevel = true;
+  // Removing the only old member would complete the upgrade, so another node holds the level meanwhile.
+  const other = cluster.node(1);
+  other.holdsLevel = true;
+  await upgrade(other);
+  await upgrade(node);
+  cluster.changed({ kind: "add", nodeId: 3, storeId: node.storeId, address: node.address, replaces: true });
+  cluster.untilReady();
+  other.holdsLevel = false;
+  await upgrade(other);
+  cluster.untilReady();
+  cluster.time.advance(5000);
+  t.same(levels(cluster), [1, 1, 1]);
+});
+
 t.test(
   "a new cluster starts at the newest feature level, even if its nodes are configured to pin the level",
   async (t) => {
@@ -113,6 +156,19 @@ t.test(
     t.equal(node.replica?.level, NEWEST_LEVEL);
   },
 );
+
+t.test("a new cluster reaches the newest feature level, even if a pinning node restarts before it does", async (t) => {
+  const cluster = new VirtualCluster(3, 1);
+  for (const node of cluster.nodes) node.holdsLevel = true;
+  await cluster.start();
+  const node = cluster.node(3);
+  cluster.time.until(() => node.replica?.core !== undefined);
+  await node.crash();
+  await node.start();
+  cluster.untilReady();
+  cluster.time.advance(3000);
+  t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
+});
 
 t.test(
   "when members run three different versions, the cluster stays at the oldest version's feature level",

@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { ChangeMembersRequest } from "../../../../src/raft/transport/transport.js";
 import { clusterOf, SMALL, setApart } from "../harness/lagging-node.js";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
@@ -91,7 +92,7 @@ t.test(
   async (t) => {
     const { cluster, founders, older } = await afterLostVolumes({ olderLevel: 8, newerLevel: 8 });
     await restart(cluster, founders);
-    t.equal(cluster.leader.replica?.level, 9);
+    t.equal(cluster.leader.replica?.level, NEWEST_LEVEL);
     for (const node of founders) t.equal(write(cluster, node), "done");
     t.match(founders.map(({ replica }) => replica?.view().warning).join(), `belongs to cluster ${older}`);
   },
