@@ -61,6 +61,7 @@ export async function addIssuedNumbers(
   for (const kind of ["drawn", "takenOver"]) {
     for await (const record of auditRecords(client, prefix, { kind, to: asOf })) reconciliation.issue(toIssue(record));
   }
+  reconciliation.settleDates();
 }
 
 /** Whether a forced reset or a deletion may have removed numbers from the list of gaps. */

@@ -6,7 +6,7 @@ import { abridge } from "../spreadsheet/rows.js";
 import type { Repeated, SeriesList } from "./group-by-series.js";
 import { type ImportPlan, scopeName } from "./plan.js";
 import type { JoinedList } from "./read-files.js";
-import type { Finding } from "./reconcile.js";
+import type { Finding, Reconciliation } from "./reconcile.js";
 
 /** The most lines for each kind of remark. */
 const SHOWN_MAX = 10;
@@ -118,9 +118,14 @@ export function describeDates({ kind, date, listedDates }: Finding): string {
 }
 
 /** Says how to correct the dates that differ. An import also adds the list's unknown numbers, so it is only advised without any. */
-export function dateAdvice(prefix: string, findings: readonly Finding[], isImportable: boolean): readonly string[] {
+export function dateAdvice(
+  prefix: string,
+  findings: readonly Finding[],
+  { isImportable, hasAmbiguousDates }: Reconciliation,
+): readonly string[] {
   const wrong = findings.filter(({ kind }) => kind === "date");
   if (wrong.length === 0) return [];
+  if (hasAmbiguousDates) return ["The list's dates are ambiguous. Set the date order before you correct any of them."];
   const commands = wrong.slice(0, SHOWN_MAX).map(({ firstFullNumber, listedDates: [date = ""] }) => {
     return `  folio correct-date ${[prefix, firstFullNumber, date].map(shellWord).join(" ")} --reason TEXT`;
   });
@@ -132,6 +137,14 @@ export function dateAdvice(prefix: string, findings: readonly Finding[], isImpor
     ...(isImportable && isComplete
       ? ["To correct them all at once, import the list (`folio import` with --write)."]
       : []),
+  ];
+}
+
+/** Says why a comparison left out the list's documents, if it did. */
+export function documentNotes({ hasOtherDocuments }: Reconciliation, { columns }: NumberList): readonly string[] {
+  if (!hasOtherDocuments || columns.document === undefined) return [];
+  return [
+    `Column ${columns.document} was not compared, because few of its values match Folio's documents. Select it with --document-column to compare it anyway.`,
   ];
 }
 
@@ -156,7 +169,7 @@ export function sourceLines({ files, notes }: JoinedList): readonly string[] {
 }
 
 function fileLines(list: NumberList): readonly string[] {
-  const { assumedEncoding, sheets, dateFault, hasCounters, columns } = list;
+  const { assumedEncoding, sheets, hasCounters, columns } = list;
   const read = sheets
     .filter(({ isRead }) => isRead)
     .map(({ name, isHidden }) => (isHidden ? `${name} (hidden)` : name));
@@ -166,7 +179,6 @@ function fileLines(list: NumberList): readonly string[] {
     assumedEncoding !== undefined && encodingHint(assumedEncoding),
     roleLine(list, hasCounters ? "counter" : "number", "numbers"),
     roleLine(list, "date", "dates"),
-    dateFault !== undefined && `dates are ignored: ${dateFault}`,
     roleLine(list, "document", "documents"),
     list.needsSeries ? roleLine(list, "series", "series") : "series: read from each full number",
     ...scopes.map((role) => `${role}s: column ${columns[role]}`),

@@ -2,6 +2,7 @@ import { type Days, dayText } from "../../sequence/definition/closed-periods.js"
 import type { Definition } from "../../sequence/definition/definition.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
+import type { DateReading } from "../number-lists/date-column.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
@@ -116,6 +117,13 @@ interface Listed {
   other: Pick<Issue, "documentRef" | "time"> | undefined;
 }
 
+/** A row's date, before the order of day and month is known. */
+interface AmbiguousRow {
+  readonly listed: Listed;
+  readonly text: string;
+  readonly isDocumentDate: boolean;
+}
+
 interface Absent {
   readonly issue: Issue;
   readonly firstFullNumber: string;
@@ -144,6 +152,8 @@ export class Reconciliation {
   readonly #options: ReconciliationOptions;
   /** The range of the list's dates. */
   readonly #dates = { first: "\uffff", last: "" };
+  /** The rows of each file with ambiguous dates, by that file's readings. */
+  readonly #ambiguous = new Map<readonly DateReading[], AmbiguousRow[]>();
   #issued = 0;
   #othersLeftOut = 0;
   #isImportable = true;
@@ -192,7 +202,11 @@ export class Reconciliation {
 
   /** Whether issues need their `date`. */
   get needsDates(): boolean {
-    return this.#options.days !== undefined || this.#dates.last !== "";
+    return this.#options.days !== undefined || this.#dates.last !== "" || this.hasAmbiguousDates;
+  }
+
+  get hasAmbiguousDates(): boolean {
+    return this.#ambiguous.size > 0;
   }
 
   /** The list names documents, but hardly ever those that Folio knows: a column called Reference may have anything in it. */
@@ -284,6 +298,18 @@ export class Reconciliation {
     else if (isFirst || listed.other !== undefined) listed.other = { documentRef, time };
   }
 
+  /** Reads each file's ambiguous dates in the order that matches the most of Folio's. Call this after the last issue. */
+  settleDates(): void {
+    for (const [readings, rows] of this.#ambiguous) {
+      const compared = rows.filter(({ listed, isDocumentDate }) => isDocumentDate && listed.dating !== undefined);
+      const matches = readings.map(
+        (reading) => compared.filter(({ listed, text }) => reading.get(text) === listed.dating?.date).length,
+      );
+      const best = readings[matches.indexOf(Math.max(...matches))];
+      for (const { listed, text, isDocumentDate } of rows) this.#addDate(listed, best?.get(text) ?? "", isDocumentDate);
+    }
+  }
+
   findings(): readonly Finding[] {
     const hasDocuments = this.#comparesDocuments;
     const isTwice = ({ documents, dates }: Listed) => dates.size > 1 || (hasDocuments && documents.size > 1);
@@ -348,7 +374,7 @@ export class Reconciliation {
   }
 
   #addListed(row: ListedNumber, reason: string, texts: readonly string[]): void {
-    const { line, documentRef, date, exported, isVoid = false } = row;
+    const { line, documentRef, date, ambiguousDate, exported, isVoid = false } = row;
     const [fullNumber = ""] = texts;
     let listed = this.#byNumber.get(fullNumber);
     if (listed === undefined) {
@@ -365,9 +391,18 @@ export class Reconciliation {
     listed.lines.push(line);
     listed.isVoid &&= isVoid;
     if (documentRef !== "") listed.documents.add(normalizeText(documentRef));
-    if (date === "") return;
     // A cancellation has its own date, and so has each event in Folio's export.
-    if (!isVoid && exported === undefined) listed.dates.add(date);
+    const isDocumentDate = !isVoid && exported === undefined;
+    this.#addDate(listed, date, isDocumentDate);
+    if (ambiguousDate === undefined) return;
+    const rows = this.#ambiguous.get(ambiguousDate.readings) ?? [];
+    rows.push({ listed, text: ambiguousDate.text, isDocumentDate });
+    this.#ambiguous.set(ambiguousDate.readings, rows);
+  }
+
+  #addDate(listed: Listed, date: string, isDocumentDate: boolean): void {
+    if (date === "") return;
+    if (isDocumentDate) listed.dates.add(date);
     if (date < this.#dates.first) this.#dates.first = date;
     if (date > this.#dates.last) this.#dates.last = date;
   }

@@ -18,6 +18,29 @@ interface Found {
   readonly line: Line;
 }
 
+/** A column's dates in one order of day and month: the day of each text, as YYYY-MM-DD. */
+export type DateReading = ReadonlyMap<string, string>;
+
+/** A column's dates fit several orders of day and month. */
+export class AmbiguousDates extends ListQuestion {
+  constructor(
+    readonly example: string,
+    readonly readings: readonly { readonly dateOrder: DateOrder; readonly day: string }[],
+    line: Line,
+  ) {
+    const flags = readings.map(({ dateOrder, day }) => `--date-order ${dateOrder} (${day})`);
+    const choices = readings.map(({ dateOrder, day }) => ({
+      label: `${day} (${ORDER_NAMES[dateOrder]})`,
+      answer: { dateOrder },
+    }));
+    super(
+      `${example} is an ambiguous date, and no other date in the list shows whether the day or the month comes first: pass ${flags.join(" or ")}`,
+      { text: `Which date is ${example}?`, choices },
+      line,
+    );
+  }
+}
+
 /** Collects a column's dates, which all share one order of day and month. */
 export class DateColumn {
   readonly #found = new Map<string, Found>();
@@ -43,10 +66,9 @@ export class DateColumn {
    * @param given the order of day and month, if the user gave it
    * @param timeZone the sequence's; a timestamp with a zone is converted to this zone's date
    * @param likely the orders that fit the list's other dates too
-   * @returns each text's day as YYYY-MM-DD
-   * @throws ListError if the dates contradict each other; ListQuestion if they are ambiguous
+   * @throws ListError if the dates contradict each other; AmbiguousDates
    */
-  days(given: DateOrder | undefined, timeZone: string, likely: readonly DateOrder[] = []): ReadonlyMap<string, string> {
+  days(given: DateOrder | undefined, timeZone: string, likely: readonly DateOrder[] = []): DateReading {
     const [other] = this.#others;
     if (this.#found.size === 0 && other !== undefined) throw new ListError(notADate(other[0]), other[1]);
     const order = given ?? this.#order(likely);
@@ -81,16 +103,7 @@ export class DateColumn {
       if (ambiguous === undefined) continue;
       const [text, { date, line }] = ambiguous;
       const readings = fitting.map((dateOrder) => ({ dateOrder, day: formatCivilDate(date[dateOrder] as CivilDate) }));
-      const flags = readings.map(({ dateOrder, day }) => `--date-order ${dateOrder} (${day})`);
-      const choices = readings.map(({ dateOrder, day }) => ({
-        label: `${day} (${ORDER_NAMES[dateOrder]})`,
-        answer: { dateOrder },
-      }));
-      throw new ListQuestion(
-        `${quoted(text)} is an ambiguous date, and no other date in the list shows whether the day or the month comes first: pass ${flags.join(" or ")}`,
-        { text: `Which date is ${quoted(text)}?`, choices },
-        line,
-      );
+      throw new AmbiguousDates(quoted(text), readings, line);
     }
     return order;
   }

@@ -23,7 +23,7 @@ export interface DetailCriteria extends ColumnCriteria {
   readonly documents?: boolean;
   /** Whether the sequence's draws name documents, or must. A retry for one that an import left out would get a second number. */
   readonly usesDocuments?: boolean;
-  /** Whether the list is only compared. Doubtful documents and dates are then left out with a note. */
+  /** Whether the list is only compared. Doubtful documents and unreadable dates are then left out with a note. */
   readonly isComparison?: boolean;
 }
 

@@ -3,7 +3,7 @@ import { ListError, lineInSheet } from "../spreadsheet/errors.js";
 import { type FileOptions, openSheets, withoutDatevHeader } from "../spreadsheet/open-sheets.js";
 import { abridge, type Line, type Sheet } from "../spreadsheet/rows.js";
 import { type ColumnRole, namesUtc, plainName } from "./column-names.js";
-import { DateColumn } from "./date-column.js";
+import { AmbiguousDates, DateColumn, type DateReading } from "./date-column.js";
 import {
   type DetailCriteria,
   type Details,
@@ -40,6 +40,8 @@ export interface ListedNumber {
   readonly last: string;
   /** YYYY-MM-DD; "" if the row has no date. */
   readonly date: string;
+  /** Replaces `date` in a comparison if the file's dates can be read in several ways. Its rows share `readings`. */
+  readonly ambiguousDate?: { readonly text: string; readonly readings: readonly DateReading[] };
   readonly documentRef: string;
   readonly site: string;
   readonly partition: string;
@@ -70,8 +72,6 @@ export interface NumberList {
   readonly sheets: readonly { readonly name: string; readonly isRead: boolean; readonly isHidden: boolean }[];
   /** The encoding, if it had to be assumed. */
   readonly assumedEncoding: string | undefined;
-  /** Why a comparison leaves the dates out. */
-  readonly dateFault: string | undefined;
   /** Rows that are left out, and anything else that the user should check. */
   readonly notes: readonly string[];
 }
@@ -89,22 +89,22 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
   const { sheets, assumedEncoding } = await openSheets(file, options);
   const tables = mapTables(sheets, options, assumedEncoding);
   const [first] = tables as [MappedTable];
-  const { days, dateFault } = readDays(tables, options);
+  const dates = readDays(tables, options);
   const isRead = (name: string) => tables.some(({ sheet }) => sheet.name === name);
+  const tableNotes = tables.flatMap((table) => {
+    const notes = [...differences(table, first), ...numbersAboveHeader(table, options), ...table.notes];
+    return notes.map((note) => (tables.length > 1 ? `${table.sheet.name}: ${note}` : note));
+  });
   return {
     each: (visit) => {
-      for (const table of tables) eachNumber(table, tables.length > 1, days, visit);
+      for (const table of tables) eachNumber(table, tables.length > 1, dates, visit);
     },
     hasCounters: first.hasCounters,
     needsSeries: needsSeries(first, options),
     ...describeRoles(first),
     sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
     assumedEncoding,
-    dateFault,
-    notes: tables.flatMap((table) => {
-      const notes = [...differences(table, first), ...numbersAboveHeader(table, options), ...table.notes];
-      return notes.map((note) => (tables.length > 1 ? `${table.sheet.name}: ${note}` : note));
-    }),
+    notes: [...tableNotes, ...dates.notes],
   };
 }
 
@@ -176,9 +176,9 @@ function numbersAboveHeader(
 }
 
 interface Days {
-  /** The day of each text in the date column. */
-  readonly days?: ReadonlyMap<string, string>;
-  readonly dateFault?: string;
+  /** None if the dates can't be read, and several if they are ambiguous. Only a comparison accepts either. */
+  readonly readings: readonly DateReading[];
+  readonly notes: readonly string[];
 }
 
 /** @throws ListError if the numbers need dates that can't be read; ListQuestion if the user can settle it */
@@ -187,7 +187,34 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
   if (isNeeded && tables.some(({ date }) => date.chosen === undefined)) {
     throw new ListError("each counter needs a date to determine its period: choose the date column with --date-column");
   }
+  const { dates, unreadable } = collectDates(tables, isNeeded);
+  const fitting = DATE_ORDERS.filter((order) => tables.every(({ dateOrders }) => dateOrders.includes(order)));
+  const read = (order: DateOrder | undefined) => dates.days(order, options.timeZone ?? "UTC", fitting);
+  // An import's preview already names the rows without a date.
+  const notes =
+    options.isComparison && unreadable.length > 0 ? [`unreadable dates are ignored: lines ${abridge(unreadable)}`] : [];
+  try {
+    return { readings: [read(options.dateOrder)], notes };
+  } catch (error) {
+    if (isNeeded || !(error instanceof ListError)) throw error;
+    if (options.isComparison && error instanceof AmbiguousDates) {
+      const note = `${error.example} is an ambiguous date, so the dates are read in the order that best matches Folio's; choose one with --date-order`;
+      return { readings: error.readings.map(({ dateOrder }) => read(dateOrder)), notes: [note, ...notes] };
+    }
+    if (options.isChronological) throw error;
+    if (options.isComparison) return { readings: [], notes: [`dates are ignored: ${error.message}`] };
+    if (error instanceof ListQuestion) throw error;
+    throw new ListQuestion(`${error.message}; pass --no-dates to import the numbers without dates`, {
+      text: `The dates can't be read: ${error.message}`,
+      choices: [{ label: "Ignore the dates", answer: { dates: false } }],
+    });
+  }
+}
+
+/** `unreadable` are the lines that have a number, and a date that can't be read. @throws ListError if they need it */
+function collectDates(tables: readonly MappedTable[], isNeeded: boolean) {
   const dates = new DateColumn();
+  const unreadable: Line[] = [];
   for (const table of tables.filter(({ date }) => date.chosen !== undefined)) {
     const dateIn = dateReader(table);
     table.each((cells, line) => {
@@ -196,21 +223,11 @@ function readDays(tables: readonly MappedTable[], options: ListOptions): Days {
       const location = tables.length > 1 ? lineInSheet(table.sheet.name, line) : line;
       // Rows that are left out still show the order of day and month.
       if (isNeeded && table.isKept(cells)) dates.add(dateIn(cells), location);
-      else dates.addIfDate(dateIn(cells), location);
+      else if (!dates.addIfDate(dateIn(cells), location) && table.isKept(cells) && /\p{N}/u.test(table.numberIn(cells)))
+        unreadable.push(location);
     });
   }
-  const fitting = DATE_ORDERS.filter((order) => tables.every(({ dateOrders }) => dateOrders.includes(order)));
-  try {
-    return { days: dates.days(options.dateOrder, options.timeZone ?? "UTC", fitting) };
-  } catch (error) {
-    if (isNeeded || options.isChronological || !(error instanceof ListError)) throw error;
-    if (options.isComparison) return { dateFault: error.message };
-    if (error instanceof ListQuestion) throw error;
-    throw new ListQuestion(`${error.message}; pass --no-dates to import the numbers without dates`, {
-      text: `The dates can't be read: ${error.message}`,
-      choices: [{ label: "Ignore the dates", answer: { dates: false } }],
-    });
-  }
+  return { dates, unreadable };
 }
 
 /** Reads a row's date as written, adding the zone that the column's name gives. */
@@ -226,11 +243,12 @@ function dateReader({ date: { chosen } }: MappedTable): (cells: readonly string[
 function eachNumber(
   table: MappedTable,
   isOneOfSeveral: boolean,
-  days: Days["days"],
+  { readings }: Days,
   visit: (number: ListedNumber) => void,
 ): void {
   const { scope, names } = table;
   const dateIn = dateReader(table);
+  const days = readings.length === 1 ? readings[0] : undefined;
   const [exported, count] = [exportedRowReader(names), countReader(names)];
   table.each((cells, line) => {
     if (!table.isKept(cells)) return;
@@ -240,6 +258,7 @@ function eachNumber(
       text: table.numberIn(cells),
       last: table.repair(cell(table.last)),
       date: days?.get(dateIn(cells)) ?? "",
+      ...(readings.length > 1 && { ambiguousDate: { text: dateIn(cells), readings } }),
       documentRef: cell(table.document.chosen?.index),
       site: cell(scope.site),
       partition: cell(scope.partition),

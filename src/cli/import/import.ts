@@ -148,7 +148,7 @@ function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: n
 
 function toJson(
   { series, voids, misfits, scattered, emptyLines, similarScopes }: ImportPlan,
-  { columns, examples, alternatives, sheets, assumedEncoding, dateFault }: NumberList,
+  { columns, examples, alternatives, sheets, assumedEncoding }: NumberList,
   { isWritten, counts, corrections, closed }: Outcome,
 ): object {
   const { takenOver = 0, repeated = 0 } = counts ?? {};
@@ -174,7 +174,8 @@ function toJson(
     })),
     sheets: sheets.map(({ name, isRead, isHidden }) => ({ name, read: isRead, hidden: isHidden })),
     assumed_encoding: assumedEncoding ?? null,
-    date_fault: dateFault ?? null,
+    // Scripts may still read this field. An import stops at dates that it can't read.
+    date_fault: null,
     series: series.map(({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing, missingCounters }) => ({
       period,
       scope_key: scopeKey,

@@ -3,11 +3,11 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { dateAdvice, describeDates, sourceLines } from "../../admin/import/preview.js";
+import { dateAdvice, describeDates, documentNotes, sourceLines } from "../../admin/import/preview.js";
 import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
-import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -62,15 +62,18 @@ async function reconcile(
   const findings = reconciliation.findings();
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
-  const { columns, examples, alternatives, notes } = numbers;
+  const { columns, examples, alternatives } = numbers;
+  const uncompared = documentNotes(reconciliation, numbers);
+  const notes = [...numbers.notes, ...uncompared];
   const report = { prefix, ...counts, columns, examples, alternatives, notes, findings: findings.map(toJson) };
   writeListing(options.output, report, FINDINGS, () => {
     for (const line of sourceLines(numbers)) writeLine(line);
     if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
-    for (const line of dateAdvice(prefix, findings, reconciliation.isImportable)) writeLine(line);
-    for (const hint of suggestOptions(reconciliation, findings, options, numbers)) writeLine(hint);
+    for (const line of dateAdvice(prefix, findings, reconciliation)) writeLine(line);
+    for (const hint of [...suggestOptions(reconciliation, findings, options), ...uncompared]) writeLine(hint);
     writeLine(`${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`);
   });
+  if (options.output === "csv") for (const note of notes) process.stderr.write(`${escapeInvisible(note)}\n`);
   // Like diff, exit with a failure if the two differ.
   if (findings.length > 0) process.exitCode = exitCode.conflict;
 }
@@ -86,10 +89,9 @@ function parsePeriod(definition: Definition, name: string): Days {
 
 /** Suggests options that would remove findings caused by the list's shape rather than its numbers. */
 function suggestOptions(
-  { hasOtherDocuments, month }: Reconciliation,
+  { month }: Reconciliation,
   findings: readonly Finding[],
   { period: named, skipOthers }: ReconcileOptions,
-  { columns }: NumberList,
 ): readonly string[] {
   const hints: string[] = [];
   const has = (kind: Finding["kind"]) => findings.some((finding) => finding.kind === kind);
@@ -98,12 +100,6 @@ function suggestOptions(
   }
   if (skipOthers === undefined && findings.some(({ kind, reason }) => kind === "unknown" && reason !== "")) {
     hints.push("Some numbers don't belong to this sequence: use --skip-others to ignore them.");
-  }
-  if (hasOtherDocuments && columns.document !== undefined) {
-    const { document } = columns;
-    hints.push(
-      `Column ${document} was not compared, because few of its values match Folio's documents. Select it with --document-column to compare it anyway.`,
-    );
   }
   return hints;
 }

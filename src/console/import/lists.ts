@@ -6,6 +6,7 @@ import {
   correctionLines,
   dateAdvice,
   describeDates,
+  documentNotes,
   previewLines,
   skippedLines,
   sourceLines,
@@ -137,8 +138,8 @@ export async function compare(request: ListRequest): Promise<Comparison> {
   });
   const { numbersListed: listed, numbersIssued: issued } = reconciliation;
   return {
-    lines: sourceLines(list),
-    advice: dateAdvice(request.prefix, findings, reconciliation.isImportable),
+    lines: [...sourceLines(list), ...documentNotes(reconciliation, list)],
+    advice: dateAdvice(request.prefix, findings, reconciliation),
     listed,
     issued,
     findings,

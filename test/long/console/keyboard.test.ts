@@ -138,6 +138,11 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await page.getByText("With a different date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
     await close(page, "Close");
     await open(page, "Compare a list");
+    await choose("Invoice;Date\nINV2019-0001;05/03/2019\n");
+    await page.getByText("With a different date: 2019-03-05 in the list, 2019-12-31 in Folio").waitFor();
+    await page.getByText('"05/03/2019" is an ambiguous date').waitFor();
+    await close(page, "Close");
+    await open(page, "Compare a list");
     await choose("Invoice\nINV2019-0001\nINV2019-0002\nINV2019-0003\n");
     const rows = page.getByRole("table", { name: "Differences" }).getByRole("row");
     await rows.filter({ hasText: "INV2019-0003" }).getByText("Never issued").waitFor();
