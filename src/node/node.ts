@@ -273,10 +273,15 @@ async function watchSequences(
 }
 
 /** Logs the ports, and which calls need an API key. */
-function logListening({ config, logger }: NodeOptions, storeId: string, { plugins }: Servers, keys: ClusterKeys): void {
+function logListening(
+  { config, logger }: NodeOptions,
+  storeId: string,
+  { plugins, workers }: Servers,
+  keys: ClusterKeys,
+): void {
   const { host, port, grpcPort, peerPort, dataDir } = config;
   const ports = { port, grpcPort, peerPort, ...Object.fromEntries(plugins.ports.map((one) => [one.name, one.port])) };
-  logger.info({ host, ...ports, dataDir, storeId }, "folio node listens");
+  logger.info({ host, ...ports, dataDir, storeId, workers: workers?.size ?? 0 }, "folio node listens");
   logger.info(
     describeKeyRequirements(
       { clients: config.apiKeys, admins: config.adminApiKeys },

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
 
 /** Starts a single node with two worker processes. */
-async function nodeWithWorkers(t: Test) {
+async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const folder = await mkdtemp(join(tmpdir(), "folio-workers-"));
   const node = await NodeProcess.start({
@@ -30,6 +30,7 @@ async function nodeWithWorkers(t: Test) {
       FRONT_PROCESSES: "2",
       LOG_REQUESTS: "true",
       ...KEYS,
+      ...env,
     },
     logPath: join(folder, "log"),
   });
@@ -150,3 +151,14 @@ t.test(
     await t.rejects(fetch(`${origin}/livez`));
   },
 );
+
+t.test("a node runs without workers if the path of its temporary folder is too long for a socket", async (t) => {
+  const name = "long".repeat(27);
+  const parent = t.testdir({ [name]: {} });
+  const { asked, lines } = await nodeWithWorkers(t, { TMPDIR: join(parent, name) });
+  t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
+  const logged = (text: string) => lines().find(({ msg }) => String(msg).includes(text));
+  t.match(logged("no worker processes"), { level: "warn", msg: /shorter TMPDIR/ });
+  t.has(logged("folio node listens"), { workers: 0 });
+  t.same(readdirSync(join(parent, name)), []);
+});

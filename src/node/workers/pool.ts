@@ -14,6 +14,8 @@ import { type DrawResponse, type InnerPorts, type ToNode, type ToWorker, WORKER_
 const RESTART_MS = 500;
 /** Longer than a worker's servers take to drain. */
 const CLOSE_MS = 8000;
+/** The limit of macOS, which is the lowest. Node cuts a longer path, so the socket would land outside its private folder. */
+const SOCKET_PATH_BYTES_MAX = 103;
 
 /** What workers need from their node. */
 export interface WorkerHost {
@@ -39,7 +41,11 @@ export function workerPoolFactory({
   // A worker of the host program's node:cluster can't fork its own workers.
   if (cluster.isWorker) return undefined;
   try {
-    const folder = mkdtempSync(join(tmpdir(), "folio-workers-"));
+    const prefix = join(tmpdir(), "folio-workers-");
+    if (Buffer.byteLength(join(`${prefix}XXXXXX`, "grpc")) > SOCKET_PATH_BYTES_MAX) {
+      throw new Error(`the path of ${tmpdir()} is too long for a Unix socket. Set a shorter TMPDIR`);
+    }
+    const folder = mkdtempSync(prefix);
     process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
     return (host) => new WorkerPool({ ...options, ...host, folder });
   } catch (error) {
@@ -68,6 +74,11 @@ export class WorkerPool {
 
   constructor(options: WorkerPoolOptions) {
     this.#options = options;
+  }
+
+  /** How many workers are listening. */
+  get size(): number {
+    return this.#listening.size;
   }
 
   /** The sockets on which the node must listen before the workers start. */
