@@ -27,7 +27,7 @@ const behaviours = parse(readFileSync(source, "utf8")) as Behaviour[];
 const OUTDATED: readonly string[] = ["periods are closed, softly and for good"];
 
 // Callers rely on what a release promised, so a behaviour that was edited or removed since then also runs in its released form.
-for (const commit of ["bbc889a5", "65fb1376"].filter(hasCommit)) {
+for (const commit of ["682ae825", "bbc889a5", "65fb1376"].filter(hasCommit)) {
   for (const released of parse(readAt(commit, "clients/behaviours.yaml")) as Behaviour[]) {
     const isCovered = behaviours.some(({ steps }) => isDeepStrictEqual(steps, released.steps));
     if (isCovered || OUTDATED.includes(released.name)) continue;

@@ -10,7 +10,11 @@ import { compiledOf, ROOT } from "../runner/files.js";
 
 /** The files that use the public client. The others test internals, or only that calls without a leader are rejected. */
 const FILES = ["folio-client", "folio-client-edge", "many-draws"];
-const RELEASES = { "65fb1376": FILES, bbc889a5: [...FILES, "arguments"] };
+const RELEASES = {
+  "65fb1376": FILES,
+  bbc889a5: [...FILES, "arguments"],
+  "682ae825": [...FILES, "arguments", "fetch"],
+};
 
 /** Tests that may fail today, by title. List only those that assert a rejection or a message's wording. */
 const OUTDATED: Readonly<Record<string, string>> = {
@@ -54,8 +58,8 @@ function releasedSources(commit: string): Plugin {
 
 async function loadTests(commit: string, files: readonly string[]): Promise<[string, (t: Test) => Promise<void>][]> {
   const imports = files.map((file) => `import "./${file}.test.js";`).join("");
-  // Inside the checkout, where its packages are found.
-  const outfile = join(ROOT, "dist/earlier", `client-tests-${commit}.mjs`);
+  // Inside the checkout, where its packages are found, and as deep as dist/test/client, for relative paths.
+  const outfile = join(ROOT, "dist/earlier/client-tests", `${commit}.mjs`);
   await build({
     stdin: { contents: `${imports} export { tests } from "tap";` },
     plugins: [releasedSources(commit)],

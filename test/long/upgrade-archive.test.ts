@@ -1,0 +1,81 @@
+import { execFile } from "node:child_process";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import t, { type Test } from "tap";
+import { freePorts } from "../../cluster/free-ports.js";
+import type { Cluster } from "../../src/admin/responses.js";
+import { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { nodeCommand } from "../../src/cli/launcher/node-process.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
+import { getJson, HOST, statusOf } from "../cluster/harness/real-cluster.js";
+import { until } from "../cluster/harness/wait.js";
+
+/** The first release with an archive. */
+const ARCHIVE_LEVEL = 9;
+
+/** A single node with an archive, which any version can run or restore. */
+async function archivedNode(t: Test) {
+  const root = await mkdtemp(join(tmpdir(), "folio-test-"));
+  t.teardown(() => rm(root, { recursive: true, force: true }));
+  const [archive, dataDir] = [join(root, "archive"), join(root, "cluster")];
+  await mkdir(archive);
+  const ports = await freePorts(1, HOST);
+  const env = { BACKUP_TO: archive };
+  const documents = new Map<string, number>();
+  return {
+    /** Starts the node, checks every document so far, numbers three more and waits until they are archived. */
+    async run(t: Test, command: readonly string[], level: number): Promise<void> {
+      const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, command, readyMs: 60_000 });
+      t.teardown(() => cluster.stop());
+      await cluster.start();
+      const client = new FolioClient({ addresses: [cluster.grpc(1)] });
+      t.teardown(() => client.close());
+      const draw = async (documentRef: string) => (await client.next("BILL", { documentRef })).counter;
+      const view = () => getJson<Cluster>(`${cluster.rest(1)}/api/v1/cluster`);
+      await until(async () => (await view()).level === level);
+      for (const [ref, counter] of documents) t.equal(await draw(ref), counter, `${ref} keeps its number`);
+      for (let count = 0; count < 3; count++) {
+        const [ref, highest] = [`bill-${documents.size}`, Math.max(0, ...documents.values())];
+        documents.set(ref, await draw(ref));
+        t.ok(Number(documents.get(ref)) > highest, `${ref} gets a new number`);
+      }
+      const { applied_index: index } = await statusOf(cluster, 1, "BILL");
+      await until(async () => ((await view()).archive?.last_index ?? 0) >= index);
+      t.equal((await view()).archive?.problem, "");
+    },
+    /** Deletes the node's data, and restores it from the archive. */
+    async restore(command: readonly string[]): Promise<void> {
+      await rm(dataDir, { recursive: true });
+      const place = ["--data-dir", join(dataDir, "node-1"), "--node-id", "1", "--address", `${HOST}:${ports(1).peer}`];
+      // The command ends with "node".
+      const parameters = [...command.slice(0, -1), "restore", archive, ...place, "--safety-distance", "100"];
+      await promisify(execFile)(process.execPath, parameters, { env, timeout: 60_000 });
+    },
+  };
+}
+
+for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level >= ARCHIVE_LEVEL)) {
+  const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
+
+  t.test(`an archive that ${commit} wrote can be restored and continued`, { skip }, async (t) => {
+    const node = await archivedNode(t);
+    await t.test("the release writes it", (t) => node.run(t, commandOfVersion(commit), level));
+    await node.restore(nodeCommand());
+    await t.test("this version has restored it", (t) => node.run(t, nodeCommand(), NEWEST_LEVEL));
+  });
+
+  t.test(`a cluster that ${commit} restored is upgraded, and its archive stays restorable`, { skip }, async (t) => {
+    const node = await archivedNode(t);
+    const release = commandOfVersion(commit);
+    await t.test("the release writes the archive", (t) => node.run(t, release, level));
+    await node.restore(release);
+    await t.test("the release has restored it", (t) => node.run(t, release, level));
+    await t.test("this version continues it", (t) => node.run(t, nodeCommand(), NEWEST_LEVEL));
+    await node.restore(nodeCommand());
+    await t.test("this version has restored what both wrote", (t) => node.run(t, nodeCommand(), NEWEST_LEVEL));
+  });
+}
