@@ -22,11 +22,28 @@ jobs:
           # Tests run earlier versions, built from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # For SeaweedFS and the other Node versions.
+      # For SeaweedFS, actionlint and the other Node versions.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - run: bash .ci/run
+
+  # On the runner itself, whose Docker engine the other jobs' containers can't use.
+  compose:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    env:
+      # A missing engine fails the job instead of skipping its tests.
+      FOLIO_TEST_ALL: "1"
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm run test:containers
+      - run: npm test -- --grep Compose test/deploy/earlier-images.ts
 
   other-node:
     strategy:
@@ -67,7 +84,7 @@ jobs:
       - run: npm run test:package
 
   package:
-    needs: [test, other-node, installed]
+    needs: [test, compose, other-node, simulate, installed]
     if: startsWith(github.ref, 'refs/tags/v')
     runs-on: ubuntu-latest
     permissions:

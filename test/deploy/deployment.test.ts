@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import t from "tap";
+import { parse } from "yaml";
 import { backupCommand } from "../../src/cli/backup/backup.js";
 import { inventoryPorts, localPorts, storePorts } from "../../src/cli/launcher/ports.js";
 import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
@@ -342,6 +343,26 @@ t.test("tests run on the oldest supported Node.js version and on the version in 
   const [, inImage] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
   t.strictSame(releases.slice(0, 2), [engines.node.replace(">=", ""), inImage]);
   t.match(read("README.md"), `Node.js ${inImage}`);
+  t.end();
+});
+
+t.test("the workflow runs the Compose tests on the runner's engine, and publishes only after every other job", (t) => {
+  const { jobs } = parse(read(".github/workflows/build.yml")) as {
+    readonly jobs: Readonly<
+      Record<string, { needs?: string | string[]; container?: string; steps: { run?: string }[] }>
+    >;
+  };
+  const running = (command: RegExp) =>
+    Object.keys(jobs).filter((name) => jobs[name]?.steps.some(({ run = "" }) => command.test(run)));
+  const before = (name: string): string[] => [jobs[name]?.needs ?? []].flat().flatMap((one) => [one, ...before(one)]);
+  const publishing = running(/npm publish|docker push/);
+  t.strictSame(publishing, ["package", "image"]);
+  for (const name of publishing) {
+    const missing = Object.keys(jobs).filter((job) => !publishing.includes(job) && !before(name).includes(job));
+    t.strictSame(missing, [], `jobs that ${name} doesn't wait for`);
+  }
+  t.strictSame(running(/test:containers/), ["compose"]);
+  t.equal(jobs["compose"]?.container, undefined);
   t.end();
 });
 

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
@@ -11,7 +12,9 @@ import { isInstalled } from "../../../bench/child.js";
 const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
 
 async function chaos(t: Test, line: string) {
-  const folder = t.testdir();
+  // The path of tap's own folder is too long for the sockets of worker processes.
+  const folder = mkdtempSync(join(tmpdir(), "folio-test-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const outputs = ["page", "json", "history"].flatMap((name) => [`--${name}`, join(folder, name)]);
   const options = [
     "--seed",

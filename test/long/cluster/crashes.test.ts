@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { foreignEnvironment } from "../../../src/cli/launcher/node-process.js";
@@ -12,6 +13,9 @@ import { errorsOf, until } from "../../cluster/harness/wait.js";
 
 t.test("leadership transfers, pauses and crashes under load", async (t) => {
   const cluster = await realCluster(t);
+  // CI also runs this file with worker processes, which a node may silently do without.
+  const workers = new RegExp(`"workers":${process.env["FRONT_PROCESSES"]}\\b`);
+  for (const id of cluster.ids) t.match(readFileSync(cluster.logPath(id), "utf8"), workers);
 
   await t.test("leadership moves to the requested node under load, without client errors", async (t) => {
     const load = startClientLoad(
@@ -165,7 +169,7 @@ async function nodeWithoutRoom(t: Test, dataDir: string) {
       NODE_ID: "1",
       PEERS: `1=${host}:${ports.peer}`,
       DATA_DIR: dataDir,
-      FRONT_PROCESSES: "0",
+      FRONT_PROCESSES: process.env["FRONT_PROCESSES"],
       PORT: String(ports.rest),
       GRPC_PORT: String(ports.grpc),
       PEER_PORT: String(ports.peer),
