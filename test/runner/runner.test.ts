@@ -79,7 +79,8 @@ t.test("a file that takes too long fails, and the processes that it started are 
 });
 
 t.test("test files can be selected by source path, compiled path or folder, and slow files run first", async (t) => {
-  for (const path of ["test/runner/runner.test.ts", "dist/test/runner/runner.test.js", "./test/runner/"]) {
+  t.same(testsAt("./test/runner/"), ["test/runner/exact-lengths.test.ts", "test/runner/runner.test.ts"]);
+  for (const path of ["test/runner/runner.test.ts", "dist/test/runner/runner.test.js"]) {
     t.same(testsAt(path), ["test/runner/runner.test.ts"], path);
   }
   t.same(await npmTest("test/typo"), { code: 1, output: "error: no tests found at test/typo\n" });
