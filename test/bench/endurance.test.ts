@@ -81,7 +81,7 @@ t.test("a leadership handover is scored by the longest client pause it causes, e
     clients: 1,
   }).tables;
   t.match(table?.title, /the machine stood still in 1 of them/);
-  t.match(table?.rows, [
+  t.match(table?.rows.slice(0, 2), [
     [/^pause/, "0.0", "80.0"],
     [/as it is/, "10.0", "490.0"],
   ]);

@@ -323,7 +323,10 @@ t.test(
     await importing([{ full_number: "N5", document_date: "2026-10-06" }]);
     const { body } = await get("/periods/INV/report?period=2026-10");
     t.same(body["jumps"], []);
-    t.match(body["other_periods"], [{ first_counter: 3, state: "skipped" }]);
+    t.match(body["other_periods"], [
+      { first_counter: 3, state: "skipped" },
+      { first_counter: 4, state: "drawn", dated: "earlier" },
+    ]);
   },
 );
 

@@ -79,7 +79,7 @@ t.test("the OpenAPI security requirements show which key each route needs", asyn
     const { status } = await call(app, { method, url });
     t.equal(status === 401, lock !== undefined, `${method} ${path} needs a key`);
     if (lock === undefined || "key" in lock) continue;
-    t.match(lock, { administratorKey: [] });
+    t.match(lock, { administratorKey: [/^(operator|administrator)$/] });
     t.equal(
       (await call(app, { method, url, headers: { "x-api-key": "client-key" } })).status,
       403,

@@ -70,7 +70,11 @@ t.test("an export is verified offline, and every kind of tampering is detected",
   t.match(await tampered(one, two, three, four), found("checkpoint", null), "the last one was taken away");
 
   const old = one?.replace(/,"previous":.*/, "}").replace('"record":1', '"record":0');
-  t.match(await tampered(old, one, two, three, four, five), found("inserted", 1), "nothing had no number");
+  const faults = [
+    { kind: "inserted", line: 1 },
+    { kind: "inserted", line: null, detail: /covers 0 records that predate/ },
+  ];
+  t.match(await tampered(old, one, two, three, four, five), { code: 4, valid: false, faults }, "nothing had no number");
   await writeFile(kept, JSON.stringify({ ...JSON.parse(checkpoints.stdout), earlier: undefined }));
   const older = old?.replace(/"message_id":"[^"]*"/, '"message_id":"0-1"');
   t.match(await tampered(older, one, two, three, four, five), { valid: true, records_without_proof: 1 });

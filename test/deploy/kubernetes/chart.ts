@@ -9,6 +9,7 @@ import { root } from "../../docs/page.js";
 import { byName, type Container, type Resource, render, resourcesIn } from "./render.js";
 
 const manifests = join(root, "cluster/kubernetes");
+const RESTORE_OPTIONS = ["--data-dir=/data", "--node-id=1", "--address=folio-1.folio-peers:7070", "--output=table"];
 const hasHelm = spawnSync("helm", ["version"]).status === 0;
 const skip = hasHelm || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Helm here";
 
@@ -39,7 +40,7 @@ t.test("the chart renders with a wildcard host and with a restore from one file"
   const restore = { safetyDistance: 1_000_000, file: "one.backup" };
   const found = byName(render({ host: "*.example.com", restore }));
   t.match(found["Ingress folio"], { spec: { rules: [{ host: "*.example.com" }] } });
-  const args = ["restore", "/backups/one.backup", "--safety-distance=1000000"];
+  const args = ["restore", "/backups/one.backup", "--safety-distance=1000000", ...RESTORE_OPTIONS];
   t.match(found["Job folio-restore"]?.spec?.template?.spec.containers, [{ args }]);
 });
 
@@ -113,11 +114,12 @@ t.test("node pods and restores are configured with both the archive location and
   const found = byName(render({ backups, learners: 1, restore: { safetyDistance: "auto" } }));
   for (const name of ["StatefulSet folio", "Deployment folio-learner", "Job folio-restore"]) {
     const [container] = found[name]?.spec?.template?.spec.containers ?? [];
-    t.match(container?.env, [{ name: "BACKUP_TO", value: backups.to }], name);
+    const archives = container?.env?.filter((variable) => variable.name === "BACKUP_TO");
+    t.same(archives, [{ name: "BACKUP_TO", value: backups.to }], name);
     t.same(container?.envFrom?.at(-1), { secretRef: { name: "s3" } }, name);
   }
   const job = found["Job folio-restore"]?.spec?.template?.spec;
-  t.match(job?.containers, [{ args: ["restore", backups.to, "--safety-distance=auto"] }]);
+  t.match(job?.containers, [{ args: ["restore", backups.to, "--safety-distance=auto", ...RESTORE_OPTIONS] }]);
   t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
 });
 

@@ -73,7 +73,7 @@ t.test("the node authenticates a forwarded draw, and the worker process holds no
     { reason: { code: "UNAUTHENTICATED" } },
   ]);
   t.match(proposed, [
-    { provenance: { principal: "erp", clientId: "c", requestId: "r" }, earlierPrincipals: [/^key:/] },
+    { provenance: { principal: "erp", clientId: "c", requestId: "r" }, earlierPrincipals: [/^key:/, "anonymous"] },
     { provenance: { principal: "ops", isAdministrator: true } },
     { provenance: { principal: "token:abc" } },
   ]);

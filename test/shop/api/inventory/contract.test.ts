@@ -133,7 +133,11 @@ t.test("products are paginated in id order, and invalid query parameters fall ba
   await create(edge, ...Array.from({ length: 60 }, (_, place) => [`P${100 - place}`, place] as const));
   const first = (await edge.call("GET", "/v1/inventory?offset=-3&limit=x")).body;
   t.same(first["pagination"], { offset: 0, limit: 50, total_count: 60, has_more: true });
-  t.match(first["products"], [{ productId: "P100" }, { productId: "P41" }]);
+  const ids = [100, ...Array.from({ length: 49 }, (_, place) => 41 + place)];
+  t.match(
+    first["products"],
+    ids.map((id) => ({ productId: `P${id}` })),
+  );
   const last = (await edge.call("GET", "/v1/inventory?offset=59&limit=999")).body;
   t.same(last["pagination"], { offset: 59, limit: 200, total_count: 60, has_more: false });
   t.match(last["products"], [{ productId: "P99" }]);

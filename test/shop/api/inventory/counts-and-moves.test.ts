@@ -47,6 +47,8 @@ t.test("a stock transfer rejects unknown stores, and requires force to reduce a 
   t.match(await history(), [
     { moved: 4, from_store: "hamburg", to_store: "berlin", reason: "fair" },
     { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "berlin" },
+    { kind: "set_aside", moved: 5, from_store: /^$/, to_store: "hamburg" },
+    { kind: "created" },
   ]);
 });
 
@@ -56,7 +58,11 @@ t.test(
     const { change, history, place } = await openShop(t, { level: 5 });
     t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
     t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
-    t.match(await history(), [{ kind: "transferred", moved: undefined }]);
+    t.match(await history(), [
+      { kind: "transferred", pieces: 4, moved: undefined },
+      { kind: "transferred", pieces: -4, moved: undefined },
+      { kind: "created" },
+    ]);
     await place({ ...CART, hold_seconds: 60 });
     t.match((await change({ counted: 7 })).body, { data: { available: 7 } });
     t.match(await change({ counted: 7, subtract_unshipped: true }), { status: 503 });

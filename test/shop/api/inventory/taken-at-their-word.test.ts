@@ -98,7 +98,9 @@ t.test("each update in a batch can include a store id, as long as all the ids ma
   for (const other of ["s2", undefined])
     t.match(await sell("s1", other), { status: 400, text: /updates\[1\].storeId/ });
   t.match((await sell("s1", "s1")).body, { summary: { succeeded: 2 } });
-  t.match((await edge.call("GET", "/api/v1/stock/changes")).body, { data: [{ store_id: "s1" }, { store_id: "s1" }] });
+  t.match((await edge.call("GET", "/api/v1/stock/changes")).body, {
+    data: [{ store_id: "s1" }, { store_id: "s1" }, { kind: "created" }],
+  });
 });
 
 t.test("cross-origin browser requests can't change stock", async (t) => {

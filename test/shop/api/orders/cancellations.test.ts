@@ -27,10 +27,12 @@ t.test(
   async (t) => {
     const { place, setStatus, lamps, operate, audits, numbers } = await openShop(t);
     let id = 0;
+    const entries: object[] = [];
     for (const commands of [[DELETE], [RESET], [RESET, WIDER]]) {
       for (const isDrawnAgain of [false, true]) {
         await place(SINGLE);
         const cancelled = ++id;
+        entries.unshift({ resource_id: `${cancelled}` });
         commands.forEach(operate);
         if (isDrawnAgain) await place({ ...SINGLE, product_id: `other ${++id}` });
         const answer = await setStatus(cancelled, "cancelled");
@@ -41,7 +43,7 @@ t.test(
         );
         t.match(
           [answer.body.data, lamps(), history.body.data, Object(found).gaps?.length ?? 0],
-          [{ cancellation: { number_gone: true } }, 10, [{ resource_id: `${cancelled}` }], 0],
+          [{ cancellation: { number_gone: true } }, 10, entries, 0],
         );
         if (isDrawnAgain || commands[0] !== DELETE) operate(DELETE);
       }
@@ -54,14 +56,15 @@ t.test("the stock and order histories record why units were returned to stock", 
   for (const hold of [60, 60, undefined]) await place({ ...CART, hold_seconds: hold });
   const cancellation = { reason: "wrong colour", number_gone: false };
   t.match((await setStatus(1, "cancelled", "wrong colour")).body, { data: { cancellation } });
-  t.match((await setStatus(1, "cancelled")).body, { data: { cancellation } }, "a retry keeps it");
   t.match((await audits("GET", "/api/v1/audit-logs?search=colour")).body, {
     data: [{ description: "Order 1 is cancelled: wrong colour" }],
   });
+  t.match((await setStatus(1, "cancelled")).body, { data: { cancellation } }, "a retry keeps it");
   replica.time += 60_000;
   await backend.releaseHeld({ principal: "", requestId: "r" });
   await orders("POST", "/api/v1/orders/3/credit-notes", { restock: true, reason: "too bright" });
-  t.match(await history(), [{ reason: "too bright" }, { reason: "its hold expired" }, { reason: "wrong colour" }]);
+  const reasons = ["too bright", "its hold expired", "wrong colour", /^$/, /^$/, /^$/];
+  t.match(await history(), [...reasons.map((reason) => ({ kind: "changed", reason })), { kind: "created" }]);
   t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed", cancellation: undefined } });
 });
 

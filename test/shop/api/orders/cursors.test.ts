@@ -39,7 +39,10 @@ t.test("cursor pagination returns every order exactly once, even while new order
     { numRuns: 15, seed: 4 },
   );
   t.match(await list("page_size=5"), { meta: { page: 1, next_cursor: String, previous_cursor: undefined } });
-  t.match(await list("page_size=5&cursor=before-6"), { data: [{ id: 5 }], meta: { next_cursor: undefined } });
+  t.match(await list("page_size=5&cursor=before-6"), {
+    data: [5, 4, 3, 2, 1].map((id) => ({ id })),
+    meta: { next_cursor: undefined },
+  });
 });
 
 t.test("a cursor is rejected if it is invalid or combined with the page parameter", async (t) => {
