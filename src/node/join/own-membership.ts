@@ -109,7 +109,10 @@ export class OwnMembership {
       const canExpire = kind === "learner" || (kind === undefined && !hasCaughtUp);
       await this.#pause(REJOIN_PAUSE_MS);
       const mayHaveExpired = canExpire && Date.now() - lastContactAt >= config.learnerExpiryMs / 2;
-      if (mayHaveExpired) await this.#rejoin(() => true);
+      if (mayHaveExpired) {
+        await this.#rejoin(() => true);
+        hasCaughtUp = false;
+      }
       if (replica.view().healthy || mayHaveExpired || !canExpire) lastContactAt = Date.now();
     }
   }

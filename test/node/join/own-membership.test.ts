@@ -70,7 +70,14 @@ function startNode(t: Test, situation: Situation, options: { voter: boolean; has
 }
 
 t.test("a node with an automatic id that loses contact with the leader", async (t) => {
-  t.jobs = 8;
+  t.jobs = 9;
+  t.test("keeps asking if it saw its expiry, was added again, and has not caught up since", async (t) => {
+    const situation: Situation = { isStarting: false, kind: "learner" };
+    const node = startNode(t, situation, { voter: false, hasJustJoined: true });
+    Object.assign(situation, { isStarting: true, kind: undefined });
+    await t.resolves(until(() => node.additions > 1));
+  });
+
   for (const voter of [false, true]) {
     t.test(`with VOTER=${voter}, asks to be added again if it never caught up after its admission`, async (t) => {
       const node = startNode(t, { isStarting: true, kind: undefined }, { voter, hasJustJoined: true });

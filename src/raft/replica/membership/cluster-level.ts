@@ -74,7 +74,7 @@ export class ClusterLevel {
     const { current } = this;
     if (current >= this.newest || this.#isRaisePending(core)) return undefined;
     // A node that joins or restarts before a new cluster's first raise must not leave it at the first level.
-    const isNew = current === FIRST_LEVEL && core.configuration.history?.startedEmpty === true;
+    const isNew = current === FIRST_LEVEL && core.configuration.history?.startedEmpty === true && this.#isKnown(core);
     if (!isNew && this.#options.isHeld()) return undefined;
     let level = this.newest;
     // A removed peer still gets entries for a moment, but its level no longer counts.
@@ -97,6 +97,11 @@ export class ClusterLevel {
     return proposed !== undefined && proposed.term === term && this.#options.applied().index < proposed.index;
   }
 
+  /** Whether `current` is up to date. An earlier leader may have raised it, in an entry before this term's first. */
+  #isKnown({ state: { role } }: RaftCore): boolean {
+    return role.name === "leader" && this.#options.applied().index >= role.openingIndex;
+  }
+
   /** Why a node that supports levels up to `known` can't join; undefined if it can. */
   checkJoin(core: RaftCore, known: number): LevelRejection | undefined {
     if (known >= this.newest) return undefined;
@@ -106,9 +111,7 @@ export class ClusterLevel {
     const level = Math.max(this.current, proposed, stored);
     if (known < level)
       return { reason: `${levelTooOldMessage("The joining node", known, level)}.`, isTemporary: false };
-    // An earlier leader may have raised the level, in an entry before this term's first.
-    const { role } = core.state;
-    if (role.name === "leader" && this.#options.applied().index >= role.openingIndex) return undefined;
+    if (this.#isKnown(core)) return undefined;
     return { reason: "The leader does not know the cluster's feature level yet.", isTemporary: true };
   }
 

@@ -170,6 +170,22 @@ t.test("a new cluster reaches the newest feature level, even if a pinning node r
   t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
 });
 
+t.test("a leader that has yet to replay its log doesn't take a pinned cluster for a new one", async (t) => {
+  for (const size of [1, 3]) {
+    const cluster = new VirtualCluster(size, 1);
+    for (const node of cluster.nodes) node.newestLevel = NEWEST_LEVEL - 1;
+    await cluster.start();
+    cluster.untilReady();
+    for (const node of cluster.nodes) await node.crash();
+    for (const node of cluster.nodes) Object.assign(node, { newestLevel: NEWEST_LEVEL, holdsLevel: true });
+    await cluster.start();
+    t.same(new Set(levels(cluster)), new Set([1]), "no checkpoint has the level");
+    cluster.untilReady();
+    cluster.time.advance(3000);
+    t.same(new Set(levels(cluster)), new Set([NEWEST_LEVEL - 1]), `${size} nodes`);
+  }
+});
+
 t.test(
   "when members run three different versions, the cluster stays at the oldest version's feature level",
   async (t) => {
