@@ -4,6 +4,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
+/** What a version is built from. */
+export const SOURCES = ["package.json", "src", "cluster"];
+/** The bundle looks for its package.json three folders up, so it needs the usual depth. */
+const BUNDLE = "dist/bin/folio";
 
 /** The release that fixed each level's rules. `npm run freeze` adds the next one. */
 export const RELEASED_LEVELS: readonly { readonly level: number; readonly commit: string }[] = JSON.parse(
@@ -29,18 +33,26 @@ export function readAt(commit: string, path: string): string {
   return execFileSync("git", ["show", `${commit}:${path}`], { cwd: ROOT, encoding: "utf8" });
 }
 
-/** The command that runs a node of an earlier version. It is built once, from this checkout's history. */
+/** The command that runs a node of an earlier version. */
 export function commandOfVersion(commit: string): readonly string[] {
+  return [programOfVersion(commit), "node"];
+}
+
+/** The path of an earlier version's `folio`. It is built once, from this checkout's history. */
+export function programOfVersion(commit: string): string {
   const folder = `dist/earlier/${commit}`;
-  // The bundle looks for its package.json three folders up, so it needs the usual depth.
-  const program = `${folder}/dist/bin/folio`;
-  if (!existsSync(join(ROOT, program, "main.js"))) {
-    mkdirSync(join(ROOT, folder), { recursive: true });
-    inRoot("git", ["archive", "--output", `${folder}/source.tar`, commit, "package.json", "src", "cluster"]);
-    inRoot("tar", ["-xf", `${folder}/source.tar`, "-C", folder]);
-    // The old node reads the console's files at startup. Their content doesn't matter here.
-    cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
-    inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/src/cli/main.ts`, program]);
-  }
-  return [join(ROOT, program, "main.js"), "node"];
+  const program = join(ROOT, folder, BUNDLE, "main.js");
+  if (existsSync(program)) return program;
+  mkdirSync(join(ROOT, folder), { recursive: true });
+  inRoot("git", ["archive", "--output", `${folder}/source.tar`, commit, ...SOURCES]);
+  inRoot("tar", ["-xf", `${folder}/source.tar`, "-C", folder]);
+  return bundleSources(folder);
+}
+
+/** Builds the copy of SOURCES in a folder, given relative to the checkout. @returns the path of its `folio` */
+export function bundleSources(folder: string): string {
+  // The node reads the console's files at startup. Their content doesn't matter here.
+  cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
+  inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/src/cli/main.ts`, `${folder}/${BUNDLE}`]);
+  return join(ROOT, folder, BUNDLE, "main.js");
 }
