@@ -1,0 +1,93 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { hasCommit, programOfVersion, RELEASED_LEVELS, readAt } from "../cluster/harness/earlier-version.js";
+import { cliEntry } from "../cluster/harness/folio-cluster.js";
+import { differences, objections, unlisted } from "../released/behaviour/differences.js";
+import { EVERYDAY, SUCCEEDS } from "../released/behaviour/everyday.js";
+import { INTENDED } from "../released/behaviour/intended.js";
+import { isSuccess, type Observation } from "../released/behaviour/observation.js";
+import { buildWith, PLANTED } from "../released/behaviour/planted.js";
+import { play } from "../released/behaviour/play.js";
+import type { Scenario } from "../released/behaviour/scenario.js";
+import { seededScenario } from "../released/behaviour/seeded.js";
+import { ROOT } from "../runner/files.js";
+
+const release = RELEASED_LEVELS.at(-1);
+if (release === undefined) throw new Error("releases.json is empty");
+const { commit, level } = release;
+const intended = INTENDED[commit] ?? [];
+const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
+
+/** The seeded calls that must each be accepted and rejected at least once. */
+const SEEDED_KINDS = [
+  ...["next", "batch", "confirm", "release", "void", "reservations"].map((name) => `POST /api/v1/${name} `),
+  ...["confirm", "release"].map((name) => `POST /api/v1/reservations/.*/${name} `),
+  ...["sequences", "import", "reset", "dates", "periods"].map((name) => `POST /api/v1/${name}/`),
+  ...["sequences", "status", "preview", "summary", "gaps", "unconfirmed"].map((name) => `GET /api/v1/${name}/`),
+  ...["DELETE /api/v1/sequences/", "GET /api/v1/periods/.*/report", "GET /api/v1/numbers"],
+];
+
+function compare({ calls }: Scenario, before: readonly Observation[], after: readonly Observation[]): string[] {
+  return calls.flatMap(({ title }, at) => differences(title, before[at] ?? {}, after[at] ?? {}));
+}
+
+function missingOutcomes({ calls }: Scenario, observations: readonly Observation[]): string[] {
+  return SEEDED_KINDS.flatMap((kind) => {
+    const pattern = new RegExp(`^${kind}`);
+    const outcomes = observations.filter((_, at) => pattern.test(calls[at]?.title ?? "")).map(isSuccess);
+    return [true, false].flatMap((one) =>
+      outcomes.includes(one) ? [] : `${kind} never ${one ? "succeeded" : "failed"}`,
+    );
+  });
+}
+
+t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
+  const previous = programOfVersion(commit);
+  const playBoth = (scenario: Scenario) => Promise.all([play(t, previous, scenario), play(t, cliEntry, scenario)]);
+  const seeded = await seededScenario(level);
+  const [seededBefore, seededAfter] = await playBoth(seeded);
+  const [before, after] = await playBoth(EVERYDAY);
+
+  const found = [...compare(EVERYDAY, before, after), ...compare(seeded, seededBefore, seededAfter)];
+  const upgrades = {
+    before: readAt(commit, "docs/upgrades.md"),
+    after: readFileSync(join(ROOT, "docs/upgrades.md"), "utf8"),
+  };
+  t.same(
+    objections(found, intended, upgrades).slice(0, 100),
+    [],
+    "the only differences are those that test/released/behaviour/intended.ts lists and docs/upgrades.md explains",
+  );
+
+  t.same(missingOutcomes(seeded, seededBefore), [], "every kind of seeded call was both accepted and rejected");
+  const surprises = EVERYDAY.calls.filter((_, at) => isSuccess(after[at] ?? {}) !== SUCCEEDS[at]);
+  t.same(
+    surprises.map(({ title }) => title),
+    [],
+    "each everyday call succeeds or fails as it is meant to",
+  );
+  for (const part of ["body", "columns", "error"] as const) {
+    t.ok(
+      before.filter((one) => one.exit !== undefined && one[part] !== undefined).length > 20,
+      `commands gave ${part}`,
+    );
+  }
+  t.ok(
+    before.some(({ metrics = {} }) => Object.keys(metrics).length > 50),
+    "the metrics were read",
+  );
+
+  for (const planted of PLANTED) {
+    await t.test(`the comparison catches ${planted.name}`, async (t) => {
+      const changed = await play(t, buildWith(t, planted), EVERYDAY);
+      const reported = unlisted(compare(EVERYDAY, before, changed), intended);
+      t.not(reported.length, 0, `it reports ${reported[0]}`);
+      t.same(
+        reported.filter((difference) => !planted.reported.test(difference)),
+        [],
+        "and nothing else",
+      );
+    });
+  }
+});

@@ -1,0 +1,74 @@
+import t from "tap";
+import { differences, objections } from "./differences.js";
+import { observeCommand, observeResponse } from "./observation.js";
+
+const bodies = (before: unknown, after: unknown) => differences("GET x", { body: before }, { body: after });
+const command = (format: string, stdout: string, code = 0, stderr = "") =>
+  observeCommand(["-o", format], { code, stdout, stderr });
+
+t.test("wording, ids, times and new fields may change", async (t) => {
+  const before = { detail: "No such thing", message_id: "5-0", time: "2026-01-01T00:00:00Z", notes: ["One"] };
+  const after = { detail: "Not found", message_id: "7-0", time: "2027-02-03T04:05:06Z", notes: ["Two"], more: 1 };
+  t.same(bodies(before, after), []);
+});
+
+t.test("numbers, codes, states, dates and what callers sent may not", async (t) => {
+  for (const [field, before, after] of [
+    ["full_number", "00003-1", "00003-2"],
+    ["full_number", "RE 2026 1", "RE 2026 2"],
+    ["code", "NOT_FOUND", "CONFLICT"],
+    ["state", "void", "released"],
+    ["document_date", "2026-01-01", "2026-01-02"],
+    ["reason", "printed twice", "spoilt"],
+    ["description", "Invoices", "Bills"],
+    ["idempotency_key", "k", "l"],
+    ["version", 1, 2],
+    ["next", "DN", "INV"],
+    ["total", 3, "3"],
+  ] as const) {
+    const change = `${JSON.stringify(before)} -> ${JSON.stringify(after)}`;
+    t.same(bodies([{ [field]: before }], [{ [field]: after }]), [`GET x: body[0].${field}: ${change}`]);
+  }
+});
+
+t.test("an ignored field must stay, with its type and format, and a list must keep its length", async (t) => {
+  for (const after of [undefined, null, "", 5]) t.equal(bodies({ detail: "Why" }, { detail: after }).length, 1);
+  t.equal(bodies({ time: "2026-01-01T00:00:00Z" }, { time: "2026-01-01 00:00:00" }).length, 1);
+  t.same(bodies({ gaps: [1] }, { gaps: [1, 2] }), ["GET x: body.gaps.length: 1 -> 2"]);
+});
+
+t.test("a new column is only allowed at the end, and cells are compared", async (t) => {
+  const since = (text: string) => differences("x", command("csv", "a,b\n1,2\n"), command("csv", text));
+  t.same(since("a,b,c\n1,2,3\n"), []);
+  t.same(since("a,c,b\n1,3,2\n"), ["x: column b: 2 -> 3"]);
+  t.same(since("a\n1\n"), ["x: column b: 2 -> absent", 'x: rows[0].b: "2" -> absent']);
+  t.same(since("a,b\n1,5\n"), ['x: rows[0].b: "2" -> "5"']);
+});
+
+t.test("a command's exit code and error code count, but not its table or message", async (t) => {
+  const before = command("table", "A B", 3, "folio: NOT_FOUND: no such thing");
+  t.same(differences("x", before, command("table", "B A", 3, "folio: NOT_FOUND: nothing")), []);
+  t.same(differences("x", before, command("table", "A B", 4, "folio: CONFLICT: no such thing")), [
+    "x: exit: 3 -> 4",
+    'x: error: "NOT_FOUND" -> "CONFLICT"',
+  ]);
+});
+
+t.test("a status and the metrics' names and types count, but not their values", async (t) => {
+  const metrics = (text: string, status = 200) => observeResponse(new Response(text, { status }));
+  const before = await metrics("# TYPE a counter\na 1\n");
+  t.same(differences("x", before, await metrics("# TYPE b gauge\n# TYPE a counter\na 2\n")), []);
+  t.same(differences("x", before, await metrics("# TYPE b counter\n")), ['x: metrics.a: "counter" -> absent']);
+  t.same(differences("x", before, await metrics("# TYPE a counter\n", 201)), ["x: status: 200 -> 201"]);
+});
+
+t.test("a difference must be listed and newly explained, and a listed one must occur", async (t) => {
+  const intended = [{ differences: [/^a: exit/], explanation: "exits with 4" }];
+  const upgrades = { before: "", after: "It exits with 4." };
+  const unexplained = ["not new in docs/upgrades.md: exits with 4"];
+  t.same(objections(["a: exit"], intended, upgrades), []);
+  t.same(objections(["a: exit", "b: exit"], intended, upgrades), ["b: exit"]);
+  t.same(objections([], intended, upgrades), ["listed, but didn't occur: /^a: exit/"]);
+  t.same(objections(["a: exit"], intended, { ...upgrades, after: "" }), unexplained);
+  t.same(objections(["a: exit"], intended, { ...upgrades, before: upgrades.after }), unexplained);
+});

@@ -1,0 +1,102 @@
+import type { Observation } from "./observation.js";
+
+// What isn't compared. Each pattern is matched against "CALL: PATH", where the path has no array indexes. Keep them narrow.
+
+const WORDING = [
+  /\.(?:detail|title|message|warnings?|notes|problems?|remedy|errors\.expected)$/,
+  // Elsewhere, these two are what a caller sent.
+  /\.(?:findings|misfits)\.reason$|^folio reconcile .*: rows\.reason$/,
+  /\.(?:changes|closed|after_close)\.description$|\/audit: body\.description$|^folio report .*: rows\.description$/,
+  /sequence\/validate: body\.summary$/,
+];
+const IDS = [
+  /\.(?:(?:from_)?message_id|request_id|requestId|auditId|batch_id|reset_id|reservation(?:_id)?|cursor)$/,
+  /\.(?:cluster_id|link|previous|public_key|signature|seal|keys\.id)$|^folio keys .*: body\.key$/,
+  /(?:audit|events)\b.*: body\.next$/,
+];
+/** What depends on the build, its log or the machine. */
+const CIRCUMSTANCES = [
+  /\.(?:(?:applied_|commit_|last_|match_)?index|term|(?:newest_)?level|(?:rest_|grpc_)?address|server|bytes|journal\.record)$/,
+  /^(?:folio (?:members|backup)|GET (?:cluster|\/health)).*\.version$|^folio backup .*: body\.rows$/,
+  /\.(?:uptime(?:_seconds)?|processingTimeMs|(?:average|peak)LatencyMs)$/,
+];
+const IGNORED = [...WORDING, ...IDS, ...CIRCUMSTANCES];
+
+const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
+/** The command line makes up a key if it gets none. */
+const GENERATED_KEY = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+
+/** One line for each way in which `after` could break a program that was written for `before`. New fields and last columns can't. */
+export function differences(call: string, before: Observation, after: Observation): string[] {
+  // An error's body has nothing in common with a result's.
+  if (before.status !== after.status) return [`${call}: status: ${before.status} -> ${after.status}`];
+  const { columns = [], ...rest } = before;
+  const moved = columns.flatMap((name, at) => {
+    const place = after.columns?.indexOf(name) ?? -1;
+    return place === at ? [] : [`${call}: column ${name}: ${at + 1} -> ${place === -1 ? "absent" : place + 1}`];
+  });
+  return [...moved, ...compareFields(`${call}: `, rest, { ...after })];
+}
+
+function compareFields(start: string, before: Fields, after: Fields): string[] {
+  return Object.keys(before).flatMap((name) => compare(start + name, before[name], after[name]));
+}
+
+function compare(place: string, before: unknown, after: unknown): string[] {
+  if (before === undefined || before === after) return [];
+  if (Array.isArray(before) && Array.isArray(after)) {
+    if (before.length !== after.length) return [`${place}.length: ${before.length} -> ${after.length}`];
+    return before.flatMap((item, at) => compare(`${place}[${at}]`, item, after[at]));
+  }
+  if (hasFields(before) && hasFields(after)) return compareFields(`${place}.`, before, after);
+  return mayDiffer(place.replace(/\[\d+\]/g, ""), before, after) ? [] : [`${place}: ${show(before)} -> ${show(after)}`];
+}
+
+/** An ignored value must keep its type and must not become empty, and a time must keep its format. */
+function mayDiffer(place: string, before: unknown, after: unknown): boolean {
+  const isIgnored = IGNORED.some((pattern) => pattern.test(place));
+  if (typeof before === "number" && typeof after === "number") return isIgnored;
+  if (typeof before !== "string" || typeof after !== "string" || before === "" || after === "") return false;
+  if (TIME.test(before)) return before.replace(/\d/g, "0") === after.replace(/\d/g, "0");
+  return isIgnored || (place.endsWith(".idempotency_key") && GENERATED_KEY.test(before));
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function hasFields(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function show(value: unknown): string {
+  return JSON.stringify(value)?.slice(0, 200) ?? "absent";
+}
+
+/** A deliberate change of behaviour. */
+export interface Intended {
+  /** Each must match at least one difference. */
+  readonly differences: readonly RegExp[];
+  /** Words of docs/upgrades.md that explain the change. */
+  readonly explanation: string;
+}
+
+export function unlisted(found: readonly string[], intended: readonly Intended[]): string[] {
+  return found.filter((one) => !intended.some(({ differences }) => differences.some((pattern) => pattern.test(one))));
+}
+
+/** What is wrong with these differences. @param upgrades the text of docs/upgrades.md in each build */
+export function objections(
+  found: readonly string[],
+  intended: readonly Intended[],
+  upgrades: { readonly before: string; readonly after: string },
+): string[] {
+  const patterns = intended.flatMap(({ differences }) => differences);
+  const isExplained = ({ explanation }: Intended) =>
+    upgrades.after.includes(explanation) && !upgrades.before.includes(explanation);
+  return [
+    ...unlisted(found, intended),
+    ...patterns
+      .filter((pattern) => !found.some((difference) => pattern.test(difference)))
+      .map((pattern) => `listed, but didn't occur: ${pattern}`),
+    ...intended.filter((one) => !isExplained(one)).map((one) => `not new in docs/upgrades.md: ${one.explanation}`),
+  ];
+}

@@ -1,0 +1,253 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../runner/files.js";
+import { type Call, keyOf, type Scenario } from "./scenario.js";
+
+const SAMPLES = join(ROOT, "test/admin/number-lists/samples");
+
+const list = (...dates: string[]) => `Invoice,Date\n${dates.map((date, at) => `RE-${at + 1},${date}\n`).join("")}`;
+
+const FILES = {
+  ...Object.fromEntries(readdirSync(SAMPLES).map((name) => [name, readFileSync(join(SAMPLES, name), "utf8")])),
+  "sequences.yaml": `sequences:
+  INV: { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: yearly }
+  DN: { format_template: "{PREFIX}-{SITE}-{YYYY}-{SEQ:4}", reset_rule: yearly, scope: site }
+  PO: { format_template: "%s%08d", gap_policy: reuse }
+  RE: { format_template: "RE-{SEQ:1}" }
+`,
+  "dates.csv": list("2025-12-01", "2025-12-15", "2025-12-28"),
+  "wrong-date.csv": list("2025-12-01", "2025-12-15", "2025-12-20"),
+  "ambiguous-dates.csv": list("01-12-25", "15-12-25", "28-12-25"),
+  "ambiguous-wrong-date.csv": list("01-12-25", "15-12-25", "20-12-25"),
+  "unreadable-dates.csv": list("2025-12-01", "2025-13-45", "2025-12-28"),
+  "strangers.csv": "Invoice\nRE-1\nRE-2\nRE-2\nRE-9\nCN-1\n",
+  "two-columns.csv": "A,B\nRE-4,RE-6\nRE-5,RE-7\n",
+  "cancelled.csv": "Invoice,Date,Status\nRE-4,2026-01-05,paid\nRE-5,2026-01-06,cancelled\nRE-7,2026-01-07,paid\n",
+};
+
+// One call per line. A leading ! marks those that fail in today's build. "-o *" stands for one call per output format, and paths are
+// below /api/v1 unless they start with a slash.
+
+const LISTS = `
+folio apply sequences.yaml --dry-run -o *
+folio apply sequences.yaml -o json
+! folio apply missing.yaml
+folio import INV invoices.csv -o *
+folio import INV invoices.csv --write --reason old -o json
+folio import INV invoices.csv --write --reason again -o json
+folio import DN delivery-notes.csv --write --reason old -o json
+folio import PO orders.ndjson --write --reason old -o json
+folio import RE dates.csv --write --reason old -o json
+folio import RE wrong-date.csv -o json
+folio import RE ambiguous-dates.csv -o json
+! folio import RE two-columns.csv -o json
+! folio import RE strangers.csv -o json
+! folio import PO invoices.csv -o json
+! folio import INV invoices.csv --write
+! folio import INV missing.csv
+! folio import NONE invoices.csv
+folio reconcile INV invoices.csv -o *
+folio reconcile INV invoices.csv --period 2025 -o json
+folio reconcile DN delivery-notes.csv -o json
+folio reconcile PO orders.ndjson -o json
+folio reconcile RE dates.csv -o json
+folio reconcile RE ambiguous-dates.csv -o json
+! folio reconcile RE ambiguous-wrong-date.csv -o json
+folio reconcile RE unreadable-dates.csv -o json
+folio reconcile RE wrong-date.csv --no-dates -o json
+! folio reconcile RE ambiguous-wrong-date.csv --date-order dmy -o json
+! folio reconcile RE wrong-date.csv -o *
+! folio reconcile RE strangers.csv -o *
+! folio reconcile RE strangers.csv --skip-others -o json
+! folio reconcile NONE dates.csv
+folio import RE cancelled.csv --void Status=cancelled --write --reason old -o json
+`;
+
+const NUMBERS = `
+folio next INV -o *
+folio next INV --plain
+folio next INV --document-ref order-7 --document-date 2026-02-10 --client-id till --generated-by eva --correlation-id c1 -o json
+folio next INV --document-ref order-7 -o json
+folio next DN --site SIN --idempotency-key k1 -o json
+folio next DN --site SIN --idempotency-key k1 -o json
+folio next NEW -o json
+! folio next DN --site MUC --idempotency-key k1
+! folio next DN
+! folio next INV --document-date 2026-02-30
+! folio next INV --api-key wrong
+! folio next
+! folio nxet INV
+folio batch INV 3 -o *
+folio batch PO 2 --contiguous --plain
+! folio batch INV 0
+folio reserve INV --ttl 600 --count 2 -o json
+folio confirm $reservation_id --document-ref order-8 -o json
+! folio release $reservation_id --reason late
+folio reserve PO --ttl 600 -o json
+folio release $reservation_id --reason unused -o json
+! folio confirm $reservation_id
+folio reserve INV --ttl 600 -o *
+folio reserve INV --ttl 600 --late -o json
+! folio reserve INV
+folio confirm INV INV2026-0002 -o *
+! folio confirm INV INV2026-0999
+folio release INV INV2026-0003 --reason unused -o json
+! folio release INV INV2026-0002 --reason unused
+folio void INV INV2026-0004 --reason spoilt -o *
+! folio void INV INV2026-0999 --reason spoilt
+! folio void INV INV2026-0005
+folio correct-date INV INV2026-0006 2026-02-11 --reason typo --yes -o json
+! folio correct-date INV INV2026-0999 2026-02-11 --reason typo --yes
+folio reset PO 100 --reason new-book -o *
+! folio reset PO 1 --reason back
+! folio reset PO 200 --reason new-book --api-key ${keyOf("erp")}
+folio batch NEW 3 -o json
+folio reset NEW 1 --force --reason again -o json
+folio next NEW -o json
+! folio void NEW NEW000004 --reason spoilt
+! POST void {"prefix":"NEW","full_number":"NEW000004","reason":"spoilt"}
+! POST confirm {"prefix":"NEW","full_number":"NEW000004"}
+GET next/PO?document_ref=req-9
+POST batch/PO {"count":2}
+POST reset {"prefix":"PO","new_value":300,"reason":"new-book"}
+! POST next {"prefix":"INV","count":"many"}
+! POST next {"prefix":
+! DELETE next
+! GET nothing
+`;
+
+const DEFINITIONS = `
+folio config set CN --template {PREFIX}{YY}/{SEQ:3} --reset-rule yearly --maximum 2 -o json
+folio config set CN --description credit-notes -o json
+folio batch CN 2 -o json
+! folio next CN
+! folio config set CN --step 2 --if-version 9
+! folio config set CN --template {NOTHING}
+! folio config set TWIN --template RE-{SEQ:1}
+folio config get INV -o *
+! folio config get NONE
+folio config list -o *
+folio config list --limit 2 -o json
+! folio config delete CN --reason mistake
+folio config delete CN --reason mistake --force -o json
+POST sequences/plan {"sequences":[{"prefix":"PO","step":2},{"prefix":"QUO"},{"prefix":"RE","format_template":"{NOTHING}"}]}
+POST config/QUO {"padding_length":3}
+GET config/INV
+! GET config/NONE
+GET sequences?with_status=true
+GET sequences/activity
+GET overlaps
+`;
+
+const PERIODS = `
+folio report INV 2026-03 -o *
+! folio report INV 2026-13
+folio close * 2025-12 --dry-run -o json
+folio close INV 2025-12 --yes --reason audited -o json
+folio periods close INV 2026-01 --reason audited -o json
+! folio next INV --document-date 2026-01-20 --api-key ${keyOf("erp")}
+folio periods open INV 2026-01 --reason late-invoice -o json
+folio periods close INV 2025-01 --hard --reason audited -o json
+! folio periods open INV 2025-01 --reason late-invoice
+folio periods list INV -o *
+GET periods/INV
+GET periods/INV/report?period=2025-12
+! GET periods/INV/report?period=never
+`;
+
+const READS = `
+folio status INV -o *
+folio status DN --site SIN -o json
+! folio status NONE
+folio preview INV --count 3 -o *
+! folio preview NONE
+folio find INV2026-0004 -o *
+folio find INV --document-ref order-7 -o json
+! folio find INV2026-0999
+folio gaps INV -o *
+folio gaps PO --state skipped -o json
+! folio gaps NONE
+folio unconfirmed INV --before 2027-01-01T00:00:00Z -o *
+! folio unconfirmed NONE --before 1h
+folio summary INV -o *
+folio summary INV --period 2025 -o json
+! folio summary NONE
+folio validate INV -o *
+! folio validate -o json
+folio audit INV -o *
+folio audit --all -o csv
+folio audit INV --kind voided --newest-first -o json
+! folio audit INV --kind nothing
+folio events PO -o json
+folio export INV inv.ndjson -o json
+! folio export INV inv.ndjson
+folio export INV --format csv
+folio verify inv.ndjson -o json
+! folio verify orders.ndjson -o json
+folio checkpoints INV -o *
+GET status/INV
+! GET status/NONE
+GET audit/INV?limit=3
+GET audit/INV?limit=3&after=$next
+GET audit?document_ref=order-7
+! GET audit/INV?limit=0
+GET events?prefix=INV
+GET export/INV
+GET export/INV?format=csv
+GET export/INV?document_period=2025&format=csv
+! GET export/NONE
+GET gaps/INV
+! GET gaps/INV?state=nothing
+GET summary/INV
+! GET summary/NONE
+GET validate
+! GET validate?limit=0
+GET numbers?full_number=INV2025-0003
+! GET numbers
+GET checkpoints
+`;
+
+const MULTI_SITE = `
+GET sequence/next?siteId=SIN&partitionId=p1&invoiceType=on-cycle
+POST sequence/release {"sequenceNumber":1,"siteId":"SIN","partitionId":"p1","reason":"unused"}
+GET sequence/gaps
+GET sequence/stats
+GET sequence/validate
+GET sequence/audit
+! GET sequence/next
+`;
+
+const CLUSTER = `
+folio members -o *
+! folio members promote 9
+! folio doctor
+folio backup folio.backup -o json
+! folio backup folio.backup
+folio keys create till --role drawer --yes -o json
+! folio keys create till --role drawer --yes
+folio keys list -o *
+folio keys revoke till -o json
+GET cluster
+GET /health
+GET /ready
+GET /metrics
+`;
+
+const LINES = [LISTS, NUMBERS, DEFINITIONS, PERIODS, READS, MULTI_SITE, CLUSTER]
+  .flatMap((block) => block.trim().split("\n"))
+  .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));
+
+function toCall(line: string): Call {
+  const title = line.replace(/^! /, "");
+  const [method = "", ...words] = title.split(" ");
+  if (method === "folio") return { title, words };
+  const [path = "", body] = words;
+  const headers = { "x-api-key": keyOf("erp-admin") };
+  return { title, method, path: path.startsWith("/") ? path : `/api/v1/${path}`, headers, body };
+}
+
+/** What scripts and operators do, from importing old lists to reading the metrics. */
+export const EVERYDAY: Scenario = { now: "2026-03-16T10:00:00Z", files: FILES, calls: LINES.map(toCall) };
+
+/** For each call, whether today's build should accept it. */
+export const SUCCEEDS: readonly boolean[] = LINES.map((line) => !line.startsWith("!"));

@@ -1,0 +1,52 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import type { Test } from "tap";
+import { bundleSources, SOURCES } from "../../cluster/harness/earlier-version.js";
+import { ROOT } from "../../runner/files.js";
+import { replacedOnce } from "../../simulation/mutants/mirror.js";
+
+interface Planted {
+  readonly name: string;
+  readonly file: string;
+  /** Must occur exactly once in the file. */
+  readonly find: string;
+  readonly replace: string;
+  /** What the comparison must report, and it must report nothing else. */
+  readonly reported: RegExp;
+}
+
+/** Changes that keep every name and type, so only a comparison of behaviour can catch them. */
+export const PLANTED: readonly Planted[] = [
+  {
+    name: "a moved column",
+    file: "src/cli/import/reconcile.ts",
+    find: '"listed_dates", "document_date"]',
+    replace: '"document_date", "listed_dates"]',
+    reported: /^folio reconcile .* -o csv: column (?:listed_dates: 10 -> 11|document_date: 11 -> 10)$/,
+  },
+  {
+    name: "another exit code",
+    file: "src/cli/audit/gaps.ts",
+    find: "process.exitCode = exitCode.unexpected",
+    replace: "process.exitCode = exitCode.conflict",
+    reported: /^folio validate -o json: exit: 1 -> 4$/,
+  },
+  {
+    name: "a changed total",
+    file: "src/api/audit/summary.ts",
+    find: "count.total += sizeOf(range)",
+    replace: 'if (state !== "reserved") count.total += sizeOf(range)',
+    reported: /summary.*\.total: "?\d+"? -> "?\d+"?$/,
+  },
+];
+
+/** Builds a copy of today's source with the change, until the test ends. @returns the path of its `folio` */
+export function buildWith(t: Test, { name, file, find, replace }: Planted): string {
+  // Inside the checkout, where its packages are found.
+  const folder = mkdtempSync(join(ROOT, "dist/planted-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  for (const source of SOURCES) cpSync(join(ROOT, source), join(folder, source), { recursive: true });
+  const path = join(folder, file);
+  writeFileSync(path, replacedOnce(readFileSync(path, "utf8"), { find, replace, where: `${name}, ${file}` }));
+  return bundleSources(relative(ROOT, folder));
+}

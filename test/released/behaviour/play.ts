@@ -1,0 +1,88 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Test } from "tap";
+import { commandEnvironment, type Outcome } from "../../cli/harness/in-process.js";
+import { realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { type Observation, observeCommand, observeResponse } from "./observation.js";
+import { ADMINISTRATORS, CLIENTS, keyOf, type Request, type Scenario } from "./scenario.js";
+
+const CALL_LIMIT_MS = 30_000;
+const STOPPED_CLOCK = ["--import", import.meta.resolve("./stopped-clock.js")];
+
+/**
+ * Plays a scenario against a new node of a build, with that build's command line. A single node's reads never lag.
+ * @param program the build's main.js
+ * @returns what each call gave
+ */
+export async function play(t: Test, program: string, { now, files, calls }: Scenario): Promise<Observation[]> {
+  const clock = { FOLIO_TEST_NOW: now, TZ: "UTC" };
+  const keys = (callers: readonly string[]) => callers.map((name) => `${name}: ${keyOf(name)}`).join(",");
+  const { cluster, dataDir } = await realClusterIn(t, {
+    nodes: 1,
+    command: () => [...STOPPED_CLOCK, program, "node"],
+    env: { ...clock, API_KEYS: keys(CLIENTS), ADMIN_API_KEYS: keys(ADMINISTRATORS), FRONT_PROCESSES: "0" },
+  });
+  const cwd = join(dataDir, "commands");
+  mkdirSync(cwd);
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
+  const env = commandEnvironment({ ...clock, FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: keyOf("erp-admin") });
+  const commands = fork(new URL("command-process.js", import.meta.url), [program], {
+    cwd,
+    env,
+    execArgv: STOPPED_CLOCK,
+    stdio: ["ignore", "ignore", "inherit", "ipc"],
+  });
+  const ids = new Ids();
+  const observe = async (call: Scenario["calls"][number]): Promise<Observation> => {
+    if (!("words" in call)) return send(cluster.rest(1), call, ids);
+    commands.send(call.words.map((word) => ids.fill(word)));
+    const [outcome] = await once(commands, "message", { signal: AbortSignal.timeout(CALL_LIMIT_MS) });
+    return observeCommand(call.words, outcome as Outcome);
+  };
+  const observations: Observation[] = [];
+  try {
+    for (const call of calls) {
+      const observation = await observe(call).catch((cause) => {
+        throw new Error(`${program} gave no readable answer to ${call.title}`, { cause });
+      });
+      ids.note(observation.body, "saves" in call ? call.saves : undefined);
+      observations.push(observation);
+    }
+    return observations;
+  } finally {
+    commands.kill();
+    await cluster.stop();
+  }
+}
+
+async function send(origin: string, { method, path, headers, body }: Request, ids: Ids): Promise<Observation> {
+  const response = await fetch(origin + ids.fill(path), {
+    method,
+    headers: { ...headers, ...(body !== undefined && { "content-type": "application/json" }) },
+    body: body === undefined ? null : ids.fill(body),
+    signal: AbortSignal.timeout(CALL_LIMIT_MS),
+  });
+  return observeResponse(response);
+}
+
+/** The ids that one build has returned. */
+class Ids {
+  readonly #byName = new Map<string, string>();
+
+  note(body: unknown, saves: string | undefined): void {
+    const fields = Object.entries(body ?? {}).filter(
+      (field): field is [string, string] => typeof field[1] === "string",
+    );
+    for (const [name, value] of fields) this.#byName.set(name, value);
+    const { message_id, reservation_id } = Object.fromEntries(fields);
+    const id = message_id ?? reservation_id?.split("~").at(-1);
+    if (saves !== undefined && id !== undefined) this.#byName.set(saves, id);
+  }
+
+  /** If this build rejected the call that should have given an id, it gets one that doesn't exist. */
+  fill(text: string): string {
+    return text.replace(/\$(\w+)/g, (_, name: string) => this.#byName.get(name) ?? "999999-0");
+  }
+}

@@ -1,0 +1,37 @@
+/** In any text of a call, `$name` stands for an id that differs between builds: see `Request.saves`. */
+export type Call = Request | CommandLine;
+
+interface Described {
+  /** How a difference names the call. */
+  readonly title: string;
+}
+
+export interface Request extends Described {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | undefined;
+  /** Later calls use this name for the response's message id. They can also name a field of the latest response that had it. */
+  readonly saves?: string;
+}
+
+interface CommandLine extends Described {
+  /** What follows `folio`. */
+  readonly words: readonly string[];
+}
+
+/** The calls that one new node gets, one at a time. */
+export interface Scenario {
+  /** Clocks stand still at this time, so no day ends and no reservation expires between two runs. */
+  readonly now: string;
+  /** Files in the commands' working directory, by name. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly calls: readonly Call[];
+}
+
+export const CLIENTS = ["erp", "shop"];
+export const ADMINISTRATORS = CLIENTS.map((name) => `${name}-admin`);
+
+export function keyOf(caller: string): string {
+  return `key-of-${caller}`;
+}
