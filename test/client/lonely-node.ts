@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pino } from "pino";
 import type { Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { loadConfig } from "../../src/node/config/config.js";
 import { startNode } from "../../src/node/node.js";
+import { nodeLogger } from "../support/node-logger.js";
 
 const HOST = "127.0.0.1";
 /** The node's timeout for calls without a deadline. */
@@ -35,7 +35,7 @@ export async function lonelyNode(t: Test): Promise<LonelyNode> {
   const fatal = (failure: Error): never => {
     throw failure;
   };
-  const logger = pino({ level: "silent" });
+  const logger = nodeLogger();
   const node = await startNode({ config: { ...config, nodeId: 1 }, version: "test", logger, fatal });
   t.teardown(async () => {
     await node.stop(0);

@@ -32,7 +32,7 @@ async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
       ...KEYS,
       ...env,
     },
-    logPath: join(folder, "log"),
+    logPath: join(folder, "node.log"),
   });
   t.teardown(async () => {
     node.signal("SIGKILL");
@@ -49,7 +49,7 @@ async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
     return { status: response.status, headers: response.headers, body };
   };
   const lines = () =>
-    readFileSync(join(folder, "log"), "utf8")
+    readFileSync(join(folder, "node.log"), "utf8")
       .split("\n")
       .filter((line) => line !== "")
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);

@@ -3,7 +3,6 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { pino } from "pino";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { loadConfig, type NodeConfig } from "../../src/node/config/config.js";
@@ -13,6 +12,7 @@ import { type RunningNode, startNode } from "../../src/node/node.js";
 import { openLevelLogStore } from "../../src/raft/storage/leveldb/log-store.js";
 import { openLevelStateStore } from "../../src/raft/storage/leveldb/state-store.js";
 import { PeerCallFailure } from "../../src/raft/transport/transport.js";
+import { nodeLogger } from "../support/node-logger.js";
 
 const HOST = "127.0.0.1";
 const LONG_MS = 60_000;
@@ -44,7 +44,7 @@ function start(config: NodeConfig, loneFounderMs = 0): Promise<RunningNode> {
     loneFounderMs,
     config,
     version: "test",
-    logger: pino({ level: "silent" }),
+    logger: nodeLogger(),
     fatal: (failure) => {
       throw failure;
     },
@@ -104,10 +104,7 @@ for (const name of ["port", "grpcPort", "peerPort"] as const) {
         pause(5000, "it asks to be let in", { ref: false }),
       ]);
     t.match(await sentenceOf(start(wanted)), String(port));
-    t.match(
-      await sentenceOf(claimNodeIdentity({ ...wanted, nodeId: "auto" }, pino({ level: "silent" }))),
-      String(port),
-    );
+    t.match(await sentenceOf(claimNodeIdentity({ ...wanted, nodeId: "auto" }, nodeLogger())), String(port));
   });
 }
 

@@ -4,7 +4,6 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { credentials, status } from "@grpc/grpc-js";
-import { pino } from "pino";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
@@ -15,6 +14,7 @@ import { requirePorts } from "../../src/node/join/port-check.js";
 import { startNode } from "../../src/node/node.js";
 import type { Plugin } from "../../src/node/plugins/plugin.js";
 import { PLUGINS } from "../../src/node/plugins/registry.js";
+import { nodeLogger } from "../support/node-logger.js";
 
 const HOST = "127.0.0.1";
 
@@ -24,7 +24,7 @@ async function visit(t: Test, plugins: readonly Plugin[]) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
   const config = { ...loadConfig({ ...ports, DATA_DIR: dataDir, ORDERS_ENABLED: "true" }), nodeId: 1 };
-  const logger = pino({ level: "silent" });
+  const logger = nodeLogger();
   const node = await startNode({ config, plugins, logger, version: "test", loneFounderMs: 0, fatal: t.error });
   const client = new FolioClient({ addresses: [`${HOST}:${grpc}`] });
   const stock = new StockServiceClient(`${HOST}:${grpc}`, credentials.createInsecure());

@@ -8,9 +8,9 @@ function comments(lines: readonly string[]): string {
   return lines.map((line) => `${line.replace(/^/gm, "# ")}\n`).join("");
 }
 
-function details({ ok, output, problem }: FileResult): string[] {
+function details({ ok, output, problem, logs }: FileResult): string[] {
   if (ok) return [...new Set(output.match(/(?<=# SKIP ).+|left out: .+/g))];
-  return [...output.split("\n"), problem ?? ""].filter((line) => !ROUTINE.test(line));
+  return [...output.split("\n"), problem ?? "", logs ?? ""].filter((line) => !ROUTINE.test(line));
 }
 
 /** For readers who see only the end of a long log. */

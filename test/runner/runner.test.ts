@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { whyPortIsTaken } from "../../src/cli/launcher/ports.js";
@@ -21,10 +21,17 @@ function testFiles(t: Test, bodies: Readonly<Record<string, string>>): string[] 
   return files.map(([name]) => join(folder, name));
 }
 
-function npmTest(...parameters: string[]): Promise<{ readonly code: unknown; readonly output: string }> {
+/** @param cwd where the runner keeps its fixtures and logs */
+function npmTest(
+  parameters: readonly string[],
+  cwd = ".",
+): Promise<{ readonly code: unknown; readonly output: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [compiledOf("test/main.ts"), "--jobs=1", ...parameters], (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, output: stdout + stderr }),
+    execFile(
+      process.execPath,
+      [compiledOf("test/main.ts"), "--jobs=1", ...parameters],
+      { cwd },
+      (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
     );
   });
 }
@@ -41,7 +48,7 @@ t.test("every kind of failure is reported, and the remaining files still run", a
     empty: "",
     last: 'process.once("disconnect", () => { throw new Error("too late"); }); t.pass();',
   });
-  const { code, output } = await npmTest(...files);
+  const { code, output } = await npmTest(files);
   t.equal(code, 1);
   t.same(output.match(/(?<=^ok .*\/)\w+(?=\.mjs)/gm), ["first", "second", "last"]);
   t.same(output.match(/(?<=^# FAILED .*\/)\w+(?=\.mjs)/gm), [
@@ -78,11 +85,52 @@ t.test("a file that takes too long fails, and the processes that it started are 
   });
 });
 
+/** A test body that writes logs in each of the ways that nodes do, and deletes them in its teardown. */
+const WRITES_LOGS = `
+  const { mkdtempSync, rmSync, writeFileSync } = await import("node:fs");
+  const folders = [mkdtempSync("sync-"), await (await import("node:fs/promises")).mkdtemp("async-"), t.testdir()];
+  t.teardown(() => folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
+  folders.forEach((folder, at) => writeFileSync(folder + "/node-" + at + ".log", "first\\n" + "later\\n".repeat(50) + "end " + at));
+  writeFileSync(folders[0] + "/000003.log", "LevelDB");
+  (await import(${JSON.stringify(new URL("node-logs.js", import.meta.url))})).appendLog("node-3", "end 3");`;
+
+t.test("the nodes' logs are kept and shown however a test fails", async (t) => {
+  const failures = {
+    asserts: "t.equal(1, 2);",
+    throws: 'throw new Error("thrown");',
+    uncaught: 'await new Promise((resolve) => setTimeout(() => { resolve(); throw new Error("uncaught"); }));',
+    crashes: 'process.kill(process.pid, "SIGKILL");',
+  };
+  const files = testFiles(
+    t,
+    Object.fromEntries(Object.entries(failures).map(([name, end]) => [name, WRITES_LOGS + end])),
+  );
+  const { output } = await npmTest(files, t.testdirName);
+  const reports = output.split(/^not ok /m).slice(1);
+  t.equal(reports.length, files.length);
+  for (const report of reports) {
+    const kept = /logs are kept in (.+)/.exec(report)?.[1] ?? "";
+    t.equal(dirname(kept), join(t.testdirName, "test-logs"), "the output names the folder", { report });
+    t.same(report.match(/(?<=^# +end )\d$/gm)?.sort(), ["0", "1", "2", "3"], "and shows the end of each log");
+    t.notMatch(report, /^# +(first|LevelDB)$/m);
+    const whole = readdirSync(kept, { recursive: true, encoding: "utf8" }).find((name) => name.endsWith("node-0.log"));
+    t.match(readFileSync(join(kept, whole ?? ""), "utf8"), /^first\n.*end 0$/s);
+  }
+});
+
+t.test("a passing test leaves no logs behind", async (t) => {
+  const files = testFiles(t, { passes: `${WRITES_LOGS} t.pass();` });
+  const { code, output } = await npmTest(files, t.testdirName);
+  t.equal(code, 0, "it passes", { output });
+  t.notOk(existsSync(join(t.testdirName, "test-logs")));
+  t.same(readdirSync(join(t.testdirName, ".tap/fixtures")), []);
+});
+
 t.test("test files can be selected by source path, compiled path or folder, and slow files run first", async (t) => {
   t.same(testsAt("./test/runner/"), ["test/runner/exact-lengths.test.ts", "test/runner/runner.test.ts"]);
   for (const path of ["test/runner/runner.test.ts", "dist/test/runner/runner.test.js"]) {
     t.same(testsAt(path), ["test/runner/runner.test.ts"], path);
   }
-  t.same(await npmTest("test/typo"), { code: 1, output: "error: no tests found at test/typo\n" });
+  t.same(await npmTest(["test/typo"]), { code: 1, output: "error: no tests found at test/typo\n" });
   t.same(slowestFirst(["a", "b", "c", "d"], { b: 2, d: 9 }), ["d", "b", "a", "c"]);
 });

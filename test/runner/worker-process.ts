@@ -1,7 +1,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync, truncateSync } from "node:fs";
-import type { FileReport, WorkerMessage } from "./worker.js";
+import { deleteAppendedLogs, describeLogs, destinationFor, keepLogs } from "./node-logs.js";
+import type { Assignment, FileReport, WorkerMessage } from "./worker.js";
 
 export interface FileResult extends FileReport {
   readonly file: string;
@@ -10,6 +11,8 @@ export interface FileResult extends FileReport {
   readonly output: string;
   /** Why the file did not run to its end. */
   readonly problem?: string;
+  /** After a failure: where the nodes' logs are kept, and their last lines. */
+  readonly logs?: string;
 }
 
 const HAS_PROCESS_GROUPS = process.platform !== "win32";
@@ -30,6 +33,7 @@ export class WorkerProcess {
   readonly #exit: Promise<string>;
   readonly #files: string[] = [];
   #children: readonly number[] = [];
+  #folders: string[] = [];
   #lastTest = "none";
   #onReport: ((report: FileReport) => void) | undefined;
 
@@ -45,7 +49,8 @@ export class WorkerProcess {
       detached: HAS_PROCESS_GROUPS,
     });
     closeSync(log);
-    this.#child.on("message", ({ report, test, children }: WorkerMessage) => {
+    this.#child.on("message", ({ report, test, children, folder }: WorkerMessage) => {
+      if (folder !== undefined) this.#folders.push(folder);
       this.#children = children ?? this.#children;
       this.#lastTest = test ?? this.#lastTest;
       if (report !== undefined) this.#onReport?.(report);
@@ -57,17 +62,23 @@ export class WorkerProcess {
     const started = performance.now();
     this.#files.push(file);
     this.#lastTest = "none";
+    this.#folders = [];
+    const keptLogs = destinationFor(file);
     // If the worker has died, its exit is the result.
-    this.#child.send(file, () => undefined);
+    this.#child.send({ file, keptLogs } satisfies Assignment, () => undefined);
     const reported = new Promise<FileReport>((resolve) => {
       this.#onReport = resolve;
     });
     const outcome = await within(timeoutSeconds, Promise.race([reported, this.#exit]));
-    return this.#result(
+    const result = this.#result(
       file,
       started,
       typeof outcome === "string" ? `${outcome}; last test: ${this.#lastTest}` : outcome,
     );
+    const { pid = 0 } = this.#child;
+    if (!result.ok) keepLogs(pid, this.#folders, keptLogs);
+    deleteAppendedLogs(pid);
+    return result.ok ? result : { ...result, logs: describeLogs(keptLogs) };
   }
 
   /** @returns a failure if one of its files left something behind that throws or keeps the process alive */
@@ -93,6 +104,7 @@ export class WorkerProcess {
         // It has already exited.
       }
     }
+    if (pid !== undefined) deleteAppendedLogs(pid);
   }
 
   #result(file: string, started: number, outcome: FileReport | string): FileResult {

@@ -4,11 +4,19 @@ import "./exact-lengths.js";
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import fs, { existsSync, readFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { join, resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import t, { type Test } from "tap";
+import t, { type Test, TestBase } from "tap";
+import { FIXTURES, keepLogs } from "./node-logs.js";
+
+export interface Assignment {
+  readonly file: string;
+  /** Where to keep the nodes' logs if a test fails. */
+  readonly keptLogs: string;
+}
 
 export interface FileReport {
   readonly ok: boolean;
@@ -25,6 +33,8 @@ export interface WorkerMessage {
   readonly test?: string;
   /** The ids of the child processes that are running now. */
   readonly children?: readonly number[];
+  /** A temporary folder that a test has created. */
+  readonly folder?: string;
 }
 
 const STAT = "/proc/self/stat";
@@ -86,6 +96,30 @@ subscribe("child_process", (message) => {
   });
 });
 
+// Nodes write their logs to temporary folders. The runner needs those too, if this process crashes or hangs.
+let folders: string[] = [];
+function noteFolder<Path>(path: Path): Path {
+  const folder = resolve(String(path));
+  folders.push(folder);
+  send({ folder });
+  return path;
+}
+const { mkdtempSync } = fs;
+const { mkdtemp } = fs.promises;
+Object.assign(fs, { mkdtempSync: (...all: Parameters<typeof mkdtempSync>) => noteFolder(mkdtempSync(...all)) });
+Object.assign(fs.promises, { mkdtemp: (...all: Parameters<typeof mkdtemp>) => mkdtemp(...all).then(noteFolder) });
+syncBuiltinESMExports();
+
+// Logs are copied at a test's first failure. tap's events can come after the teardown has deleted them.
+let keptLogs = "";
+const failed = new WeakSet<TestBase>();
+const { fail } = TestBase.prototype;
+TestBase.prototype.fail = function (this: TestBase, ...parameters: Parameters<typeof fail>): boolean {
+  if (!failed.has(this)) keepLogs(process.pid, folders, keptLogs);
+  failed.add(this);
+  return fail.apply(this, parameters);
+};
+
 function reportSubtests(parent: Pick<Test, "on">, path: readonly string[]): void {
   parent.on("subtestStart", (test) => {
     const names = [...path, test.name];
@@ -97,12 +131,14 @@ function reportSubtests(parent: Pick<Test, "on">, path: readonly string[]): void
 reportSubtests(t, []);
 process.setSourceMapsEnabled(true);
 // Tests in different workers may have the same name.
-t.testdirName = resolve(".tap/fixtures", String(process.pid));
+t.testdirName = join(FIXTURES, String(process.pid));
 
-process.on("message", async (file: string) => {
+process.on("message", async (assignment: Assignment) => {
+  keptLogs = assignment.keptLogs;
+  folders = [];
   // A test that waits for something that can't happen any more then fails at once, not at the time limit.
   process.channel?.unref();
-  const report = await run(file);
+  const report = await run(assignment.file);
   process.channel?.ref();
   send({ report });
 });

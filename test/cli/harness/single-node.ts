@@ -1,7 +1,6 @@
 import { createWriteStream } from "node:fs";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { pino } from "pino";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
@@ -10,6 +9,7 @@ import { survey } from "../../../src/node/recovery/inspect.js";
 import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateView } from "../../../src/raft/storage/state-store.js";
+import { nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";
 const PROVENANCE = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
@@ -35,7 +35,7 @@ export async function soloNode(
   const fatal = (failure: Error) => {
     throw failure;
   };
-  const logger = pino({ level: "silent" });
+  const logger = nodeLogger(nodeId);
   const node = await startNode({ config: { ...config, nodeId }, version: "test", logger, loneFounderMs: 0, fatal });
   return { node, peerPort: ports.peer, restPort: ports.rest };
 }

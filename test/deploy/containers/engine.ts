@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { localPorts, whyPortIsTaken } from "../../../src/cli/launcher/ports.js";
 import { root } from "../../docs/page.js";
+import { appendLog } from "../../runner/node-logs.js";
 
 /** The project's name in docker-compose.yml. */
 const PROJECT = "folio";
@@ -54,6 +55,14 @@ export function imageOf(container: string): string {
   return docker("inspect", "--format", "{{.Image}}", container).text;
 }
 
+function keepContainerLogs(): void {
+  const names = docker("ps", "--all", "--format", "{{.Names}}", "--filter", LABEL).text.split("\n").filter(Boolean);
+  for (const name of names) {
+    const { stdout, stderr } = spawnSync("docker", ["logs", "--tail=2000", name], { timeout: 30_000 });
+    appendLog(name, `${stdout}${stderr}`);
+  }
+}
+
 /** A clone, as far as Docker needs it, with `settings` added to .env.example. Its containers and volumes end with the test. */
 export function clonedFolder(t: Test, settings: string): string {
   const folder = mkdtempSync(join(tmpdir(), "folio-containers-"));
@@ -63,6 +72,7 @@ export function clonedFolder(t: Test, settings: string): string {
   }
   writeFileSync(join(folder, ".env"), readFileSync(join(root, ".env.example"), "utf8") + settings);
   t.teardown(() => {
+    if (!t.passing()) keepContainerLogs();
     const all = ["--profile", "*", "down", "--volumes", "--remove-orphans", "--timeout", "1"];
     spawnSync("docker", ["compose", ...all], { cwd: folder, stdio: "ignore" });
     docker("volume", "rm", "--force", `${PROJECT}_backups`, ...seenVolumes);

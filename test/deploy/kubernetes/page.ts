@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { root } from "../../docs/page.js";
+import { appendLog } from "../../runner/node-logs.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 
 // Types the Kubernetes commands of docs/operations/containers.md into the cluster that KUBECONFIG names, in a new namespace.
@@ -36,9 +37,17 @@ class Release {
       folio() { '${process.execPath}' '${cliEntry}' "$@"; }`;
     this.terminal = new Terminal(test, folder, preamble);
     test.teardown(async () => {
+      if (!test.passing()) await this.#keepPodLogs();
       await this.terminal.attempt(`kubectl delete namespace ${namespace} --wait=false`);
       rmSync(folder, { recursive: true, force: true });
     });
+  }
+
+  async #keepPodLogs(): Promise<void> {
+    const { output } = await this.terminal.attempt("kubectl get pods -o name");
+    for (const pod of output.match(/(?<=^pod\/)\S+/gm) ?? []) {
+      appendLog(pod, (await this.terminal.attempt(`kubectl logs ${pod} --all-containers --tail=2000`)).output);
+    }
   }
 
   /** Types the page's command that matches. */

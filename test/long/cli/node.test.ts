@@ -29,7 +29,7 @@ async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProc
       FRONT_PROCESSES: "0",
       ...env,
     },
-    logPath: join(folder, "log"),
+    logPath: join(folder, "node.log"),
   });
   t.teardown(async () => {
     node.signal("SIGKILL");

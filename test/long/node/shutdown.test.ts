@@ -3,7 +3,6 @@ import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { pino } from "pino";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { FolioError } from "../../../src/client/error.js";
@@ -11,6 +10,7 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { until } from "../../cluster/harness/wait.js";
+import { nodeLogger } from "../../support/node-logger.js";
 import { StallingProxy } from "../../support/stalling-proxy.js";
 
 // Tests how a node stops with requests in flight. A grace period of an hour means "unlimited": a test that used it up
@@ -65,7 +65,7 @@ class Trio {
       const node = await startNode({
         config: { ...config, nodeId: id },
         version: "test",
-        logger: pino({ level: "silent" }),
+        logger: nodeLogger(id),
         fatal,
       });
       trio.lives.set(id, { node, restUrl: `http://${HOST}:${rest}`, grpcAddress: `${HOST}:${grpc}` });

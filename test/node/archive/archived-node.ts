@@ -10,6 +10,7 @@ import type { Command, Draw } from "../../../src/sequence/command.js";
 import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
+import { appendLog } from "../../runner/node-logs.js";
 
 const ADMIN_KEY = "test-admin";
 export const PROVENANCE = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
@@ -37,7 +38,11 @@ export async function archiveWorld(t: Test) {
       ...env,
     });
     const log: string[] = [];
-    const logger = createLogger({ level: "info", nodeId: 1 }, { write: (line: string) => log.push(line) });
+    const write = (line: string) => {
+      log.push(line);
+      appendLog(name, line);
+    };
+    const logger = createLogger({ level: "info", nodeId: 1 }, { write });
     const { nodeId, store } = await claimNodeIdentity(config, logger);
     const node = await startNode({
       config: { ...config, nodeId },

@@ -2,7 +2,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { pino } from "pino";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
@@ -10,6 +9,7 @@ import { loadConfig, type NodeConfig } from "../../../src/node/config/config.js"
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";
 const NOBODY = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
@@ -50,7 +50,7 @@ function start(config: NodeConfig): Promise<RunningNode> {
   const fatal = (failure: Error) => {
     throw failure;
   };
-  return startNode({ loneFounderMs: 0, config, version: "test", logger: pino({ level: "silent" }), fatal });
+  return startNode({ loneFounderMs: 0, config, version: "test", logger: nodeLogger(), fatal });
 }
 
 /** Draws from the first moment on, and retries at once until a draw is executed. */
