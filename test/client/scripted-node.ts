@@ -6,6 +6,7 @@ import {
   type GetStatusRequest,
   SequentialIDServiceService,
 } from "../../src/generated/sequentialid/sequential_id.js";
+import { within } from "../cluster/harness/wait.js";
 
 /** What a scripted node does with one call. */
 export type Step = "answer" | "hang" | "drop" | keyof typeof FAILURES;
@@ -76,12 +77,15 @@ export async function scriptedNode(script: readonly Step[]): Promise<ScriptedNod
       },
     },
   );
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
-      if (error === null) resolve(bound);
-      else reject(error);
-    });
-  });
+  const port = await within(
+    "the scripted node to listen",
+    new Promise<number>((resolve, reject) => {
+      server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
+        if (error === null) resolve(bound);
+        else reject(error);
+      });
+    }),
+  );
   return { address: `127.0.0.1:${port}`, draws, statuses, stop: () => server.forceShutdown() };
 }
 

@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { agreedLeader, realCluster, statusOf } from "../cluster/harness/real-cluster.js";
+import { fetch } from "../cluster/harness/wait.js";
 import { go } from "./go.js";
 import { type Driver, type Fields, folderFor } from "./language.js";
 import { python } from "./python.js";

@@ -1,5 +1,4 @@
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -10,6 +9,7 @@ import { buildSnippets, DOCUMENT } from "../../src/admin/snippets.js";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { once, until, WAIT_MS } from "../cluster/harness/wait.js";
 import { root } from "../docs/page.js";
 import { codeIn, folderFor, outputOf } from "./language.js";
 import { CLIENT_KEY, leaderOf } from "./run.js";
@@ -93,10 +93,13 @@ export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAl
   const first = cluster.ids[0] ?? 1;
   for (const [index, signal] of (["SIGSTOP", "SIGKILL"] as const).entries()) {
     // The programs try the nodes in order.
-    while ((await leaderOf(cluster)) !== first) {
+    const leads = async () => {
+      if ((await leaderOf(cluster)) === first) return true;
       const transfer = { method: "POST", path: "/cluster/leader", body: { id: first }, repeatability: "read" } as const;
       await admin.call(transfer);
-    }
+      return false;
+    };
+    await until(leads, { what: `node ${first} to lead` });
     await cluster.kill(first, signal);
     const document = `é"\\${signal}`;
     refusals = 0;
@@ -138,7 +141,7 @@ async function buildPrograms(
   const programs: Program[] = [];
   for (const [language, { file, document, afterDraw, build, run }] of Object.entries(TOOLCHAINS)) {
     const [compiler] = (build ?? run).split(" ");
-    if (spawnSync("sh", ["-c", `command -v ${compiler}`]).status !== 0) {
+    if (spawnSync("sh", ["-c", `command -v ${compiler}`], { timeout: WAIT_MS }).status !== 0) {
       t.fail(`${language} needs ${compiler}`, { skip: !mustHaveAll });
       continue;
     }

@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
 import { testAnyLanguage } from "./any-language.js";
 import type { Certificate } from "./faulty-proxy.js";
 import { go } from "./go.js";
@@ -40,7 +41,9 @@ function selfSigned(folder: string): Certificate {
   const [cert, key] = [join(folder, "cert.pem"), join(folder, "key.pem")];
   const asked = "req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost".split(" ");
   const names = ["-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1"];
-  const { status, stderr } = spawnSync("openssl", [...asked, ...names, "-keyout", key, "-out", cert]);
+  const { status, stderr } = spawnSync("openssl", [...asked, ...names, "-keyout", key, "-out", cert], {
+    timeout: WAIT_MS,
+  });
   if (status !== 0) throw new Error(`openssl made no certificate: ${stderr}`);
   return { cert: readFileSync(cert, "utf8"), key: readFileSync(key, "utf8") };
 }

@@ -1,10 +1,11 @@
-import { EventEmitter, once } from "node:events";
+import { EventEmitter } from "node:events";
 import * as http from "node:http";
 import * as http2 from "node:http2";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { PassThrough, type Readable } from "node:stream";
 import { SequentialIDServiceService } from "../../src/generated/sequentialid/sequential_id.js";
+import { once, within } from "../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 
@@ -115,7 +116,7 @@ export async function faultyProxyTo(node: string, options: ProxyOptions = {}): P
     close: async () => {
       onward.destroy();
       for (const session of sessions) session.destroy();
-      await new Promise((resolve) => server.close(resolve));
+      await within("the proxy to close", new Promise((resolve) => server.close(resolve)));
     },
   };
 }
@@ -148,7 +149,7 @@ export async function faultyRestProxyTo(
     reached: (count) => arrivals.reached(count),
     close: async () => {
       server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
+      await within("the proxy to close", new Promise((resolve) => server.close(resolve)));
     },
   };
 }

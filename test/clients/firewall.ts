@@ -1,6 +1,6 @@
-import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
+import { once } from "../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 

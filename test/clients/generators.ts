@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import t from "tap";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { fetch } from "../cluster/harness/wait.js";
 import { folderFor, outputOf } from "./language.js";
 
 // Not part of `npm test`: installing the generators takes a minute. They need Node 22 or later.

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { cp, mkdir, mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { WAIT_MS } from "../cluster/harness/wait.js";
 import { type Language, outputOf, programsIn } from "./language.js";
 import { processDriver } from "./process-driver.js";
 
@@ -17,7 +18,7 @@ export const go: Language = {
   name: "Go",
   missing: () => {
     const there = needed.every((path) => existsSync(join(DEBIAN_GO, "src", path)));
-    if (there && spawnSync("go", ["version"]).status === 0) return undefined;
+    if (there && spawnSync("go", ["version"], { timeout: WAIT_MS }).status === 0) return undefined;
     return "no Go with gRPC (Debian: golang-go golang-google-grpc-dev golang-github-golang-protobuf-1-5-dev)";
   },
   install: async (folder) => {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { BUILD_MS, within } from "../cluster/harness/wait.js";
 
 /** Names are those of the protocol, in snake_case. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -66,9 +67,11 @@ export async function folderFor(t: Test): Promise<string> {
 /** @returns what it printed; rejects if it did not end well, with what it complained of */
 export async function outputOf({ program, parameters, cwd, env }: Command): Promise<string> {
   const options = { cwd, env: { ...process.env, ...env }, encoding: "utf8" as const };
-  const { stdout, stderr } = await promisify(execFile)(program, parameters, options).catch((error) => {
-    throw new Error(`${program} ${parameters.join(" ")}: ${error.stdout ?? ""}${error.stderr ?? ""}`, { cause: error });
+  const line = `${program} ${parameters.join(" ")}`;
+  const running = promisify(execFile)(program, parameters, options).catch((error) => {
+    throw new Error(`${line}: ${error.stdout ?? ""}${error.stderr ?? ""}`, { cause: error });
   });
+  const { stdout, stderr } = await within(`${line} to exit`, running, BUILD_MS);
   return stdout + stderr;
 }
 

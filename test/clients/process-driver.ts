@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Test } from "tap";
+import { within } from "../cluster/harness/wait.js";
 import type { Command, Driver, Outcome } from "./language.js";
 
 /** Drives a client of another language: lines of JSON go to its program, and numbered outcomes come back in any order. */
@@ -24,17 +25,20 @@ export function processDriver(t: Test, { program, parameters, env }: Command): D
   });
   t.teardown(() => {
     child.stdin.end();
-    return end;
+    return within(`${program} to exit`, end);
   });
   let count = 0;
   return {
     run: (call, fields) =>
-      new Promise((resolve, reject) => {
-        if (ended) return reject(new Error(`${program} has ended`));
-        count += 1;
-        waiting.set(count, { resolve, reject });
-        child.stdin.write(`${JSON.stringify([count, call, fields])}\n`);
-      }),
+      within(
+        `${program} to finish ${call} ${JSON.stringify(fields)}`,
+        new Promise((resolve, reject) => {
+          if (ended) return reject(new Error(`${program} has ended`));
+          count += 1;
+          waiting.set(count, { resolve, reject });
+          child.stdin.write(`${JSON.stringify([count, call, fields])}\n`);
+        }),
+      ),
   };
 }
 

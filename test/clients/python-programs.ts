@@ -1,8 +1,9 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import type { Test } from "tap";
+import { fetch, until, within } from "../cluster/harness/wait.js";
 import { type Clusters, type Command, outputOf } from "./language.js";
 import { CLIENT_KEY, leaderOf } from "./run.js";
 
@@ -40,11 +41,17 @@ export async function testPythonPrograms(t: Test, python: Command, { open, guard
     /** Draws until each worker has drawn, and 100 numbers at least. */
     const drawAtAllWorkers = (from = drawn.length) =>
       Promise.all(
-        Array.from({ length: 2 * WORKERS }, async () => {
-          while (drawn.length < from + 100 || new Set(drawn.slice(from).map(({ worker }) => worker)).size < WORKERS) {
-            drawn.push((await (await fetch(`${url}/numbers`, { method: "POST" })).json()) as (typeof drawn)[number]);
-          }
-        }),
+        Array.from({ length: 2 * WORKERS }, () =>
+          until(
+            async () => {
+              drawn.push((await (await fetch(`${url}/numbers`, { method: "POST" })).json()) as (typeof drawn)[number]);
+              return (
+                drawn.length >= from + 100 && new Set(drawn.slice(from).map(({ worker }) => worker)).size >= WORKERS
+              );
+            },
+            { what: "each worker to draw", pollMs: 0 },
+          ),
+        ),
       );
     await drawAtAllWorkers();
     const leader = await leaderOf(guarded);
@@ -61,12 +68,16 @@ export async function testPythonPrograms(t: Test, python: Command, { open, guard
 async function startGunicorn(t: Test, { program, cwd, env }: Command): Promise<string> {
   const parameters = `-B -m gunicorn --preload --workers ${WORKERS} --bind 127.0.0.1:0 flask_app:app`.split(" ");
   const server = spawn(program, parameters, { cwd, env: { ...process.env, ...env, FOLIO_API_KEY: CLIENT_KEY } });
-  const ended = once(server, "exit");
+  const ended = new Promise((resolve) => server.once("exit", resolve));
   t.teardown(async () => {
     server.kill();
-    await ended;
+    await within("gunicorn to exit", ended);
   });
-  for await (const line of createInterface({ input: server.stderr })) {
+  return within("gunicorn to listen", announcedUrl(server.stderr));
+}
+
+async function announcedUrl(input: Readable): Promise<string> {
+  for await (const line of createInterface({ input })) {
     const [, url] = /Listening at: (\S+)/.exec(line) ?? [];
     if (url !== undefined) return url;
   }

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { cp, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { WAIT_MS } from "../cluster/harness/wait.js";
 import { type Language, outputOf, programsIn } from "./language.js";
 import { processDriver } from "./process-driver.js";
 import { testPythonPrograms } from "./python-programs.js";
@@ -13,7 +14,8 @@ function interpreter(): string | undefined {
   // setuptools wants to come before pip.
   const modules = "setuptools, wheel, pip, mypy, grpc.aio, google.protobuf";
   const knowsThem = (program: string) =>
-    spawnSync(program, ["-c", `import ${modules}, flask, gevent, gunicorn`], { stdio: "ignore" }).status === 0;
+    spawnSync(program, ["-c", `import ${modules}, flask, gevent, gunicorn`], { stdio: "ignore", timeout: WAIT_MS })
+      .status === 0;
   // FOLIO_TEST_PYTHON names another interpreter, to try another grpcio.
   return [process.env["FOLIO_TEST_PYTHON"] ?? "/usr/bin/python3", "python3"].find(knowsThem);
 }

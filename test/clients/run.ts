@@ -1,8 +1,8 @@
-import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { deadAddress } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { fetch, until } from "../cluster/harness/wait.js";
 import {
   type Certificate,
   type FaultyProxy,
@@ -27,14 +27,16 @@ export const CLIENT_KEY = "test-client";
 const apiKeys: Readonly<Record<string, string>> = { client: CLIENT_KEY, administrator: ADMIN_KEY };
 
 export async function leaderOf(cluster: LocalCluster): Promise<number> {
-  for (;;) {
+  let leader: number | null = null;
+  const hasLeader = async () => {
     const response = await fetch(`${cluster.rest(cluster.ids[0] ?? 1)}/api/v1/cluster`, {
       headers: { "x-api-key": CLIENT_KEY },
     });
-    const { leader_id } = (await response.json()) as { readonly leader_id: number | null };
-    if (typeof leader_id === "number") return leader_id;
-    await pause(50);
-  }
+    leader = ((await response.json()) as { readonly leader_id: number | null }).leader_id;
+    return typeof leader === "number";
+  };
+  await until(hasLeader, { what: "a leader" });
+  return Number(leader);
 }
 
 /** The client and cluster that a behaviour runs against. */

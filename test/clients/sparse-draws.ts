@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Metadata } from "@grpc/grpc-js";
 import { Registry } from "prom-client";
@@ -10,6 +9,7 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
+import { once } from "../cluster/harness/wait.js";
 import { World } from "../sequence/world.js";
 import { faultyProxyTo, type IdleFault, type ProxyOptions } from "./faulty-proxy.js";
 import { firewallTo } from "./firewall.js";

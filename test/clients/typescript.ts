@@ -24,7 +24,7 @@ function overGrpc(options: Fields): FolioClient {
 export function overRest({ tls, addresses, ...options }: Fields): FolioClient {
   const scheme = tls === undefined ? "" : "https://";
   const urls = (addresses as string[]).map((address) => scheme + address);
-  const secure = tls === undefined ? {} : { fetch: trustedFetch(Object(tls).ca) as typeof fetch };
+  const secure = tls === undefined ? {} : { fetch: trustedFetch(Object(tls).ca) as typeof globalThis.fetch };
   return new FetchClient({ addresses: urls, ...secure, ...options }) as unknown as FolioClient;
 }
 

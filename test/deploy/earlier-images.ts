@@ -6,7 +6,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { describeExit, NodeProcess } from "../../src/cli/launcher/node-process.js";
 import { commandOfVersion, hasCommit } from "../cluster/harness/earlier-version.js";
-import { serves, until } from "../cluster/harness/wait.js";
+import { exitOf, fetch, serves, until, WAIT_MS } from "../cluster/harness/wait.js";
 import { root } from "./container-files.js";
 import { byName, render } from "./kubernetes/render.js";
 import { ADMIN_KEY, CLIENT_KEY } from "./terminal.js";
@@ -35,7 +35,7 @@ function composeVariables(t: Test): Map<number, Variables> {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   writeFileSync(join(folder, ".env"), `FOLIO_API_KEYS=${CLIENT_KEY}\nFOLIO_ADMIN_API_KEYS=${ADMIN_KEY}\n`);
   const config = ["compose", "--profile", "five", "config", "--format", "json"];
-  const { services } = JSON.parse(execFileSync("docker", config, { cwd: folder, encoding: "utf8" }));
+  const { services } = JSON.parse(execFileSync("docker", config, { cwd: folder, encoding: "utf8", timeout: WAIT_MS }));
   const voters = [1, 2, 3, 4, 5].map((id) => [id, services[`folio-${id}`].environment] as const);
   return new Map([...voters, [LEARNER, services.learner.environment]]);
 }
@@ -93,7 +93,7 @@ async function start(t: Test, release: (typeof RELEASES)[number], nodes: Readonl
   const untilAll = (ids: readonly number[], holds: (origin: string) => Promise<boolean>) =>
     until(async () => {
       const ended = running.find((node) => !node.running);
-      if (ended !== undefined) throw new Error(describeExit(await ended.exited));
+      if (ended !== undefined) throw new Error(describeExit(await exitOf(ended)));
       return (await Promise.all(ids.map((id) => holds(origin(id))))).every(Boolean);
     });
   return { origin, untilAll };
@@ -124,7 +124,7 @@ async function check(
 
 function skipWithout(commit: string, ...program: readonly [string, ...string[]]): string | false {
   if (!hasCommit(commit)) return `this checkout has no history: git fetch --unshallow brings ${commit}`;
-  const isThere = spawnSync(program[0], [...program.slice(1), "version"]).status === 0;
+  const isThere = spawnSync(program[0], [...program.slice(1), "version"], { timeout: WAIT_MS }).status === 0;
   return isThere || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: there is no ${program.join(" ")} here`;
 }
 

@@ -1,10 +1,9 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
+import { BUILD_MS, until, within } from "../cluster/harness/wait.js";
 import { commandBlocksOf, root } from "../docs/page.js";
 
 const PAGE = "docs/operations/containers.md";
@@ -56,7 +55,8 @@ export class Terminal {
     const child = spawn("sh", ["-c", `exec 2>&1\n${this.#preamble}\n${line}`], { cwd: this.#folder });
     // A command that doesn't read closes the pipe.
     child.stdin.on("error", () => undefined).end(input);
-    const [output, [code]] = await Promise.all([text(child.stdout), once(child, "exit")]);
+    const exited = new Promise<number>((resolve, reject) => child.once("exit", resolve).once("error", reject));
+    const [output, code] = await within(`${line} to exit`, Promise.all([text(child.stdout), exited]), BUILD_MS);
     return { code, output: output.trim() };
   }
 
@@ -76,15 +76,9 @@ export class Terminal {
   }
 }
 
-const WAIT_MS = 300_000;
-
 /** Polls slowly, because each look may start a program. */
-export async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + WAIT_MS;
-  while (!(await holds())) {
-    if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`);
-    await pause(1000);
-  }
+export function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  return until(holds, { what: `this condition: ${what}`, limitMs: 300_000, pollMs: 1000 });
 }
 
 interface Members {

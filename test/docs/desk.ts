@@ -1,5 +1,4 @@
 import { execFile, fork } from "node:child_process";
-import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,6 +9,7 @@ import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 import { folioCluster, freeOffset } from "../cluster/harness/folio-cluster.js";
+import { once } from "../cluster/harness/wait.js";
 import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { type Command, root } from "./page.js";

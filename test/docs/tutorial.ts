@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { outputOf } from "../clients/language.js";
+import { fetch, once } from "../cluster/harness/wait.js";
 import { type PageEnvironment, typed } from "./desk.js";
 import { difference } from "./likeness.js";
 import { commandsIn, exampleOf, root } from "./page.js";

@@ -16,7 +16,7 @@ import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness
 import { InProcessNode } from "../cluster/harness/in-process-node.js";
 import { faultsOf } from "../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/harness/real-cluster.js";
-import { errorsOf, until } from "../cluster/harness/wait.js";
+import { errorsOf, fetch, until } from "../cluster/harness/wait.js";
 
 interface ClusterBody {
   /** Absent in versions from before levels. */

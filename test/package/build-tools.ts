@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import { startNode } from "../../src/node/embedded/start-node.js";
-import { until } from "../cluster/harness/wait.js";
+import { fetch, until } from "../cluster/harness/wait.js";
 import { blocksOf, root } from "../docs/page.js";
 import type { OwnProject } from "./own-project.js";
 

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import type { Test } from "tap";
 import { outputOf } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
+import { once, within } from "../cluster/harness/wait.js";
 
 /** The commands that a page shows for a user's own project, and the program that they run. */
 export interface Guide {
@@ -82,8 +82,8 @@ async function interrupted(child: ChildProcess): Promise<void> {
 
 /** Collects a process's output until it matches. Rejects if the process ends first. */
 function shown(child: ChildProcess, text: RegExp): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let output = "";
+  let output = "";
+  const matched = new Promise<string>((resolve, reject) => {
     const collect = (chunk: Buffer): void => {
       output += chunk.toString();
       if (text.test(output)) resolve(output);
@@ -93,4 +93,5 @@ function shown(child: ChildProcess, text: RegExp): Promise<string> {
     child.once("error", reject);
     child.once("close", () => reject(new Error(`it ended: ${output}`)));
   });
+  return within(() => `output like ${text}; so far:\n${output}`, matched);
 }

@@ -7,6 +7,7 @@ import {
   FileDescriptorSetSchema,
   type ServiceDescriptorProto,
 } from "@bufbuild/protobuf/wkt";
+import { WAIT_MS } from "../cluster/harness/wait.js";
 import type { Surface, Trait } from "./surface.js";
 
 /** The formats on disk and between nodes, where only field numbers matter. */
@@ -18,7 +19,7 @@ export function protocolSurface(): Surface {
   const { stdout, stderr, status } = spawnSync(
     process.execPath,
     ["node_modules/@bufbuild/buf/bin/buf", "build", "--as-file-descriptor-set", "--exclude-source-info", "-o", "-"],
-    { maxBuffer: 64 * 1024 * 1024 },
+    { maxBuffer: 64 * 1024 * 1024, timeout: WAIT_MS },
   );
   if (status !== 0) throw new Error(`buf could not read proto/: ${stderr}`);
   for (const file of fromBinary(FileDescriptorSetSchema, stdout).file) {

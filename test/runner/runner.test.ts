@@ -67,6 +67,15 @@ t.test("every kind of failure is reported, and the remaining files still run", a
   t.match(output, /^# FAILED .*crashes.mjs: the process exited with SIGKILL; last test: crashes > inner$/m);
 });
 
+t.test("a wait that one file abandons doesn't fail the next file", async (t) => {
+  const wait = JSON.stringify(new URL("../cluster/harness/wait.js", import.meta.url));
+  const files = testFiles(t, {
+    abandons: `(await import(${wait})).within("nothing", new Promise(() => {}), 1000); t.pass();`,
+    outlasts: "await new Promise((resolve) => setTimeout(resolve, 1001)); t.pass();",
+  });
+  t.match(await npmTest(files), { code: 0 });
+});
+
 t.test("a file that takes too long fails, and the processes that it started are stopped", async (t) => {
   const { rest: port } = (await freePorts(1, HOST))(1);
   const server = `net.createServer().listen(${port}, '${HOST}', () => console.log('listening'))`;
@@ -116,6 +125,14 @@ t.test("the nodes' logs are kept and shown however a test fails", async (t) => {
     const whole = readdirSync(kept, { recursive: true, encoding: "utf8" }).find((name) => name.endsWith("node-0.log"));
     t.match(readFileSync(join(kept, whole ?? ""), "utf8"), /^first\n.*end 0$/s);
   }
+});
+
+t.test("the nodes' logs are kept when a file reaches its time limit", async (t) => {
+  const files = testFiles(t, {
+    hangs: `${WRITES_LOGS} await new Promise(() => setInterval(() => {}, 1000));`,
+  });
+  const { output } = await npmTest(["--timeout=10", ...files], t.testdirName);
+  t.match(output, /timed out after 10 s; last test: hangs\n# The nodes' logs are kept in .*end 0/s);
 });
 
 t.test("a passing test leaves no logs behind", async (t) => {

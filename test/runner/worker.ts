@@ -10,6 +10,7 @@ import { join, resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import t, { type Test, TestBase } from "tap";
+import { cancelTimeouts } from "../cluster/harness/wait.js";
 import { FIXTURES, keepLogs } from "./node-logs.js";
 
 export interface Assignment {
@@ -70,6 +71,7 @@ async function run(file: string): Promise<FileReport> {
   } while (!t.idle);
   if (t.count === before.tests) t.fail("the file has no tests");
   restoreProcess();
+  cancelTimeouts();
   return {
     ok: t.passing(),
     pass: t.counts.pass - before.pass,

@@ -1,7 +1,6 @@
-import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { Test } from "tap";
-import { until } from "../cluster/harness/wait.js";
+import { once, until } from "../cluster/harness/wait.js";
 
 /** Opens a connection that sends nothing, until the test ends. */
 export async function silentConnection(

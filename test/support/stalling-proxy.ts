@@ -1,4 +1,5 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { within } from "../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 
@@ -16,7 +17,7 @@ export class StallingProxy {
 
   static async start(targetPort: number): Promise<StallingProxy> {
     const server = createServer();
-    await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
+    await within("the proxy to listen", new Promise<void>((resolve) => server.listen(0, HOST, resolve)));
     const address = server.address();
     if (address === null || typeof address === "string") throw new Error("a TCP listener has an address with a port");
     const proxy = new StallingProxy(server, address.port);
@@ -50,6 +51,6 @@ export class StallingProxy {
       dialler.destroy();
       acceptor.destroy();
     }
-    await new Promise((resolve) => this.#server.close(resolve));
+    await within("the proxy to close", new Promise((resolve) => this.#server.close(resolve)));
   }
 }

@@ -10,6 +10,7 @@ import { SequentialIDServiceClient } from "../../../src/generated/sequentialid/s
 import type { InvariantViolation } from "../../../src/lib/assert.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
+import { within } from "../../cluster/harness/wait.js";
 import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { ScriptedBackend } from "./scripted-backend.js";
 import { ownSigner } from "./signer.js";
@@ -65,23 +66,29 @@ export type Callback<Response> = (error: ServiceError | null, response?: Respons
 
 /** A call as a promise of its response. */
 export function responseOf<Response>(start: (callback: Callback<Response>) => unknown): Promise<Response> {
-  return new Promise((resolve, reject) => {
-    start((error, response) => {
-      if (error !== null) reject(error);
-      else if (response === undefined) reject(new Error("neither an error nor a response"));
-      else resolve(response);
-    });
-  });
+  return within(
+    "the response to a gRPC call",
+    new Promise((resolve, reject) => {
+      start((error, response) => {
+        if (error !== null) reject(error);
+        else if (response === undefined) reject(new Error("neither an error nor a response"));
+        else resolve(response);
+      });
+    }),
+  );
 }
 
 /** A call as a promise of its error. */
 export function errorOf(start: (callback: Callback<unknown>) => unknown): Promise<ServiceError> {
-  return new Promise((resolve, reject) => {
-    start((error, response) => {
-      if (error === null) reject(new Error(`no error but ${String(response)}`));
-      else resolve(error);
-    });
-  });
+  return within(
+    "the error of a gRPC call",
+    new Promise((resolve, reject) => {
+      start((error, response) => {
+        if (error === null) reject(new Error(`no error but ${String(response)}`));
+        else resolve(error);
+      });
+    }),
+  );
 }
 
 export function detailsOf(error: { readonly metadata: Metadata }): StatusDetails {

@@ -11,6 +11,7 @@ import {
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { Command } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { until as untilPolled } from "../../cluster/harness/wait.js";
 import { detailsOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
@@ -49,9 +50,7 @@ function held(server: TestServer) {
   return answer;
 }
 
-const until = async (holds: () => boolean): Promise<void> => {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
-};
+const until = (holds: () => boolean) => untilPolled(holds, { pollMs: 0 });
 
 t.test("each streamed draw gets a GetNext response tagged with its request id", async (t) => {
   const server = await startTestServer(t);

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { runFolio } from "../../../src/cli/commands.js";
+import { within } from "../../cluster/harness/wait.js";
 
 export interface Outcome {
   readonly code: number;
@@ -46,7 +47,10 @@ async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed:
   process.exitCode = undefined;
   const undo = typed === undefined ? [] : openTerminal(typed);
   try {
-    const returned = await running.run(written, () => runFolio(version, parameters));
+    const returned = await within(
+      `folio ${parameters.join(" ")} to finish`,
+      running.run(written, () => runFolio(version, parameters)),
+    );
     const code = returned === 0 ? Number(process.exitCode ?? 0) : returned;
     return { code, stdout: written.stdout.join(""), stderr: written.stderr.join("") };
   } finally {

@@ -9,6 +9,7 @@ import { survey } from "../../../src/node/recovery/inspect.js";
 import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateView } from "../../../src/raft/storage/state-store.js";
+import { within } from "../../cluster/harness/wait.js";
 import { nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";
@@ -115,7 +116,10 @@ async function* chunksOf(view: StateView, encoder: SnapshotEncoder, header: Uint
 }
 
 function nextRows(view: StateView): Promise<readonly StateRow[]> {
-  return new Promise((resolve, reject) => {
-    view.next(4096, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
-  });
+  return within(
+    "the next rows of the state",
+    new Promise((resolve, reject) => {
+      view.next(4096, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
+    }),
+  );
 }

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { within } from "../../cluster/harness/wait.js";
 import { commandEnvironment, type Outcome, wordsOf } from "./in-process.js";
 
 /**
@@ -12,10 +13,13 @@ export function folioProcess(
   env: Readonly<Record<string, string>> = {},
   before = ":",
 ): Promise<Outcome> {
-  return new Promise((resolve) => {
-    const words = ["-c", `${before}; exec "$@"`, "sh", process.execPath, cliEntry, ...wordsOf(line)];
-    execFile("sh", words, { env: commandEnvironment(env) }, (error, stdout, stderr) => {
-      resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
-    });
-  });
+  return within(
+    `folio ${wordsOf(line).join(" ")} to exit`,
+    new Promise((resolve) => {
+      const words = ["-c", `${before}; exec "$@"`, "sh", process.execPath, cliEntry, ...wordsOf(line)];
+      execFile("sh", words, { env: commandEnvironment(env) }, (error, stdout, stderr) => {
+        resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
+      });
+    }),
+  );
 }

@@ -2,6 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { FolioError } from "../../../src/client/error.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { type Attempt, THINK_MS } from "./load.js";
+import { within } from "./wait.js";
 
 /** A load of well-behaved clients: each knows all addresses, and fails over. */
 export interface ClientLoad {
@@ -55,7 +56,7 @@ export function startClientLoad(prefix: string, addresses: readonly string[], ca
     },
     stop: async () => {
       isStopped = true;
-      await Promise.all(running);
+      await within("the clients' last draws", Promise.all(running));
       for (const client of clients) client.close();
     },
   };

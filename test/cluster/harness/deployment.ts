@@ -1,12 +1,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { InProcessNode } from "./in-process-node.js";
 import { ADMIN_KEY, getJson, HOST } from "./real-cluster.js";
+import { fetch, sourceOf, until, within } from "./wait.js";
 
 interface View {
   readonly cluster_id: string;
@@ -32,16 +32,15 @@ export async function deployment(t: Test, founders: readonly number[]) {
   const headers = { "x-api-key": ADMIN_KEY, "content-type": "application/json" };
   const stop = async (...slots: number[]) => {
     for (const slot of slots) running.get(slot)?.signal("SIGTERM");
-    await Promise.all(slots.map((slot) => running.get(slot)?.exited));
+    await within(`nodes ${slots} to exit`, Promise.all(slots.map((slot) => running.get(slot)?.exited)));
   };
   t.teardown(async () => {
     await stop(...running.keys());
     await rm(root, { recursive: true, force: true });
   });
   const view = (slot: number) => getJson<View>(`${origin(slot)}/api/v1/cluster`);
-  const until = async (slot: number, holds: (view: View) => boolean) => {
-    while (!(await view(slot).then(holds, () => false))) await pause(50);
-  };
+  const untilView = (slot: number, holds: (view: View) => boolean) =>
+    until(() => view(slot).then(holds, () => false), { what: `node ${slot} to report ${sourceOf(holds)}` });
   const start = async (slot: number, overrides: NodeJS.ProcessEnv = {}) => {
     const { rest, grpc, peer: peerPort } = ports(slot);
     const env = {
@@ -63,20 +62,15 @@ export async function deployment(t: Test, founders: readonly number[]) {
     start,
     stop,
     view,
-    until,
+    until: untilView,
     up: async (...slots: number[]) => {
       for (const slot of slots) await start(slot);
-      for (const slot of slots) await until(slot, ({ ready }) => ready);
+      for (const slot of slots) await untilView(slot, ({ ready }) => ready);
     },
     wipe: (slot: number) => rm(folder(slot), { recursive: true }),
-    logged: async (slot: number, line: RegExp) => {
-      while (
-        !running
-          .get(slot)
-          ?.lastLines()
-          .some((logged) => line.test(logged))
-      )
-        await pause(50);
+    logged: (slot: number, line: RegExp) => {
+      const lines = () => running.get(slot)?.lastLines() ?? [];
+      return until(() => lines().some((logged) => line.test(logged)), { what: `node ${slot} to log ${line}` });
     },
     members: async (slot: number) => (await view(slot)).nodes.map(({ id, kind }) => `${id}${kind[0]}`).join(" "),
     folio: (line: string) => folio(line, { FOLIO_SERVER: origin(1), FOLIO_API_KEY: ADMIN_KEY }),

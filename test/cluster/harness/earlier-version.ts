@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { BUILD_MS, WAIT_MS } from "./wait.js";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 /** What a version is built from. */
@@ -15,7 +16,7 @@ export const RELEASED_LEVELS: readonly { readonly level: number; readonly commit
 );
 
 function inRoot(command: string, parameters: readonly string[]): void {
-  execFileSync(command, parameters, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"] });
+  execFileSync(command, parameters, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"], timeout: BUILD_MS });
 }
 
 /** Whether the checkout has this commit. A shallow clone or an archive doesn't. */
@@ -30,7 +31,7 @@ export function hasCommit(commit: string): boolean {
 
 /** Reads a file as it was in a commit. */
 export function readAt(commit: string, path: string): string {
-  return execFileSync("git", ["show", `${commit}:${path}`], { cwd: ROOT, encoding: "utf8" });
+  return execFileSync("git", ["show", `${commit}:${path}`], { cwd: ROOT, encoding: "utf8", timeout: WAIT_MS });
 }
 
 /** The command that runs a node of an earlier version. */

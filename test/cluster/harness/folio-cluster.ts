@@ -1,25 +1,27 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import { reservePorts } from "../../../cluster/free-ports.js";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { trustedFetch } from "../../../src/client/rest/fetch.js";
+import { until, within } from "./wait.js";
 
 export const cliEntry = fileURLToPath(import.meta.resolve("#folio"));
 export const host = "127.0.0.1";
+const OFFSET_ATTEMPTS_MAX = 1000;
 
 /** Reserves a port offset with room for this many nodes. */
 export async function freeOffset(
   nodes = 3,
   morePorts: (offset: number) => readonly number[] = () => [],
 ): Promise<number> {
-  for (;;) {
+  for (let attempt = 0; attempt < OFFSET_ATTEMPTS_MAX; attempt++) {
     const offset = 10_000 + Math.floor(Math.random() * 12_000);
     const ids = Array.from({ length: nodes }, (_, place) => place + 1);
     const ports = ids.flatMap((id) => Object.values(localPorts(id, offset)));
     if (await reservePorts([...ports, ...morePorts(offset)], host)) return offset;
   }
+  throw new Error(`found no free ports for ${nodes} nodes`);
 }
 
 export interface Run {
@@ -37,18 +39,28 @@ export function folioCluster(t: Test, ...parameters: string[]): Run {
   let output = "";
   const collect = (chunk: Buffer): void => {
     output += chunk.toString();
-    child.emit("output");
   };
   child.stdout.on("data", collect);
   child.stderr.on("data", collect);
-  const exited = once(child, "close").then(([code]) => code as number | null);
-  const shows = async (text: string): Promise<void> => {
-    while (!output.includes(text)) {
-      const ended = await Promise.race([once(child, "output").then(() => false), exited.then(() => true)]);
-      if (ended && !output.includes(text)) throw new Error(`folio cluster ended: ${output}`);
-    }
+  let hasEnded = false;
+  const exited = new Promise<number | null>((resolve) => {
+    child.once("close", (code) => {
+      hasEnded = true;
+      resolve(code);
+    });
+  });
+  const awaiting = (what: string) => () => `folio cluster to ${what}; its output so far:\n${output}`;
+  return {
+    child,
+    get exited() {
+      return within(awaiting("exit"), exited);
+    },
+    output: () => output,
+    shows: async (text) => {
+      await until(() => hasEnded || output.includes(text), { what: awaiting(`print "${text}"`), pollMs: 5 });
+      if (!output.includes(text)) throw new Error(`folio cluster ended: ${output}`);
+    },
   };
-  return { child, exited, output: () => output, shows };
 }
 
 /** Draws one number. @param ca the authority of nodes that use TLS, in PEM */

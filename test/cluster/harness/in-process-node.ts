@@ -1,3 +1,4 @@
+// biome-ignore lint/style/noRestrictedImports: a node runs until it is stopped, however long that takes
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../src/cli/launcher/node-process.js";

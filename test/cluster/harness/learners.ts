@@ -11,6 +11,7 @@ import { poll, serves } from "../../../src/cli/launcher/readiness.js";
 import { cliEntry } from "./folio-cluster.js";
 import { InProcessNode } from "./in-process-node.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "./real-cluster.js";
+import { exitOf, fetch } from "./wait.js";
 
 /** The environment of Compose's learner service, with this machine's names and addresses. */
 const composed = parse(
@@ -62,7 +63,7 @@ export async function scale(t: Test): Promise<Scale> {
     });
     t.teardown(async () => {
       child.signal("SIGKILL");
-      await child.exited;
+      await exitOf(child);
     });
     return child;
   };

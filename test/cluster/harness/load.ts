@@ -4,6 +4,7 @@ import { httpCall } from "../../../bench/chaos/http-call.js";
 import type { DrawAttempt } from "../../../bench/history/history.js";
 import { judge } from "../../../bench/history/judge.js";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { within } from "./wait.js";
 
 /** Longer than a node's deadline. */
 const TIMEOUT_MS = 30_000;
@@ -64,12 +65,15 @@ export function startLoad(
   const clients = Array.from({ length: options.clients }, (_, place) =>
     client(options.nodes[place % options.nodes.length] ?? 1),
   );
+  const ended = Promise.all(clients).then(() => agent.destroy());
   return {
     attempts,
     get drawn() {
       return drawn;
     },
-    ended: Promise.all(clients).then(() => agent.destroy()),
+    get ended() {
+      return within(() => `the load to end after ${drawn} draws`, ended);
+    },
     stop: () => {
       isStopped = true;
     },

@@ -1,17 +1,27 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { type NodeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { InProcessNode } from "./in-process-node.js";
+import { fetch, until, within } from "./wait.js";
 
 export const HOST = "127.0.0.1";
-const POLL_MS = 50;
 export const ADMIN_KEY = "test-admin";
+
+/** The launcher's cluster, with a time limit on waiting for nodes to exit. */
+export class TestCluster extends LocalCluster {
+  override kill(id: number, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
+    return within(`node ${id} to exit after ${signal}`, super.kill(id, signal));
+  }
+
+  override stop(): Promise<void> {
+    return within("the cluster to stop", super.stop());
+  }
+}
 
 /**
  * Starts a cluster of real processes in its own directory, until the test ends.
@@ -41,7 +51,7 @@ export async function realClusterIn(t: Test, options: RealClusterOptions = {}) {
   const nodes = options.nodes ?? 3;
   const dataDir = await mkdtemp(join(tmpdir(), "folio-test-"));
   const ports = await freePorts(options.nodesMax ?? nodes, HOST);
-  const cluster = new LocalCluster({
+  const cluster = new TestCluster({
     nodes,
     dataDir,
     ports,
@@ -70,15 +80,16 @@ export async function getJson<Body>(url: string): Promise<Body> {
 
 /** Waits until all given nodes agree on a leader, and returns it. */
 export async function agreedLeader(cluster: LocalCluster, among: readonly number[] = cluster.ids): Promise<number> {
-  for (;;) {
+  let leaders: (number | null)[] = [];
+  const agree = async () => {
     const views = await Promise.all(
       among.map((id) => getJson<{ leader_id: number | null }>(`${cluster.rest(id)}/api/v1/cluster`)),
     );
-    const leaders = new Set(views.map((view) => view.leader_id));
-    const [leader] = leaders;
-    if (leaders.size === 1 && leader !== null && leader !== undefined && among.includes(leader)) return leader;
-    await pause(POLL_MS);
-  }
+    leaders = views.map((view) => view.leader_id);
+    return new Set(leaders).size === 1 && among.some((id) => id === leaders[0]);
+  };
+  await until(agree, { what: () => `nodes ${among} to agree on a leader; they name ${JSON.stringify(leaders)}` });
+  return Number(leaders[0]);
 }
 
 export interface StatusBody {

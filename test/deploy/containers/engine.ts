@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { localPorts, whyPortIsTaken } from "../../../src/cli/launcher/ports.js";
+import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import { appendLog } from "../../runner/node-logs.js";
 
@@ -74,7 +75,7 @@ export function clonedFolder(t: Test, settings: string): string {
   t.teardown(() => {
     if (!t.passing()) keepContainerLogs();
     const all = ["--profile", "*", "down", "--volumes", "--remove-orphans", "--timeout", "1"];
-    spawnSync("docker", ["compose", ...all], { cwd: folder, stdio: "ignore" });
+    spawnSync("docker", ["compose", ...all], { cwd: folder, stdio: "ignore", timeout: WAIT_MS });
     docker("volume", "rm", "--force", `${PROJECT}_backups`, ...seenVolumes);
     // The certificates belong to root.
     docker(

@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { appendFileSync, readdirSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { join } from "node:path";
@@ -6,7 +5,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
-import { serves } from "../../cluster/harness/wait.js";
+import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, imageOf, noteVolumes, runningOf, skipReason } from "./engine.js";
 
@@ -34,7 +33,7 @@ async function draw(id: number, prefix = "SG", key = CLIENT_KEY): Promise<number
   try {
     const request = get(`${rest(id)}/api/v1/next/${prefix}`, { agent: false, headers: { "x-api-key": key } });
     const [response] = (await once(request, "response")) as [IncomingMessage];
-    const body = await text(response);
+    const body = await within(`the response of node ${id}`, text(response));
     return response.statusCode === 200 ? JSON.parse(body).counter : `node ${id}: ${response.statusCode} ${body}`;
   } catch (error) {
     return `node ${id}: ${(error as Error).message}`;

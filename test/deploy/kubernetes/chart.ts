@@ -1,23 +1,22 @@
 import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { until } from "../../cluster/harness/wait.js";
+import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import { byName, type Container, type Resource, render, resourcesIn } from "./render.js";
 
 const manifests = join(root, "cluster/kubernetes");
 const RESTORE_OPTIONS = ["--data-dir=/data", "--node-id=1", "--address=folio-1.folio-peers:7070", "--output=table"];
-const hasHelm = spawnSync("helm", ["version"]).status === 0;
+const hasHelm = spawnSync("helm", ["version"], { timeout: WAIT_MS }).status === 0;
 const skip = hasHelm || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Helm here";
 
 const read = (...path: readonly string[]) => readFileSync(join(...path), "utf8");
 
 t.test("the plain manifests match the output of cluster/kubernetes/render.sh", { skip }, async (t) => {
   const folder = t.testdir();
-  t.equal(spawnSync(join(manifests, "render.sh"), [folder], { stdio: "inherit" }).status, 0);
+  t.equal(spawnSync(join(manifests, "render.sh"), [folder], { stdio: "inherit", timeout: WAIT_MS }).status, 0);
   const names = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
   t.same(readdirSync(folder), names);
   for (const name of names)
@@ -163,7 +162,7 @@ t.test(
       (container?.command?.at(-1) ?? "").replace("20", "0.1").replaceAll(/(?<= )\/(?=certificates|tls)/g, `${folder}/`);
     const env = { ...process.env, NODE_ID: "2" };
     const [first] = voter?.pod.spec.initContainers ?? [];
-    t.equal(spawnSync("sh", ["-c", script(first)], { env }).status, 0);
+    t.equal(spawnSync("sh", ["-c", script(first)], { env, timeout: WAIT_MS }).status, 0);
     t.same(readdirSync(join(folder, "tls")), ["tls.key"]);
     t.equal(read(folder, "tls/tls.key"), "key 2");
 

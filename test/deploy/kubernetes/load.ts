@@ -1,3 +1,4 @@
+// biome-ignore lint/style/noRestrictedImports: the request has its own time limit
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";

@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
+import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 
 const chart = join(root, "cluster/kubernetes/chart");
@@ -54,6 +55,7 @@ export function render(values: object, release = "folio"): readonly Resource[] {
   const { status, stdout, stderr } = spawnSync("helm", ["template", release, chart, "--values", "-"], {
     input: JSON.stringify(values),
     encoding: "utf8",
+    timeout: WAIT_MS,
   });
   if (status !== 0) throw new Error(stderr);
   return resourcesIn(stdout);

@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import type { Test } from "tap";
 import { stringify } from "yaml";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { fetch, until, within } from "../../cluster/harness/wait.js";
 
 const { PATH = "", FOLIO_TEST_ALL: all } = process.env;
 const hasPrometheus = PATH.split(delimiter).some((folder) => existsSync(join(folder, "promtool")));
@@ -26,7 +27,8 @@ export async function temporaryFolder(t: Test): Promise<string> {
 
 /** Runs promtool. @throws Error with its message */
 export async function promtool(...parameters: string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)("promtool", parameters).catch((error: Error & { stdout?: string }) => {
+  const running = within(`promtool ${parameters.join(" ")} to exit`, promisify(execFile)("promtool", parameters));
+  const { stdout } = await running.catch((error: Error & { stdout?: string }) => {
     throw new Error(`${error.message}\n${error.stdout ?? ""}`);
   });
   return stdout;
@@ -64,13 +66,11 @@ export async function startPrometheus(
   const ended = new Promise((resolve) => running.once("exit", resolve));
   t.teardown(async () => {
     running.kill();
-    await ended;
+    await within("Prometheus to exit", ended);
   });
   const isReady = async () => (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok === true;
-  while (!(await isReady())) {
-    if (running.exitCode !== null) throw new Error(`Prometheus ended with ${running.exitCode}`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
+  await until(async () => running.exitCode !== null || (await isReady()), { what: "Prometheus to be ready" });
+  if (running.exitCode !== null) throw new Error(`Prometheus ended with ${running.exitCode}`);
   return {
     query: async (expression) => {
       const response = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query: expression })}`);

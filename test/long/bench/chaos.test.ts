@@ -8,6 +8,7 @@ import type { Call } from "../../../bench/chaos/history.js";
 import type { ChaosReport } from "../../../bench/chaos/page.js";
 import { SLOW_DISK_MS } from "../../../bench/chaos/schedule.js";
 import { isInstalled } from "../../../bench/child.js";
+import { within } from "../../cluster/harness/wait.js";
 
 const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
 
@@ -28,14 +29,17 @@ async function chaos(t: Test, line: string) {
     ...line.split(" "),
     ...outputs,
   ];
-  const { code, output } = await new Promise<{ code: unknown; output: string }>((resolve) => {
-    execFile(
-      process.execPath,
-      [MAIN, ...options],
-      { env: { ...process.env, TMPDIR: folder } },
-      (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
-    );
-  });
+  const { code, output } = await within(
+    "the chaos run to end",
+    new Promise<{ code: unknown; output: string }>((resolve) => {
+      execFile(
+        process.execPath,
+        [MAIN, ...options],
+        { env: { ...process.env, TMPDIR: folder } },
+        (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
+      );
+    }),
+  );
   const read = (name: string) => readFileSync(join(folder, name), "utf8");
   const calls = read("history")
     .split("\n")

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { EventEmitter, once } from "node:events";
+import { EventEmitter } from "node:events";
 import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { folio, restNode } from "../../cli/harness/command-line.js";
 import { backUp, leave } from "../../cli/harness/single-node.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { once, until } from "../../cluster/harness/wait.js";
 
 /** A node that streams a real backup, in pieces. */
 async function backedUp(t: Test) {
@@ -140,7 +140,7 @@ t.test("a rejected or unauthorized backup produces the same error output as othe
 t.test("backup reports a non-Folio server or a missing folder in one sentence", async (t) => {
   const { env, folder } = await backedUp(t);
   const server = createServer((_request, response) => response.end("hello"));
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  await once(server.listen(0, "127.0.0.1"), "listening");
   t.teardown(() => server.close());
   const address = server.address();
   if (address === null || typeof address === "string") throw new Error("no port");

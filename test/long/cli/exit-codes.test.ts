@@ -10,13 +10,12 @@ import { folio, restNode } from "../../cli/harness/command-line.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { lonelyNode } from "../../client/lonely-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { once } from "../../cluster/harness/wait.js";
 
 /** Starts a server that isn't Folio, or is broken. */
 async function oddServer(t: Test, listener: RequestListener): Promise<string> {
   const server = createServer(listener);
-  await new Promise<void>((resolve) => {
-    server.listen(0, "127.0.0.1", resolve);
-  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
   t.teardown(() => {
     server.closeAllConnections();
     server.close();
@@ -26,13 +25,9 @@ async function oddServer(t: Test, listener: RequestListener): Promise<string> {
 
 async function closedPort(t: Test): Promise<string> {
   const server = createServer();
-  await new Promise<void>((resolve) => {
-    server.listen(0, "127.0.0.1", resolve);
-  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => {
-    server.close(resolve);
-  });
+  await once(server.close(), "close");
   t.ok(port > 0);
   return `http://127.0.0.1:${port}`;
 }
@@ -235,7 +230,7 @@ t.test("the CLI exits with code 0 on EPIPE", async (t) => {
     child.stdout.destroy();
     let complaint = "";
     child.stderr.on("data", (chunk: Buffer) => (complaint += chunk.toString()));
-    const code = await new Promise((resolve) => child.once("close", resolve));
+    const [code] = await once(child, "close");
     // On a slow machine the simulator prints its progress.
     t.equal(complaint.replace(/\r\d+ seeds, [^\r\n]*\n?/g, ""), "");
     t.equal(code, 0);

@@ -8,6 +8,7 @@ import { asideOrder, requireEmpty, requireStores, requireUnused, setAside } from
 import { makeFolders } from "../../../src/lib/atomic-file.js";
 import { backUp, leave } from "../../cli/harness/single-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { once } from "../../cluster/harness/wait.js";
 
 /** Under /proc, mkdir fails with ENOENT although the parent exists. */
 const noPlace = "/proc/folio-test/node-1";
@@ -24,7 +25,7 @@ async function run(t: Test, cwd: string, script: string, env: NodeJS.ProcessEnv 
   t.teardown(() => child.kill("SIGKILL"));
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()));
-  const code = await new Promise<number | null>((resolve) => child.once("close", resolve));
+  const [code] = (await once(child, "close")) as [number | null];
   return { code, output };
 }
 

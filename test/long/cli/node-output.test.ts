@@ -1,12 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { serves, until } from "../../cluster/harness/wait.js";
+import { fetch, once, serves, until } from "../../cluster/harness/wait.js";
 import { namedPipe } from "../../node/telemetry/pipe.js";
 
 const HOST = "127.0.0.1";

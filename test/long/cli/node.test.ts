@@ -9,7 +9,7 @@ import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { exitOf, fetch, once, until } from "../../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 
@@ -33,7 +33,7 @@ async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProc
   });
   t.teardown(async () => {
     node.signal("SIGKILL");
-    await node.exited;
+    await exitOf(node);
     await rm(folder, { recursive: true, force: true });
   });
   await until(() => {
@@ -46,8 +46,8 @@ async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProc
 /** A port that somebody else listens on while the test lasts. */
 async function takenPort(t: Test): Promise<AddressInfo> {
   const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
-  t.teardown(() => new Promise((resolve) => server.close(resolve)));
+  await once(server.listen(0, HOST), "listening");
+  t.teardown(() => once(server.close(), "close"));
   return server.address() as AddressInfo;
 }
 
@@ -66,7 +66,7 @@ t.test("a node terminates on fatal or unhandled signals", async (t) => {
   for (const signal of ["SIGBUS", "SIGSEGV", "SIGILL", "SIGUSR2"] as const) {
     const node = await listening(t);
     node.signal(signal);
-    t.match(await node.exited, { code: null, signal });
+    t.match(await exitOf(node), { code: null, signal });
     t.notMatch(stdout, signal);
   }
 });
@@ -76,7 +76,7 @@ t.test("the signals listed in the help shut a node down cleanly", async (t) => {
   for (const signal of ["SIGTERM", "SIGINT"] as const) {
     const node = await listening(t);
     node.signal(signal);
-    const { code, lastLines } = await node.exited;
+    const { code, lastLines } = await exitOf(node);
     t.equal(code, 0, signal);
     t.match(lastLines.at(-1), '"msg":"stopped"');
     t.match(stdout, signal);
@@ -90,7 +90,7 @@ t.test(
     const ended = async (env: NodeJS.ProcessEnv) => {
       const node = await listening(t, { PEER_PORT: String(peer), PEERS: `1=${HOST}:${peer}`, ...env });
       node.signal("SIGTERM");
-      await node.exited;
+      await exitOf(node);
       return node.lastLines().join("\n");
     };
     const { peer } = (await freePorts(1, HOST))(1);

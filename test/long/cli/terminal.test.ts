@@ -1,5 +1,4 @@
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -8,7 +7,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { definition } from "../../api/harness/scripted-backend.js";
 import { restNode } from "../../cli/harness/command-line.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { serves, until } from "../../cluster/harness/wait.js";
+import { fetch, once, serves, until, WAIT_MS } from "../../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 
@@ -45,13 +44,15 @@ async function nodeInTerminal(t: Test, before = ""): Promise<InTerminal> {
   };
 }
 
-const skip = spawnSync("script", ["--version"]).status === 0 ? false : "script(1) of util-linux is missing";
+const skip =
+  spawnSync("script", ["--version"], { timeout: WAIT_MS }).status === 0 ? false : "script(1) of util-linux is missing";
 
 /** What `folio` prints on a terminal of this width. */
 async function printed(columns: number, parameters: string): Promise<readonly string[]> {
   const command = `stty cols ${columns}; "${process.execPath}" "${cliEntry}" ${parameters}`;
   const { stdout } = await promisify(execFile)("script", ["--quiet", "--return", "--command", command, "/dev/null"], {
     env: { PATH: process.env["PATH"], SHELL: "/bin/sh", TERM: "xterm", NO_COLOR: "1" },
+    timeout: WAIT_MS,
   });
   t.notOk(stdout.includes("\u001b"), "no colour where nobody wants it");
   return stdout.split("\r\n");

@@ -3,12 +3,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { faultsOf, startLoad } from "../../cluster/harness/load.js";
-import { ADMIN_KEY, inProcessCluster, statusOf } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, inProcessCluster, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
@@ -16,7 +15,7 @@ const HOST = "127.0.0.1";
 /** Starts a one-node cluster on an existing folder. It can grow. */
 async function clusterOf(t: Test, dataDir: string, ports: Awaited<ReturnType<typeof freePorts>>) {
   const env = { ADMIN_API_KEYS: ADMIN_KEY };
-  const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, run: InProcessNode.start, readyMs: 60_000 });
+  const cluster = new TestCluster({ nodes: 1, dataDir, ports, env, run: InProcessNode.start, readyMs: 60_000 });
   t.teardown(() => cluster.stop());
   await cluster.start();
   return cluster;

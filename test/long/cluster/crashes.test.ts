@@ -1,5 +1,4 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
@@ -9,7 +8,7 @@ import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
 import { faultsOf, startLoad } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "../../cluster/harness/real-cluster.js";
-import { errorsOf, until } from "../../cluster/harness/wait.js";
+import { errorsOf, fetch, once, until } from "../../cluster/harness/wait.js";
 
 t.test("leadership transfers, pauses and crashes under load", async (t) => {
   const cluster = await realCluster(t);

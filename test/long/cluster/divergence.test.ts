@@ -6,7 +6,7 @@ import { checkpoint } from "../../../src/node/recovery/stores.js";
 import { scanRows } from "../../../src/raft/state-machine/row-scan.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 
 async function call(cluster: LocalCluster, id: number, path: string, body?: object) {
   const response = await fetch(`${cluster.rest(id)}${path}`, {

@@ -11,7 +11,7 @@ import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { faultsOf } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { errorsOf, until } from "../../cluster/harness/wait.js";
+import { errorsOf, exitOf, fetch, until } from "../../cluster/harness/wait.js";
 
 const host = "127.0.0.1";
 
@@ -34,7 +34,7 @@ async function node(t: Test, at: { ports: NodePorts; dataDir: string }, env: Nod
   });
   t.teardown(async () => {
     child.signal("SIGKILL");
-    await child.exited;
+    await exitOf(child);
   });
   return child;
 }
@@ -114,7 +114,7 @@ t.test("joining a running cluster", async (t) => {
       const child = await node(t, at, { JOIN });
       await new Promise((resolve) => setTimeout(resolve, lifeMs));
       child.signal("SIGKILL");
-      await child.exited;
+      await exitOf(child);
     }
     const child = await node(t, at, { JOIN });
     await waitForNode(child, isVoter({ origin: `http://${host}:${own.rest}`, apiKey: "" }, 4));

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { readClaim, writeClaim } from "../../../src/node/data-dir/identity.js";
 import { idOf, learnersOf, nextAt, scale } from "../../cluster/harness/learners.js";
-import { until } from "../../cluster/harness/wait.js";
+import { exitOf, until } from "../../cluster/harness/wait.js";
 
 t.test(
   "a learner that crashes while leaving or before receiving its id restarts as a new member and leaves no stale entry",
@@ -12,7 +12,7 @@ t.test(
     const learner = await start(1);
     t.equal(await idOf(learner), 10_000);
     learner.process.signal("SIGKILL");
-    await learner.process.exited;
+    await exitOf(learner.process);
     const claim = await readClaim(learner.dataDir);
     if (claim === undefined) throw new Error("the claim survives the crash");
     t.match(claim, { nodeId: 10_000, stage: "opened" });
@@ -23,7 +23,7 @@ t.test(
     await until(async () => (await learnersOf(cluster)).join() === String(id));
 
     learner.process.signal("SIGTERM");
-    await learner.process.exited;
+    await exitOf(learner.process);
     t.notOk(existsSync(join(learner.dataDir, "claim")));
     await writeClaim(learner.dataDir, {
       storeId: "0123456789abcdef0123456789abcdef",
@@ -38,11 +38,11 @@ t.test(
     t.equal(await nextAt(learner), 1);
 
     learner.process.signal("SIGTERM");
-    await learner.process.exited;
+    await exitOf(learner.process);
     const early = await spawn(learner);
     await until(() => early.lastLines().some((line) => line.includes("has assigned the id")));
     early.signal("SIGTERM");
-    t.match(await early.exited, { code: 0, signal: null });
+    t.match(await exitOf(early), { code: 0, signal: null });
     t.same(await learnersOf(cluster), [], "what it was given just then it has given up");
   },
 );

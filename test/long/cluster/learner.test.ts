@@ -2,6 +2,7 @@ import { readdirSync } from "node:fs";
 import t from "tap";
 import { idOf, learnersOf, nextAt, removed, scale } from "../../cluster/harness/learners.js";
 import { getJson } from "../../cluster/harness/real-cluster.js";
+import { exitOf } from "../../cluster/harness/wait.js";
 
 t.test("learners with assigned ids serve clients, keep their ids on restart, and leave on SIGTERM", async (t) => {
   const { cluster, start, restart } = await scale(t);
@@ -17,14 +18,14 @@ t.test("learners with assigned ids serve clients, keep their ids on restart, and
   t.match(local, { current_counter: 2, served_by: ids[0] }, "it answers reads itself");
 
   one.process.signal("SIGKILL");
-  await one.process.exited;
+  await exitOf(one.process);
   await restart(one);
   t.equal(await idOf(one), ids[0], "after a crash it is the same member");
   t.same(await learnersOf(cluster), [10_000, 10_001]);
   t.equal(await nextAt(one), 3);
 
   two.process.signal("SIGTERM");
-  t.match(await two.process.exited, { code: 0 });
+  t.match(await exitOf(two.process), { code: 0 });
   t.same(await learnersOf(cluster), [ids[0]], "it has left the cluster");
   t.same(readdirSync(two.dataDir), [], "and cleared its directory");
   await restart(two);
@@ -34,7 +35,7 @@ t.test("learners with assigned ids serve clients, keep their ids on restart, and
   await removed(cluster, ids[0]);
   t.same(await learnersOf(cluster), [10_002]);
   one.process.signal("SIGTERM");
-  t.match(await one.process.exited, { code: 0 });
+  t.match(await exitOf(one.process), { code: 0 });
   t.same(readdirSync(one.dataDir), [], "one that an operator removed begins anew as well");
   t.same(await learnersOf(cluster), [10_002], "and nobody else is removed");
 });

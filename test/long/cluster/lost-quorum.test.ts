@@ -2,20 +2,19 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { Members } from "../../../src/cli/launcher/control.js";
-import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
-import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import type { LocalCluster, LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
 import { whyNoQuorum } from "../../../src/cli/launcher/readiness.js";
 import { next } from "../../cluster/harness/folio-cluster.js";
+import { TestCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 
 /** Three nodes that may grow by one; they and their folder end with the test. */
 async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {
   const dataDir = await mkdtemp(join(tmpdir(), "folio-test-"));
-  const cluster = new LocalCluster({ nodes: 3, dataDir, ports: await freePorts(4, "127.0.0.1"), ...options });
+  const cluster = new TestCluster({ nodes: 3, dataDir, ports: await freePorts(4, "127.0.0.1"), ...options });
   t.teardown(async () => {
     await cluster.stop();
     await rm(dataDir, { recursive: true, force: true });
@@ -32,7 +31,7 @@ t.test("a node is restarted if removing it from the cluster fails", async (t) =>
     message: /^could not remove node 1: .* The node was restarted$/,
   });
   // Node 1 stopped in a healthy cluster. The others die before it can ask them anything.
-  while (cluster.pid(1) !== undefined) await nextTurn();
+  await until(() => cluster.pid(1) === undefined, { pollMs: 0 });
   await Promise.all([cluster.kill(2), cluster.kill(3)]);
   await until(() => cluster.pid(1) !== undefined);
   t.not(cluster.pid(1), pid);

@@ -7,7 +7,7 @@ import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { ADMIN_KEY, HOST as host } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
 
 // Follows the steps of docs/operations.md, with in-process nodes instead of containers. As in containers, PEERS stays
 // in every initial member's environment.
@@ -68,7 +68,7 @@ class Machines {
   async stop(place: number): Promise<void> {
     const node = this.#running.get(place);
     node?.signal("SIGTERM");
-    await node?.exited;
+    if (node !== undefined) await exitOf(node);
     this.#running.delete(place);
   }
 

@@ -6,7 +6,7 @@ import { serves } from "../../../src/cli/launcher/readiness.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
 
 t.test(
   "a node waiting to join passes the liveness check, reports why it isn't ready, and serves requests once admitted",
@@ -33,7 +33,7 @@ t.test(
       });
       t.teardown(async () => {
         child.signal("SIGKILL");
-        await child.exited;
+        await exitOf(child);
       });
       const origin = `http://${host}:${own.rest}`;
       const at = (path: string) => fetch(`${origin}${path}`).catch(() => undefined);
@@ -59,7 +59,7 @@ t.test(
         t.match(await (await fetch(`${origin}/ready`)).json(), { ready: true });
       } else {
         child.signal("SIGTERM");
-        t.match(await child.exited, { code: 0, signal: null }, "as one that runs");
+        t.match(await exitOf(child), { code: 0, signal: null }, "as one that runs");
         t.match(child.lastLines().at(-1), '"msg":"stopped"');
       }
     }

@@ -1,5 +1,6 @@
 import t from "tap";
 import { agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { fetch } from "../../cluster/harness/wait.js";
 import { collector } from "../../node/telemetry/collector.js";
 
 t.test("a trace propagates from the caller through the receiving node to the leader", async (t) => {

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Page, Response } from "playwright-core";
 import t, { type Test } from "tap";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
 

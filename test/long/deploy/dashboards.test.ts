@@ -9,7 +9,7 @@ import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/sc
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 import {
   MONITORING,
   noPrometheus,

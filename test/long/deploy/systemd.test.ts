@@ -1,5 +1,4 @@
 import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
@@ -11,7 +10,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { backupCommand } from "../../../src/cli/backup/backup.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
-import { serves, until } from "../../cluster/harness/wait.js";
+import { once, serves, until, WAIT_MS } from "../../cluster/harness/wait.js";
 
 const folder = fileURLToPath(new URL("../../../../cluster/systemd/", import.meta.url));
 const units = readdirSync(folder);
@@ -27,7 +26,10 @@ function valuesOf(unit: string, name: string): readonly string[] {
 t.test("systemd accepts the unit files", { skip }, (t) => {
   t.ok(units.length >= 2);
   for (const unit of units) {
-    const { status, stderr } = spawnSync("systemd-analyze", ["verify", join(folder, unit)], { encoding: "utf8" });
+    const { status, stderr } = spawnSync("systemd-analyze", ["verify", join(folder, unit)], {
+      encoding: "utf8",
+      timeout: WAIT_MS,
+    });
     t.strictSame([status, stderr], [0, ""], unit);
   }
   t.end();
@@ -35,13 +37,16 @@ t.test("systemd accepts the unit files", { skip }, (t) => {
 
 /** Debian's Python, which finds Debian's packages. */
 const PYTHON = "/usr/bin/python3";
-const hasSeccomp = spawnSync(PYTHON, ["-c", "import seccomp"]).status === 0;
+const hasSeccomp = spawnSync(PYTHON, ["-c", "import seccomp"], { timeout: WAIT_MS }).status === 0;
 const noFilter = skip || (hasSeccomp || all === "1" ? false : "left out: there is no python3-seccomp here");
 
 /** The system calls of a systemd group, including its nested groups. */
 function systemCalls(group: string): readonly string[] {
   if (!group.startsWith("@")) return [group];
-  const { status, stdout } = spawnSync("systemd-analyze", ["syscall-filter", group], { encoding: "utf8" });
+  const { status, stdout } = spawnSync("systemd-analyze", ["syscall-filter", group], {
+    encoding: "utf8",
+    timeout: WAIT_MS,
+  });
   t.equal(status, 0, group);
   const [, ...lines] = stdout.split("\n").map((line) => line.replace(/#.*/, "").trim());
   return lines.filter((line) => line !== "").flatMap(systemCalls);

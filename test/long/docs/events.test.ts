@@ -4,7 +4,7 @@ import { FolioError } from "../../../src/client/error.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 import { exampleOf, programOf } from "../../docs/page.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 

@@ -8,6 +8,7 @@ import t, { type Test } from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
@@ -63,7 +64,7 @@ const PYTHON = "/usr/bin/python3";
 
 function withoutDjango(): string | false {
   if (process.env["FOLIO_TEST_ALL"] === "1") return false;
-  const isThere = spawnSync(PYTHON, ["-c", "import django, psycopg2, grpc"]).status === 0;
+  const isThere = spawnSync(PYTHON, ["-c", "import django, psycopg2, grpc"], { timeout: WAIT_MS }).status === 0;
   return !isThere && "left out: Django is not installed (Debian: python3-django python3-psycopg2 python3-grpcio)";
 }
 
@@ -176,13 +177,16 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
   await t.test("an invoice that is discarded while being issued keeps its number", async (t) => {
     const id = await draft();
     const { next } = folio;
-    const dropping = new Promise((resolve) => {
-      folio.next = async (...call) => {
-        const drawn = await next.apply(folio, call);
-        resolve(drop(id, "too late").catch((error: unknown) => error));
-        return drawn;
-      };
-    });
+    const dropping = within(
+      "the draw",
+      new Promise((resolve) => {
+        folio.next = async (...call) => {
+          const drawn = await next.apply(folio, call);
+          resolve(drop(id, "too late").catch((error: unknown) => error));
+          return drawn;
+        };
+      }),
+    );
     const number = await issue(id);
     folio.next = next;
     t.match(await dropping, { message: /^there is no draft/ });
@@ -194,7 +198,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
       const { rows } = await transaction.query("SELECT pg_backend_pid() AS pid");
       const ended = new Promise((resolve) => transaction.once("end", resolve));
       await db.query("SELECT pg_terminate_backend($1)", [rows[0].pid]);
-      await ended;
+      await within("the connection to end", ended);
     });
     await t.rejects(interrupted, { message: /connection/i });
   });

@@ -4,7 +4,7 @@ import t from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 
 const admin = { "x-api-key": "admin-demo", "content-type": "application/json" };
 

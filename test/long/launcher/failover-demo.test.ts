@@ -1,5 +1,6 @@
 import t from "tap";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { fetch } from "../../cluster/harness/wait.js";
 
 t.test("the failover demo kills the leader while numbers are drawn, whichever node runs it", async (t) => {
   const killed: number[] = [];

@@ -9,7 +9,7 @@ import { issueCertificates } from "../../../src/lib/tls/issue-certificates.js";
 import { readClaim } from "../../../src/node/data-dir/identity.js";
 import { damageLog } from "../../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
 
 /** Starts a learner at node 5's ports, with a certificate from `folio certs --joiners`. */
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {
@@ -101,7 +101,7 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
   t.equal(await next(secure(5), "SG", ca), "SG000006", "a learner has an id from the cluster, and TLS");
   t.equal((await readClaim(join(dataDir, "learner")))?.nodeId, 10_000);
   learner.signal("SIGTERM");
-  t.match(await learner.exited, { code: 0 });
+  t.match(await exitOf(learner), { code: 0 });
   t.same(readdirSync(join(dataDir, "learner")), [], "it has left");
   second.child.kill("SIGTERM");
   t.equal(await second.exited, 0, second.output());

@@ -3,7 +3,7 @@ import t from "tap";
 import { inventoryPorts, localPorts, NODES_MOVE_BY, storePorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 
 t.test(
   "`folio cluster --stores` listens on the legacy ports, and reports any port that is already in use",

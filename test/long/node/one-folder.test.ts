@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { fillStores } from "../../../src/node/data-dir/fill-stores.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
+import { once } from "../../cluster/harness/wait.js";
 import { FILLED_TERM, type Order, type Report } from "../../node/recovery/folder-process.js";
 
 const ROUNDS = 25;
@@ -23,9 +24,7 @@ class OtherProcess {
 
   /** Sends a message. @returns the next report */
   tell(message: Order | "go on"): Promise<Report> {
-    const next = new Promise<Report>((resolve) => {
-      this.#child.once("message", (told) => resolve(told as Report));
-    });
+    const next = once(this.#child, "message").then(([told]) => told as Report);
     this.#child.send(message);
     return next;
   }
@@ -36,7 +35,7 @@ class OtherProcess {
   }
 
   async kill(): Promise<void> {
-    const gone = new Promise((resolve) => this.#child.once("exit", resolve));
+    const gone = once(this.#child, "exit");
     this.#child.kill("SIGKILL");
     await gone;
   }

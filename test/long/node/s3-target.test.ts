@@ -1,8 +1,8 @@
-import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import t from "tap";
 import { openTarget } from "../../../src/node/archive/target.js";
+import { once } from "../../cluster/harness/wait.js";
 
 /** Longer than any other request may be silent. */
 const ASSEMBLY_MS = 6500;

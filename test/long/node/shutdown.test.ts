@@ -2,14 +2,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { FolioError } from "../../../src/client/error.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
-import { until } from "../../cluster/harness/wait.js";
+import { fetch, until, within } from "../../cluster/harness/wait.js";
 import { nodeLogger } from "../../support/node-logger.js";
 import { StallingProxy } from "../../support/stalling-proxy.js";
 
@@ -179,7 +178,7 @@ t.test("on shutdown, a keep-alive client gets a response to every call before it
   await until(() => outcomes.length > 10);
   const before = outcomes.length;
   await node.stop(HOUR_MS);
-  await calling;
+  await within("the node to refuse connections", calling);
   t.same(new Set(outcomes.slice(0, before)), new Set(["200 keep-alive"]));
   const known = ["200 keep-alive", "200 close", "503 close", "ECONNREFUSED"];
   t.same(
@@ -212,7 +211,7 @@ t.test("gRPC clients are disconnected on shutdown, and no accepted call is rejec
   const callers = Array.from({ length: 8 }, calling);
   await until(() => drawn > 100);
   await node.stop(HOUR_MS);
-  await Promise.all(callers);
+  await within("the node to become unreachable", Promise.all(callers));
   t.same(
     failures.filter(({ isUnreached }) => !isUnreached),
     [],
@@ -221,12 +220,15 @@ t.test("gRPC clients are disconnected on shutdown, and no accepted call is rejec
 
 /** A request's status and Connection header, or the system's error code. */
 function outcomeOnce(url: string, agent: Agent): Promise<string> {
-  return new Promise((resolve) => {
-    const call = request(`${url}/api/v1/next/SG`, { agent }, (response) => {
-      response.resume().once("end", () => resolve(`${response.statusCode} ${response.headers.connection}`));
-    });
-    call.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message)).end();
-  });
+  return within(
+    `a response from ${url}`,
+    new Promise((resolve) => {
+      const call = request(`${url}/api/v1/next/SG`, { agent }, (response) => {
+        response.resume().once("end", () => resolve(`${response.statusCode} ${response.headers.connection}`));
+      });
+      call.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message)).end();
+    }),
+  );
 }
 
 t.test("during the drain period, a stopping node is not ready but still serves", async (t) => {
@@ -250,13 +252,15 @@ t.test(
     const reasons = new Set<string>();
     let hasSeenElection = false;
     const stopped = trio.life(leader).node.stop(HOUR_MS);
-    while (views().some(({ leaderId }) => leaderId === leader || leaderId === undefined)) {
+    const hasSuccessor = () => {
+      if (views().every(({ leaderId }) => leaderId !== leader && leaderId !== undefined)) return true;
       for (const { reason, leaderId } of views()) {
         reasons.add(reason);
         hasSeenElection ||= leaderId === undefined;
       }
-      await nextTurn();
-    }
+      return false;
+    };
+    await until(hasSuccessor, { what: "a new leader", pollMs: 0 });
     await stopped;
     t.ok(hasSeenElection);
     t.same([...reasons], [""]);

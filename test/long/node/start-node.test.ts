@@ -1,10 +1,10 @@
 import { execFile, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
 import { startNode } from "../../../src/node/embedded/start-node.js";
+import { once, WAIT_MS } from "../../cluster/harness/wait.js";
 
 const MODULE = JSON.stringify(new URL("../../../src/node/embedded/start-node.js", import.meta.url));
 
@@ -29,7 +29,7 @@ t.test(
       `const folio = await startNode({ dataDir }); console.log((await folio.next("INV")).counter);`,
     );
     for (const counter of [1, 2]) {
-      const { stdout, stderr } = await promisify(execFile)(process.execPath, [path]);
+      const { stdout, stderr } = await promisify(execFile)(process.execPath, [path], { timeout: WAIT_MS });
       t.same([stdout, stderr], [`${counter}\n`, ""]);
     }
     const folio = await startNode({ dataDir });
@@ -108,7 +108,7 @@ t.test(
 );
 
 // The program lifts its limit before the restart. Otherwise the first checkpoint may hit it again.
-const hasPrlimit = spawnSync("prlimit", ["--version"]).status === 0;
+const hasPrlimit = spawnSync("prlimit", ["--version"], { timeout: WAIT_MS }).status === 0;
 const skip = hasPrlimit || process.env["FOLIO_TEST_ALL"] === "1" ? false : "prlimit(1) of util-linux is missing";
 
 t.test("a node that can no longer write reports it, and the program can restart it", { skip }, async (t) => {
@@ -125,9 +125,10 @@ t.test("a node that can no longer write reports it, and the program can restart 
      console.log((await again.next("INV")).counter - drawn);`,
   );
   // Files may not grow beyond that many blocks.
-  const { stdout } = await promisify(execFile)("sh", [
-    "-c",
-    `trap "" XFSZ; ulimit -S -f 64; exec "${process.execPath}" "${path}"`,
-  ]);
+  const { stdout } = await promisify(execFile)(
+    "sh",
+    ["-c", `trap "" XFSZ; ulimit -S -f 64; exec "${process.execPath}" "${path}"`],
+    { timeout: WAIT_MS },
+  );
   t.match(stdout, /^failed: .+\nFolioError (OUTCOME_UNKNOWN|NOT_EXECUTED)\n[12]\n$/);
 });

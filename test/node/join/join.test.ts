@@ -21,6 +21,7 @@ import {
   type ChangeMembersRequest,
   PeerCallFailure,
 } from "../../../src/raft/transport/transport.js";
+import { until } from "../../cluster/harness/wait.js";
 
 const STORE = "0123456789abcdef0123456789abcdef";
 
@@ -351,8 +352,4 @@ t.test("a voter doesn't request promotion, and a node that is shutting down stop
 /** As a node that runs asks: whom, it looks up each time. */
 function asking({ addresses, ...joining }: Joining) {
   return { ...joining, addresses: () => addresses };
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));
 }

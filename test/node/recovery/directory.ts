@@ -9,6 +9,7 @@ import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.j
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import { within } from "../../cluster/harness/wait.js";
 
 const NODE_ID = 1;
 
@@ -85,9 +86,12 @@ export async function leave(
   history: { readonly founding: Configuration; readonly entries: readonly Entry[]; readonly applied: number },
 ): Promise<void> {
   const stores = directory.open();
-  await new Promise<void>((resolve, reject) => {
-    stores.log.bootstrap(history.founding, (failure) => (failure === undefined ? resolve() : reject(failure)));
-  });
+  await within(
+    "the log to be bootstrapped",
+    new Promise<void>((resolve, reject) => {
+      stores.log.bootstrap(history.founding, (failure) => (failure === undefined ? resolve() : reject(failure)));
+    }),
+  );
   const term = history.entries.at(-1)?.term ?? 0;
   await writeLog(stores.log, { hardState: { term, votedFor: 2 }, entries: history.entries });
   const node = replicatedOf(stores);
@@ -107,9 +111,12 @@ export function replicatedOf({ state }: OpenStores) {
     apply: (entry: Entry) => replicated.apply(entry, own),
     checkpoint: () => {
       replicated.flush();
-      return new Promise<void>((resolve, reject) => {
-        state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
-      });
+      return within(
+        "a checkpoint",
+        new Promise<void>((resolve, reject) => {
+          state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+        }),
+      );
     },
   };
 }

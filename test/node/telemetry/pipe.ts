@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
+import { WAIT_MS } from "../../cluster/harness/wait.js";
 
 /** A named pipe with a reader that reads only when it is told to. */
 export interface Pipe {
@@ -15,7 +16,7 @@ export interface Pipe {
 
 export function namedPipe(t: Test): Pipe {
   const path = join(t.testdir(), "pipe");
-  execFileSync("mkfifo", [path]);
+  execFileSync("mkfifo", [path], { timeout: WAIT_MS });
   let reader: number | undefined = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   const closeReader = () => {
     if (reader !== undefined) closeSync(reader);

@@ -5,6 +5,7 @@ import type { Test as TapTest } from "tap";
 import type { Configuration, Entry, LogIndex, LogWrite, Term } from "../../../src/raft/core/types.js";
 import { type LogStore, StorageFailure } from "../../../src/raft/storage/log-store.js";
 import type { StateRange, StateStore } from "../../../src/raft/storage/state-store.js";
+import { within } from "../../cluster/harness/wait.js";
 
 export type Test = TapTest;
 
@@ -72,12 +73,15 @@ export function textOf(value: Uint8Array | undefined): string | undefined {
 
 /** The page as `key=value` texts. */
 export function page(store: StateStore, range: Partial<StateRange> = {}): Promise<string[]> {
-  return new Promise((resolve, reject) => {
-    store.scan({ gte: "", lt: "~", limit: 1000, ...range }, (failure, rows) => {
-      if (failure === undefined) resolve(rows.map(({ key, value }) => `${key}=${textOf(value)}`));
-      else reject(failure);
-    });
-  });
+  return within(
+    "a scan of the store",
+    new Promise((resolve, reject) => {
+      store.scan({ gte: "", lt: "~", limit: 1000, ...range }, (failure, rows) => {
+        if (failure === undefined) resolve(rows.map(({ key, value }) => `${key}=${textOf(value)}`));
+        else reject(failure);
+      });
+    }),
+  );
 }
 
 /** What the promise was rejected with, which must be a StorageFailure. */
@@ -103,7 +107,10 @@ export function thrownBy(call: () => unknown): StorageFailure {
 }
 
 export function settled(start: (done: (failure: StorageFailure | undefined) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((failure) => (failure === undefined ? resolve() : reject(failure)));
-  });
+  return within(
+    "the store to call back",
+    new Promise((resolve, reject) => {
+      start((failure) => (failure === undefined ? resolve() : reject(failure)));
+    }),
+  );
 }

@@ -1,5 +1,5 @@
-import { setTimeout as pause } from "node:timers/promises";
 import t from "tap";
+import { until } from "../../cluster/harness/wait.js";
 import { worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
 
@@ -39,7 +39,7 @@ t.test(
     await one.witness.untilSaw("connected 2", 1);
     const twin = await world.start(2, new Witness(), { port: 0, storeId: "twin" });
     twin.transport.setPeers([{ id: 1, address: one.address }]);
-    while (twin.notices.length === 0) await pause(10);
+    await until(() => twin.notices.length > 0);
     t.match(twin.notices[0], /the other one is the registered member: stop this one/);
     t.equal(one.transport.stats.streamsOpened, 1);
   },

@@ -1,4 +1,5 @@
 import type { SnapshotSink, SnapshotSource } from "../../../src/raft/transport/transport.js";
+import { sourceOf, within } from "../../cluster/harness/wait.js";
 import type { Witness } from "./witness.js";
 
 /** A snapshot of numbered chunks, as the sending host would read it. */
@@ -11,9 +12,13 @@ export class CountingSource implements SnapshotSource {
   closed = 0;
   #isAsked = false;
   #closing: () => void = () => {};
-  readonly untilClosed = new Promise<void>((resolve) => {
+  readonly #closed = new Promise<void>((resolve) => {
     this.#closing = resolve;
   });
+
+  get untilClosed(): Promise<void> {
+    return within("the snapshot source to be closed", this.#closed);
+  }
 
   /** @param options.failsAt the number of the chunk that cannot be read */
   constructor(options: { readonly chunks: number; readonly chunkBytes?: number; readonly failsAt?: number }) {
@@ -74,15 +79,18 @@ export class Basket implements SnapshotSink {
   }
 
   until(condition: () => boolean): Promise<void> {
-    return new Promise((resolve) => {
-      const look = (): void => {
-        if (!condition()) return;
-        this.#waiting.delete(look);
-        resolve();
-      };
-      this.#waiting.add(look);
-      look();
-    });
+    return within(
+      () => sourceOf(condition),
+      new Promise((resolve) => {
+        const look = (): void => {
+          if (!condition()) return;
+          this.#waiting.delete(look);
+          resolve();
+        };
+        this.#waiting.add(look);
+        look();
+      }),
+    );
   }
 
   async untilEnded(): Promise<string> {

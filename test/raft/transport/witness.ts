@@ -9,6 +9,7 @@ import type {
   Transport,
   TransportEvents,
 } from "../../../src/raft/transport/transport.js";
+import { sourceOf, within } from "../../cluster/harness/wait.js";
 
 /** Writes down what a transport reports, and waits for conditions on it. */
 export class Witness implements TransportEvents {
@@ -54,20 +55,23 @@ export class Witness implements TransportEvents {
   }
 
   /** Resolves as soon as the condition holds; it is looked at again after every event. */
-  until(condition: () => boolean): Promise<void> {
-    return new Promise((resolve) => {
-      const look = (): void => {
-        if (!condition()) return;
-        this.#waiting.delete(look);
-        resolve();
-      };
-      this.#waiting.add(look);
-      look();
-    });
+  until(condition: () => boolean, what = sourceOf(condition)): Promise<void> {
+    return within(
+      what,
+      new Promise((resolve) => {
+        const look = (): void => {
+          if (!condition()) return;
+          this.#waiting.delete(look);
+          resolve();
+        };
+        this.#waiting.add(look);
+        look();
+      }),
+    );
   }
 
   untilSaw(event: string, times = 1): Promise<void> {
-    return this.until(() => this.count(event) >= times);
+    return this.until(() => this.count(event) >= times, `"${event}" to happen ${times} times`);
   }
 
   #happened(event: string): void {

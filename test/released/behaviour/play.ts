@@ -1,14 +1,13 @@
 import { fork } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { commandEnvironment, type Outcome } from "../../cli/harness/in-process.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { fetch, once } from "../../cluster/harness/wait.js";
 import { type Observation, observeCommand, observeResponse } from "./observation.js";
 import { ADMINISTRATORS, CLIENTS, keyOf, type Request, type Scenario } from "./scenario.js";
 
-const CALL_LIMIT_MS = 30_000;
 const STOPPED_CLOCK = ["--import", import.meta.resolve("./stopped-clock.js")];
 
 /**
@@ -38,7 +37,7 @@ export async function play(t: Test, program: string, { now, files, calls }: Scen
   const observe = async (call: Scenario["calls"][number]): Promise<Observation> => {
     if (!("words" in call)) return send(cluster.rest(1), call, ids);
     commands.send(call.words.map((word) => ids.fill(word)));
-    const [outcome] = await once(commands, "message", { signal: AbortSignal.timeout(CALL_LIMIT_MS) });
+    const [outcome] = await once(commands, "message");
     return observeCommand(call.words, outcome as Outcome);
   };
   const observations: Observation[] = [];
@@ -62,7 +61,6 @@ async function send(origin: string, { method, path, headers, body }: Request, id
     method,
     headers: { ...headers, ...(body !== undefined && { "content-type": "application/json" }) },
     body: body === undefined ? null : ids.fill(body),
-    signal: AbortSignal.timeout(CALL_LIMIT_MS),
   });
   return observeResponse(response);
 }

@@ -10,6 +10,7 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
+import { within } from "../../cluster/harness/wait.js";
 
 /** What a version of Folio needs to apply a log. */
 export interface Version {
@@ -98,9 +99,12 @@ export class Replayer {
     this.#replicated.flush();
     // Keys before the quotation mark are the store's own, and aren't replicated.
     const range = { gte: '"', lt: "\x7f", limit: 1_000_000 };
-    const found = await new Promise<StateRow[]>((resolve, reject) => {
-      this.#state.scan(range, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
-    });
+    const found = await within(
+      "the rows of the state",
+      new Promise<StateRow[]>((resolve, reject) => {
+        this.#state.scan(range, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
+      }),
+    );
     await this.#state.close();
     const rows: Record<string, string> = {};
     for (const { key, value } of found) {

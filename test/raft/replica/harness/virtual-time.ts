@@ -1,4 +1,5 @@
 import type { Clock, Timer, Timers } from "../../../../src/raft/replica/ports.js";
+import { sourceOf } from "../../../cluster/harness/wait.js";
 
 interface Event {
   readonly at: number;
@@ -38,7 +39,7 @@ export class VirtualTime {
     while (!holds()) {
       const next = this.#heap[0];
       if (next === undefined || next.at > end)
-        throw new Error(`the condition did not hold within ${limitMs} virtual ms`);
+        throw new Error(`timed out after ${limitMs} virtual ms, waiting for ${sourceOf(holds)}`);
       this.#step();
     }
   }

@@ -1,5 +1,6 @@
 import { InvariantViolation } from "../../../../src/lib/assert.js";
 import type { StateBuilder, StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
+import { within } from "../../../cluster/harness/wait.js";
 import { checkpoint, failureOf, page, put, settled, type Test, textOf } from "../fixtures.js";
 
 /** The generations of one state, on which stores are opened one after the other. */
@@ -17,9 +18,12 @@ export function stateBuildContract(t: Test, makePlace: (t: Test) => Promise<Gene
 }
 
 export function build(store: StateStore, generation: number): Promise<StateBuilder> {
-  return new Promise((resolve, reject) => {
-    store.build(generation, (failure, builder) => (builder === undefined ? reject(failure) : resolve(builder)));
-  });
+  return within(
+    "the store to call back",
+    new Promise((resolve, reject) => {
+      store.build(generation, (failure, builder) => (builder === undefined ? reject(failure) : resolve(builder)));
+    }),
+  );
 }
 
 export function add(builder: StateBuilder, ...texts: readonly string[]): Promise<void> {
@@ -32,13 +36,16 @@ export function finish(builder: StateBuilder): Promise<void> {
 }
 
 function abandon(builder: StateBuilder): Promise<void> {
-  return new Promise((resolve) => builder.abandon(resolve));
+  return within("the store to call back", new Promise((resolve) => builder.abandon(resolve)));
 }
 
 export function nextRows(view: StateView, bytesMax = 1024): Promise<readonly StateRow[]> {
-  return new Promise((resolve, reject) => {
-    view.next(bytesMax, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
-  });
+  return within(
+    "the store to call back",
+    new Promise((resolve, reject) => {
+      view.next(bytesMax, (failure, rows) => (failure === undefined ? resolve(rows) : reject(failure)));
+    }),
+  );
 }
 
 async function allRows(view: StateView, bytesMax: number): Promise<string[]> {

@@ -4,6 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { checkUsers } from "../../../../src/shop/api/users/directory.js";
 import { RemoteUsers } from "../../../../src/shop/api/users/remote-directory.js";
+import { until } from "../../../cluster/harness/wait.js";
 import { startServices, stockUp } from "./services.js";
 
 const ADA = { id: 7, email: "ada@example.com", name: "Ada", age: 36, active: true };
@@ -31,7 +32,7 @@ async function userService(t: Test) {
 }
 
 async function untilCircuit(users: RemoteUsers, state: number): Promise<void> {
-  while (users.circuit !== state) await pause(5);
+  await until(() => users.circuit === state, { what: `circuit state ${state}`, pollMs: 5 });
 }
 
 for (const level of [4, 5]) {
