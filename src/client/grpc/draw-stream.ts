@@ -118,6 +118,8 @@ export class DrawRouter {
   /** @returns undefined if the draw should be a unary call */
   #chooseStream(now: number, isBusy: boolean, { request, isIdempotent }: DrawAttempt): DrawStream | undefined {
     if (now < this.#backoff.all || !(isBusy || (isIdempotent && this.#isSteady(now)))) return undefined;
+    // A stream has one set of headers, so its draws would all land in the trace of the request that opened it.
+    if (isInstrumented(this.#connection.channel)) return undefined;
     // Check this before opening a stream: one that never gets a response keeps the process alive.
     if (textLength(request) > TEXTS_LENGTH_MAX) return undefined;
     // This draw couldn't be resent if a proxy has dropped the stream.
@@ -185,6 +187,11 @@ export class DrawRouter {
       throw error;
     }
   }
+}
+
+/** OpenTelemetry wraps the channel's methods to add a trace to each call, and marks them. It can be enabled at any time. */
+function isInstrumented(channel: Client): boolean {
+  return "__wrapped" in channel.makeUnaryRequest;
 }
 
 function timeLeftMs({ timeoutMs }: DrawAttempt, began: number): number {

@@ -1,0 +1,29 @@
+import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import t from "tap";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { startTestServer } from "../api/harness/grpc.js";
+import { World } from "../sequence/world.js";
+
+t.test("with OpenTelemetry's gRPC instrumentation, each draw is in its own request's trace", async (t) => {
+  // The instrumentation patches gRPC for the whole process, so the program runs in its own.
+  const program = fileURLToPath(new URL("traced-program.js", import.meta.url));
+  const received: string[] = [];
+  const { address } = await startTestServer(t, {
+    backend: await domainBackend(t, new World()),
+    tracing: {
+      begin: (_name, parent = "") => {
+        if (parent !== "") received.push(parent.split("-")[1] ?? "");
+        return { traceparent: undefined, end: () => undefined };
+      },
+      record: () => undefined,
+      stop: async () => undefined,
+    },
+  });
+  const { stdout } = await promisify(execFile)(process.execPath, [program, address]);
+  const traces = JSON.parse(stdout) as Readonly<Record<"sequential" | "concurrent", string[]>>;
+  t.equal(new Set(received).size, 36);
+  t.strictSame(received.slice(0, 6), traces.sequential, "even if a stream was open before tracing started");
+  t.strictSame(received.slice(6).sort(), traces.concurrent.sort(), "and while the client is busy");
+});
