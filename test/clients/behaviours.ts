@@ -59,7 +59,7 @@ t.test("all clients behave the same", async (t) => {
     clients += 1;
     const usesRest = language === "fetch";
     if (!usesRest) await drawsInLanes(t, driver);
-    if (!usesRest) await testSparseDraws(t, driver);
+    if (!usesRest) await testSparseDraws(t, driver, language !== python.name);
     for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
       if (not_in.split(" ").includes(language) || only_in !== language) continue;
       await t.test(name, async (t) => {

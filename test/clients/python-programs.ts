@@ -20,6 +20,9 @@ const SCENARIOS: Readonly<Record<string, RegExp>> = {
   exit_asyncio_run: /^done\n$/,
   exit_stopped_loop: /^done\n$/,
   instrumented: /^0 streams$/m,
+  occasional_draws: /^1 thread\n1 task\n$/,
+  idle_threads: /^1 thread\n1 thread\n$/,
+  idle_tasks: /^1 task\n1 task\n$/,
   loops: /^20 20$/m,
   gevent: /^drawn 20$/m,
   types:

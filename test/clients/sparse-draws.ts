@@ -95,9 +95,9 @@ async function createFixture(t: Test, driver: Driver) {
 
 type Case = (t: Test, fixture: Awaited<ReturnType<typeof createFixture>>) => Promise<void>;
 
-/** How every gRPC client draws one number at a time (clients/README.md#streams). */
-export async function testSparseDraws(t: Test, driver: Driver): Promise<void> {
-  for (const [name, run] of Object.entries(CASES))
+/** How a gRPC client draws one number at a time (clients/README.md#streams). */
+export async function testSparseDraws(t: Test, driver: Driver, keepsIdleStreams: boolean): Promise<void> {
+  for (const [name, run] of Object.entries(keepsIdleStreams ? CASES : CASES_WITHOUT_IDLE_STREAMS))
     await t.test(name, async (t) => run(t, await createFixture(t, driver)));
 }
 
@@ -126,18 +126,33 @@ function idleFaultCases(fault: IdleFault): [string, Case][] {
   ];
 }
 
-function burstCase(fields: Fields): Case {
+/** @param earlier how many draws an earlier burst has */
+function burstCase(fields: Fields, earlier = 0): Case {
   return async (t, { connectThroughProxy, next }) => {
-    (await connectThroughProxy()).breakStreams("drop response");
+    const burst = (length: number) => Promise.all(Array.from({ length }, () => next(fields)));
+    const proxy = await connectThroughProxy();
+    await burst(earlier);
+    proxy.breakStreams("drop response");
     await sleep(QUIET_MS);
-    const outcomes = await Promise.all(Array.from({ length: 30 }, () => next(fields)));
+    const outcomes = await burst(30);
     const counters = outcomes.map((outcome) => Number(Object(outcome).answer?.counter));
     t.same(
       counters.sort((a, b) => a - b),
-      counters.map((_, index) => 4 + index),
+      counters.map((_, index) => 4 + earlier + index),
     );
   };
 }
+
+const CASES_WITHOUT_IDLE_STREAMS: Readonly<Record<string, Case>> = {
+  "sparse draws are unary calls": async (t, { connect, expectNext, served }) => {
+    await connect();
+    await expectNext();
+    t.same([await served("GetNext"), await served("StreamNext")], [4, 0]);
+  },
+
+  "a burst survives the loss of an earlier burst's stream": burstCase({}, 30),
+  "a burst without keys survives the loss of an earlier burst's stream": burstCase({ idempotency_key: "" }, 30),
+};
 
 const CASES: Readonly<Record<string, Case>> = {
   "sparse draws share one stream": async (t, { connectThroughProxy, expectNext, served }) => {

@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 from datetime import date, datetime
 from importlib.metadata import version
 from uuid import UUID
@@ -25,6 +26,9 @@ import grpc  # noqa: E402
 
 from folio_numbers import AsyncFolioClient, FolioClient, FolioError, draws  # noqa: E402
 
+#: Less than the 45 s after which a node ends a stream.
+WAIT_SECONDS = 20
+
 folio = FolioClient([address])
 async_folio = AsyncFolioClient([address])
 
@@ -41,9 +45,14 @@ def draw_in_child() -> None:
     os.wait()
 
 
+def keep_streams_open() -> None:
+    """From now on, every draw uses a stream that doesn't end when it is idle."""
+    draws.UNARY_IN_FLIGHT_MAX, draws.IDLE_SECONDS = 0, draws.LIFETIME_SECONDS
+
+
 def open_stream(client: FolioClient = folio) -> None:
-    for _ in range(4):
-        client.next("OPEN")
+    keep_streams_open()
+    client.next("OPEN")
     assert draws._streams, "a stream is open"
 
 
@@ -96,8 +105,8 @@ gevent_exit_unclosed = exit_unclosed
 
 
 async def open_async_stream() -> None:
-    for _ in range(4):
-        await async_folio.next("OPEN")
+    keep_streams_open()
+    await async_folio.next("OPEN")
     assert len(asyncio.all_tasks()) > 1, "a stream is open"
 
 
@@ -115,9 +124,46 @@ def exit_stopped_loop() -> None:
 
 def instrumented() -> None:
     grpc.insecure_channel = functools.wraps(grpc.insecure_channel)(functools.partial(grpc.insecure_channel))
-    for _ in range(4):
-        folio.next("OPEN")
+    keep_streams_open()
+    folio.next("OPEN")
     print(len(draws._streams), "streams")
+
+
+def occasional_draws() -> None:
+    clients = [FolioClient([address]) for _ in range(20)]
+    for client in clients * 3:
+        client.next("FEW")
+    print(threading.active_count(), "thread")
+
+    async def count_tasks() -> int:
+        for _ in range(4):
+            await async_folio.next("FEW")
+        return len(asyncio.all_tasks())
+
+    print(asyncio.run(count_tasks()), "task")
+
+
+def idle_threads() -> None:
+    draws.UNARY_IN_FLIGHT_MAX, draws.LIFETIME_SECONDS = 0, 3600
+    for _ in range(2):
+        folio.next("IDLE")
+        for thread in set(threading.enumerate()) - {threading.current_thread()}:
+            thread.join(WAIT_SECONDS)
+        print(threading.active_count(), "thread")
+
+
+def idle_tasks() -> None:
+    draws.LIFETIME_SECONDS = 3600
+
+    async def burst_and_wait() -> None:
+        for _ in range(2):
+            await asyncio.gather(*(async_folio.next("IDLE") for _ in range(30)))
+            if others := asyncio.all_tasks() - {asyncio.current_task()}:
+                await asyncio.wait(others, timeout=WAIT_SECONDS)
+            print(len(asyncio.all_tasks()), "task")
+        await async_folio.close()
+
+    asyncio.run(burst_and_wait())
 
 
 def loops() -> None:

@@ -2,7 +2,7 @@ import threading
 import unittest
 from concurrent.futures import Future
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 from folio_numbers.draws import DrawStream
 from folio_numbers.stubs.sequentialid import sequential_id_pb2 as wire
@@ -20,7 +20,7 @@ class Draws(unittest.TestCase):
         self.other = self.add("other")
 
     def add(self, request_id: str) -> Any:
-        return self.stream.add(wire.StreamedDraw(request_id=request_id), Future(), is_busy=True, is_idempotent=True)
+        return self.stream.add(wire.StreamedDraw(request_id=request_id), Future())
 
     def sent(self) -> list[str]:
         message: Any = self.stream.next_message()
@@ -43,6 +43,16 @@ class Draws(unittest.TestCase):
         self.other.finish()
         self.stream.call.cancel.assert_called()
         self.assertIsNone(self.add("next"))
+
+    @patch("folio_numbers.draws.IDLE_SECONDS", -1.0)
+    def test_a_quiet_stream_ends_only_when_no_caller_is_waiting(self) -> None:
+        self.add("slow")
+        self.sent()
+        self.stream.deliver(response("other", "SG000001"))
+        self.assertTrue(self.stream.is_open())
+        self.stream.deliver(response("slow", "SG000002"))
+        self.assertFalse(self.stream.is_open())
+        self.assertIsNone(self.stream.next_message())
 
 
 if __name__ == "__main__":

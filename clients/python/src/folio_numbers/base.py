@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from functools import partial
 from typing import Any, ClassVar, Generic, Optional, Sequence, Type, Union
 
 import grpc
@@ -57,13 +56,13 @@ class BaseClient:
         self._retry = retry
         credentials = channel_credentials or credentials_of(tls)
         self._uses_tls = credentials is not None
-        self._connections = Connections(self._transport, self._router, credentials, channel_credentials is not None)
+        self._connections = Connections(self._transport, self._router, credentials)
 
     def _begin(self, call: Call[Result]) -> Invocation[Result]:
         require_usable_grpc()
         deadline_ms = self._deadline_ms if call.deadline_ms is None else call.deadline_ms
         attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._balancer.addresses))
-        return Invocation(call, self._api_key, attempts, self._balancer, self._connections, self._lanes, self._uses_tls)
+        return Invocation(call, self._api_key, attempts, self._balancer, self._lanes, self._uses_tls)
 
 
 def _require_address(address: str) -> None:
@@ -82,7 +81,6 @@ class Invocation(Generic[Result]):
         api_key: Optional[str],
         attempts: Attempts,
         balancer: Balancer,
-        connections: Connections,
         lanes: Lanes,
         uses_tls: bool,
     ) -> None:
@@ -91,7 +89,6 @@ class Invocation(Generic[Result]):
         self._metadata = call.metadata(api_key)
         self._attempts = attempts
         self._balancer = balancer
-        self._connections = connections
         self._lanes = lanes
         #: Never released if the caller gives up.
         self._lane = self._enter(lanes.take()) if call.needs_lane() else None
@@ -108,8 +105,7 @@ class Invocation(Generic[Result]):
         call, timeout = self._call, self.timeout_seconds()
         if call.rpc != "GetNext":
             return getattr(connection.stub, call.rpc)(call.request, timeout=timeout, metadata=self._metadata)
-        reconnect = partial(self._connections.reconnect, self.address, connection)
-        return connection.router(Attempt(call.request, timeout, self._metadata, call.repeatability == "keyed", reconnect))
+        return connection.router(Attempt(call.request, timeout, self._metadata))
 
     def open(self, connection: Connection) -> Any:
         """Opens a server stream, without a deadline."""

@@ -11,14 +11,12 @@ import sys
 import threading
 import time
 import weakref
-from contextlib import contextmanager
-from typing import Any, Iterator, Optional, Type
+from typing import Any, Optional, Type
 
 import grpc
 
 from .draws import BaseDrawRouter, close_idle_streams
 from .errors import FolioError
-from .grpc_failure import FailedDraw
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 
 CHANNEL_OPTIONS = (
@@ -54,7 +52,7 @@ class Connection:
         self.stub = stub
         self.router: Any = router
         if replaces is not None:
-            router.backoff.update(replaces.router.backoff)
+            router.backoff = replaces.router.backoff
         self.loop = loop
         self.is_replacement = replaces is not None
         self.opened_at = time.monotonic()
@@ -83,7 +81,6 @@ class Connections:
         transport: Any,
         router: Type[BaseDrawRouter],
         credentials: Optional[grpc.ChannelCredentials],
-        has_custom_credentials: bool,
     ) -> None:
         """
         Args:
@@ -92,7 +89,6 @@ class Connections:
         self._transport = transport
         self._router = router
         self._credentials = credentials
-        self._has_custom_credentials = has_custom_credentials
         self._lock = threading.Lock()
         self._current: dict[tuple[Any, str], Connection] = {}
         self._open: set[Connection] = set()
@@ -111,20 +107,6 @@ class Connections:
                 connection = self._connect(address, loop, connection)
             connection.attempts_running += 1
             return connection
-
-    @contextmanager
-    def reconnect(self, address: str, suspect: Connection) -> Iterator[Any]:
-        """Replaces a connection during an attempt, and lends the new one's router to that attempt."""
-        suspect.is_retired = True
-        connection = self.acquire(address)
-        if connection is None:
-            raise FailedDraw(FolioError("NOT_EXECUTED", "the client is closed"))
-        try:
-            yield connection.router
-            connection.heard_at = time.monotonic()
-        finally:
-            with self._lock:
-                connection.attempts_running -= 1
 
     def release(self, connection: Connection, began: float, timeout_seconds: Optional[float]) -> list[Connection]:
         """Ends an attempt, and returns the connections that the caller must close."""
@@ -185,7 +167,7 @@ class Connections:
         # OpenTelemetry and similar libraries wrap these functions to add a trace to each call.
         is_instrumented = hasattr(open_channel, "__wrapped__")
         stub = SequentialIDServiceStub(channel)
-        router = self._router(address, stub, self._has_custom_credentials or is_instrumented)
+        router = self._router(address, stub, is_instrumented)
         connection = self._current[loop, address] = Connection(channel, stub, router, loop, replaces)
         self._open.add(connection)
         _fork.connections.add(connection)

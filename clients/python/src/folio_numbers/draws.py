@@ -10,25 +10,19 @@ import threading
 import time
 from contextlib import contextmanager, suppress
 from itertools import islice
-from typing import Any, AsyncIterator, Callable, ContextManager, Iterator, Optional, Union, cast
+from typing import Any, AsyncIterator, Callable, Iterator, Optional, Union, cast
 
 import grpc
 
 from .errors import FOLIO_ERROR_CODES, FolioError, FolioErrorCode
-from .failover import is_late_turn
 from .grpc_failure import FailedDraw, folio_error_of
 from .stubs.sequentialid import sequential_id_pb2 as wire
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 
 #: With more draws than this in flight at a node, the client is busy and they share a stream.
 UNARY_IN_FLIGHT_MAX = 8
-#: Draws also use a stream after this many have succeeded one after the other, without a long pause.
-DRAWS_BEFORE_STREAM = 2
-LONG_PAUSE_SECONDS = 10.0
-#: A stream that has been quiet for this long may have been dropped by a proxy.
+#: A stream ends after this long without a draw, because it needs threads or tasks that a program may count or wait for.
 IDLE_SECONDS = 0.1
-#: If such a stream doesn't respond within this time, the draw is resent on a new connection.
-RESEND_SECONDS = 0.25
 #: This many draws of the largest size fit in a message that a node accepts.
 DRAWS_PER_MESSAGE_MAX = 64
 DRAW_BYTES_MAX = 4096
@@ -47,17 +41,11 @@ DrawFuture = Union["concurrent.futures.Future[Any]", "asyncio.Future[Any]"]
 class PendingDraw:
     """A draw that was added to a stream."""
 
-    def __init__(self, stream: DrawStream, request_id: str, future: DrawFuture, may_resend: bool) -> None:
+    def __init__(self, stream: DrawStream, request_id: str, future: DrawFuture) -> None:
         self.stream = stream
         self.request_id = request_id
         self.future = future
-        self.may_resend = may_resend
         self.added_at = time.monotonic()
-        #: The stream broke, and the node may have read the draw.
-        self.is_lost = False
-
-    def seems_lost(self) -> bool:
-        return self.is_lost if self.future.done() else self.stream.responded_at < self.added_at
 
     def finish(self) -> Any:
         """Returns the result after the caller has waited until its deadline."""
@@ -86,31 +74,27 @@ class DrawStream:
         self._lock = threading.Lock()
         self._ends_at = time.monotonic() + LIFETIME_SECONDS
         self._is_ended = False
-        #: True from the first draw after a quiet period until the next response.
-        self._was_idle = False
         self._unsent: dict[str, wire.StreamedDraw] = {}
         #: By request id. Abandoned draws stay, so that a late response can't reach another caller.
         self._waiting: dict[str, PendingDraw] = {}
 
-    def seconds_left(self) -> float:
-        """How much longer the stream accepts draws."""
-        return 0.0 if self._is_ended else max(0.0, self._ends_at - time.monotonic())
+    def is_open(self) -> bool:
+        """Whether the stream accepts more draws. Expires it if it is too old or idle."""
+        now = time.monotonic()
+        with self._lock:
+            is_idle = -math.inf < self.responded_at < now - IDLE_SECONDS and self._is_unused()
+            if not (self._is_ended or is_idle or now >= self._ends_at):
+                return True
+            self._ends_at = -math.inf
+            self.ready.set()
+            return False
 
-    def is_idle(self) -> bool:
-        """Whether the stream has been quiet for so long that a proxy may have dropped it."""
-        return self._was_idle or (not self._waiting and -math.inf < self.responded_at < time.monotonic() - IDLE_SECONDS)
-
-    def add(
-        self, draw: wire.StreamedDraw, future: DrawFuture, *, is_busy: bool, is_idempotent: bool
-    ) -> Optional[PendingDraw]:
+    def add(self, draw: wire.StreamedDraw, future: DrawFuture) -> Optional[PendingDraw]:
         """Queues a draw. Returns None if the stream has ended, or another draw has the same request id."""
         with self._lock:
             if self._is_ended or draw.request_id in self._waiting:
                 return None
-            self._was_idle = self.is_idle() or not (is_busy or self._waiting or self.responded_at > -math.inf)
-            # No proxy drops a busy stream as idle, and copies of its draws would add to the load.
-            may_resend = is_idempotent and (not is_busy or self._was_idle)
-            pending = self._waiting[draw.request_id] = PendingDraw(self, draw.request_id, future, may_resend)
+            pending = self._waiting[draw.request_id] = PendingDraw(self, draw.request_id, future)
             self._unsent[draw.request_id] = draw
             self.ready.set()
             return pending
@@ -118,7 +102,7 @@ class DrawStream:
     def next_message(self) -> Optional[wire.StreamNextRequest]:
         """Dequeues the next draws to send. Returns None if the sender should end the stream."""
         with self._lock:
-            if self.seconds_left() == 0:
+            if self._is_ended or time.monotonic() >= self._ends_at:
                 return None
             first = list(islice(self._unsent, DRAWS_PER_MESSAGE_MAX))
             request = wire.StreamNextRequest(draws=[self._unsent.pop(request_id) for request_id in first])
@@ -141,27 +125,26 @@ class DrawStream:
     def cancel_if_unused(self) -> bool:
         """Cancels the stream unless a caller is waiting, and returns whether it did."""
         with self._lock:
-            if not all(pending.future.done() for pending in self._waiting.values()):
+            if not self._is_unused():
                 return False
             self._is_ended = True
             self.call.cancel()
             self.ready.set()
             return True
 
-    def expire(self) -> None:
-        """Accepts no more draws. The node responds to those that it has, and then ends the stream."""
+    def expire(self) -> bool:
+        """Accepts no more draws, and returns whether no caller is waiting. The node responds to the draws that it has."""
         with self._lock:
-            self._ends_at = 0.0
+            self._ends_at = -math.inf
             self.ready.set()
+            return self._is_unused()
 
-    def expire_if_unused(self) -> bool:
-        """Like `expire`, and returns whether no caller is waiting."""
-        self.expire()
+    def _is_unused(self) -> bool:
         return all(pending.future.done() for pending in self._waiting.values())
 
     def deliver(self, message: wire.StreamNextResponse) -> None:
         with self._lock:
-            self.responded_at, self._was_idle = time.monotonic(), False
+            self.responded_at = time.monotonic()
             for response in message.answers:
                 pending = self._waiting.pop(response.request_id, None)
                 if pending is not None and not pending.future.done():
@@ -199,9 +182,7 @@ class DrawStream:
                     pending.future.set_result(None)
                 else:
                     # A stream's status says nothing about its draws, unless it has Folio's error details.
-                    failure = folio_error_of(error, self._address, request_id, {})
-                    pending.is_lost = _may_have_drawn(failure)
-                    pending.future.set_result(failure)
+                    pending.future.set_result(folio_error_of(error, self._address, request_id, {}))
             self._waiting.clear()
 
 
@@ -210,67 +191,47 @@ def _was_not_read(error: Any) -> bool:
     return error is None or error.code() is grpc.StatusCode.UNIMPLEMENTED
 
 
-def _may_have_drawn(error: FolioError) -> bool:
-    return error.code == "INTERNAL_ERROR" or (error.code == "OUTCOME_UNKNOWN" and not is_late_turn(error))
-
-
-def _is_number(result: Any) -> bool:
-    return isinstance(result, wire.GetNextResponse)
-
-
-def _outranks_resend(first: Any) -> bool:
-    """Whether to report the streamed draw's result after its copy failed, which says nothing about the original."""
-    return _is_number(first) or (first is not None and _may_have_drawn(first))
-
-
 class Attempt:
     """One attempt of a single draw."""
 
-    def __init__(
-        self,
-        request: wire.GetNextRequest,
-        timeout: Optional[float],
-        metadata: Metadata,
-        is_idempotent: bool,
-        reconnect: Callable[[], ContextManager[Any]],
-    ) -> None:
-        """
-        Args:
-            is_idempotent: whether a key or a document makes it safe to send the request twice
-            reconnect: replaces the connection, and lends the new one's router
-        """
+    def __init__(self, request: wire.GetNextRequest, timeout: Optional[float], metadata: Metadata) -> None:
         self.request = request
         self.metadata = metadata
-        self.is_idempotent = is_idempotent
-        self.reconnect = reconnect
         self.began = time.monotonic()
-        self.resend_seconds = RESEND_SECONDS if timeout is None else min(RESEND_SECONDS, timeout / 3)
         self._timeout = timeout
 
     def seconds_left(self) -> Optional[float]:
         return None if self._timeout is None else max(0.001, self.began + self._timeout - time.monotonic())
 
 
+class Backoff:
+    """Until when draws at a node avoid streams. It outlives a connection that is replaced."""
+
+    def __init__(self) -> None:
+        self.until = -math.inf
+
+    def start(self) -> None:
+        self.until = time.monotonic() + BACKOFF_SECONDS
+
+
 class BaseDrawRouter:
     """Decides whether a single draw at a node uses a stream or a unary call."""
 
-    def __init__(self, address: str, stub: SequentialIDServiceStub, has_call_metadata: bool) -> None:
+    def __init__(self, address: str, stub: SequentialIDServiceStub, is_instrumented: bool) -> None:
         """
         Args:
-            has_call_metadata: each call may get its own token or trace, so only a busy client uses streams
+            is_instrumented: each call gets its own trace, which draws on a shared stream can't have
         """
         self._address = address
         self._get_next = stub.GetNext
         self._open_stream = stub.StreamNext
+        self._is_instrumented = is_instrumented
         self._lock = threading.Lock()
         self._in_flight = 0
-        self._recent_draws = 0
-        self._counted_at = self._last_success_at = -math.inf
         self._stream: Optional[DrawStream] = None
-        #: Until when draws avoid streams: all draws, and those of a client that isn't busy.
-        self.backoff = {"all": -math.inf, "sparse": math.inf if has_call_metadata else -math.inf}
+        self.backoff = Backoff()
 
-    def unary(self, attempt: Attempt) -> Any:
+    def _unary(self, attempt: Attempt) -> Any:
         return self._get_next(attempt.request, timeout=attempt.seconds_left(), metadata=attempt.metadata)
 
     @contextmanager
@@ -281,62 +242,36 @@ class BaseDrawRouter:
             is_busy = self._in_flight > UNARY_IN_FLIGHT_MAX
         pending = None
         try:
-            pending = self._add_to_stream(attempt, is_busy, new_future)
+            if is_busy and not self._is_instrumented:
+                pending = self._add_to_stream(attempt, new_future())
             yield pending
-            self._record_success(attempt.began)
         finally:
             if pending is not None:
                 pending.stream.abandon(pending)
             with self._lock:
                 self._in_flight -= 1
 
-    def _add_to_stream(
-        self, attempt: Attempt, is_busy: bool, new_future: Callable[[], DrawFuture]
-    ) -> Optional[PendingDraw]:
-        now = attempt.began
-        wants_stream = is_busy or (attempt.is_idempotent and self._is_steady(now))
-        if not wants_stream or attempt.request.ByteSize() > DRAW_BYTES_MAX:
+    def _add_to_stream(self, attempt: Attempt, future: DrawFuture) -> Optional[PendingDraw]:
+        if attempt.request.ByteSize() > DRAW_BYTES_MAX:
             return None
         headers = dict(attempt.metadata)
         request_id = headers.pop("x-request-id")
         with self._lock:
-            if now < self.backoff["all"]:
+            if attempt.began < self.backoff.until:
                 return None
-            if self._stream is not None and not attempt.is_idempotent and self._stream.is_idle():
-                # This draw couldn't be resent if a proxy has dropped the stream.
-                self._stream.expire()
-            if self._stream is None or self._stream.seconds_left() == 0:
+            if self._stream is None or not self._stream.is_open():
                 self._stream = self._open(tuple(headers.items()))
             stream = self._stream
         timeout = attempt.seconds_left()
         timeout_ms = 0 if timeout is None else max(1, int(timeout * 1000))
-        draw = wire.StreamedDraw(request_id=request_id, request=attempt.request, timeout_ms=timeout_ms)
-        return stream.add(draw, new_future(), is_busy=is_busy, is_idempotent=attempt.is_idempotent)
-
-    def _is_steady(self, now: float) -> bool:
-        is_recent = now - self._last_success_at <= LONG_PAUSE_SECONDS
-        return is_recent and self._recent_draws >= DRAWS_BEFORE_STREAM and now >= self.backoff["sparse"]
-
-    def _record_success(self, began: float) -> None:
-        now = time.monotonic()
-        with self._lock:
-            if now - self._last_success_at > LONG_PAUSE_SECONDS:
-                self._recent_draws = 0
-            self._last_success_at = now
-            # A burst counts once: it doesn't show that more draws will follow.
-            if began >= self._counted_at:
-                self._recent_draws, self._counted_at = self._recent_draws + 1, now
+        return stream.add(wire.StreamedDraw(request_id=request_id, request=attempt.request, timeout_ms=timeout_ms), future)
 
     def _open(self, metadata: Metadata) -> DrawStream:
         raise NotImplementedError
 
     def _new_stream(self, ready: Any) -> DrawStream:
         # Without a reference to the router, which would keep its channel from being freed.
-        backoff = self.backoff
-        return DrawStream(self._address, ready, lambda: backoff.update(all=time.monotonic() + BACKOFF_SECONDS))
-
-    def _avoid_idle_streams(self) -> None:
-        self.backoff["sparse"] = max(self.backoff["sparse"], time.monotonic() + BACKOFF_SECONDS)
+        return DrawStream(self._address, ready, self.backoff.start)
 
 
 class DrawRouter(BaseDrawRouter):
@@ -344,35 +279,14 @@ class DrawRouter(BaseDrawRouter):
 
     def __call__(self, attempt: Attempt) -> Any:
         with self._drawing(attempt, concurrent.futures.Future) as pending:
-            result = None if pending is None else self._streamed(attempt, pending)
+            result = None
+            if pending is not None:
+                with suppress(concurrent.futures.TimeoutError):
+                    cast("concurrent.futures.Future[Any]", pending.future).result(attempt.seconds_left())
+                result = pending.finish()
             if isinstance(result, FolioError):
                 raise FailedDraw(result)
-            return self.unary(attempt) if result is None else result
-
-    def _streamed(self, attempt: Attempt, pending: PendingDraw) -> Any:
-        """Waits for a streamed draw, and resends it if a proxy may have dropped the idle stream."""
-
-        def wait(seconds: Optional[float]) -> Any:
-            with suppress(concurrent.futures.TimeoutError):
-                return cast("concurrent.futures.Future[Any]", pending.future).result(seconds)
-
-        if pending.may_resend:
-            wait(attempt.resend_seconds)
-        if not (pending.may_resend and pending.seems_lost()):
-            wait(attempt.seconds_left())
-            return pending.finish()
-        self._avoid_idle_streams()
-        try:
-            with attempt.reconnect() as router:
-                number = router.unary(attempt)
-        except (grpc.RpcError, ValueError):
-            wait(attempt.seconds_left())
-            if _outranks_resend(first := pending.finish()):
-                return first
-            raise
-        # If the node was only slow, the stream has the original response, which isn't marked as a replay.
-        first = wait(attempt.resend_seconds) if number.replayed else None
-        return first if _is_number(first) else number
+            return self._unary(attempt) if result is None else result
 
     def _open(self, metadata: Metadata) -> DrawStream:
         stream = self._new_stream(threading.Event())
@@ -384,8 +298,9 @@ class DrawRouter(BaseDrawRouter):
 
 
 def _send(stream: DrawStream) -> Iterator[wire.StreamNextRequest]:
-    while stream.ready.wait(stream.seconds_left()) and (message := stream.next_message()) is not None:
-        yield message
+    while stream.is_open():
+        if stream.ready.wait(IDLE_SECONDS) and (message := stream.next_message()) is not None:
+            yield message
 
 
 def _receive(stream: DrawStream) -> None:
@@ -405,35 +320,13 @@ class AsyncDrawRouter(BaseDrawRouter):
 
     async def __call__(self, attempt: Attempt) -> Any:
         with self._drawing(attempt, asyncio.get_running_loop().create_future) as pending:
-            result = None if pending is None else await self._streamed(attempt, pending)
+            result = None
+            if pending is not None:
+                await asyncio.wait([cast("asyncio.Future[Any]", pending.future)], timeout=attempt.seconds_left())
+                result = pending.finish()
             if isinstance(result, FolioError):
                 raise FailedDraw(result)
-            return await self.unary(attempt) if result is None else result
-
-    async def _streamed(self, attempt: Attempt, pending: PendingDraw) -> Any:
-        """The same as DrawRouter._streamed."""
-
-        async def wait(seconds: Optional[float]) -> Any:
-            if not pending.future.done():
-                await asyncio.wait([cast("asyncio.Future[Any]", pending.future)], timeout=seconds)
-            return pending.future.result() if pending.future.done() else None
-
-        if pending.may_resend:
-            await wait(attempt.resend_seconds)
-        if not (pending.may_resend and pending.seems_lost()):
-            await wait(attempt.seconds_left())
-            return pending.finish()
-        self._avoid_idle_streams()
-        try:
-            with attempt.reconnect() as router:
-                number = await router.unary(attempt)
-        except grpc.RpcError:
-            await wait(attempt.seconds_left())
-            if _outranks_resend(first := pending.finish()):
-                return first
-            raise
-        first = await wait(attempt.resend_seconds) if number.replayed else None
-        return first if _is_number(first) else number
+            return await self._unary(attempt) if result is None else result
 
     def _open(self, metadata: Metadata) -> DrawStream:
         stream = self._new_stream(asyncio.Event())
@@ -448,13 +341,21 @@ class AsyncDrawRouter(BaseDrawRouter):
 
     async def close(self) -> None:
         """Call this before closing the channel: gRPC complains about calls that outlive their event loop."""
-        if self._stream is not None and self._stream.expire_if_unused():
+        if self._stream is not None and self._stream.expire():
             await asyncio.wait([self._stream.receiver], timeout=CLOSE_SECONDS)
 
 
 async def _send_async(stream: DrawStream) -> AsyncIterator[wire.StreamNextRequest]:
+    loop = asyncio.get_running_loop()
+    expiry: asyncio.TimerHandle
+
     # Cheaper than a timeout for each wait.
-    expiry = asyncio.get_running_loop().call_later(stream.seconds_left(), stream.expire)
+    def watch() -> None:
+        nonlocal expiry
+        if stream.is_open():
+            expiry = loop.call_later(IDLE_SECONDS, watch)
+
+    expiry = loop.call_later(IDLE_SECONDS, watch)
     try:
         while await stream.ready.wait() and (message := stream.next_message()) is not None:
             yield message
