@@ -3,6 +3,7 @@ import type { Responses } from "../../api/endpoints.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 interface CorrectDateOptions extends ConnectionOptions {
@@ -44,7 +45,7 @@ export function correctDateCommand(): Command {
     const warnings = asks ? ((await send({ dry_run: true }).catch(() => undefined))?.warnings ?? []) : [];
     if (warnings.length > 0) await requireYes(`${warnings.join(".\n")}.\nCorrect it anyway?`, "nothing was changed");
     const response = await send({});
-    if (options.output !== "table") return writeRecord(options.output, response);
+    if (options.output !== "table") return writeRecord(options.output, response, CSV_COLUMNS.correctedDate);
     const { full_number: name, old_document_date: from, document_date: to, changed } = response;
     writeLine(changed ? `${name} is now dated ${to} instead of ${from}.` : `${name} is already dated ${to}.`);
     if (warnings.length === 0) for (const warning of response.warnings ?? []) writeLine(`Warning: ${warning}.`);

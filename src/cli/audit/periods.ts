@@ -4,6 +4,7 @@ import type { Body } from "../../admin/responses.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writeRecord } from "../output/output.js";
 
 interface CloseOptions extends ConnectionOptions {
@@ -78,5 +79,5 @@ async function change(prefix: string, period: string, mode: string, options: Clo
     repeatability: "once",
   });
   if (options.output === "table") writeLine((body as Body<"closePeriod">).message);
-  else writeRecord(options.output, body);
+  else writeRecord(options.output, body, CSV_COLUMNS.closing);
 }

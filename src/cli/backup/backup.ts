@@ -11,6 +11,7 @@ import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from
 import { asCommandFailure } from "../base/file-errors.js";
 import { count, period } from "../base/option-values.js";
 import { exitWithSignal, stopSignals } from "../base/signals.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { backupPaths, pruneBackups, sweepPartials } from "./backup-folder.js";
@@ -44,7 +45,7 @@ export function backupCommand(): Command {
     const { every, keep } = options;
     if (every !== undefined) await backUpRepeatedly(file, every, options);
     else if (keep !== undefined) await backUpInto(file, options);
-    else writeRecord(options.output, (await backUp(file, options).catch(asFailure)).report);
+    else writeRecord(options.output, (await backUp(file, options).catch(asFailure)).report, CSV_COLUMNS.backup);
   });
 }
 
@@ -61,7 +62,7 @@ async function backUpInto(folder: string, options: BackupOptions): Promise<void>
   const { keep } = options;
   const removed =
     keep === undefined || mayBeStale ? 0 : await pruneBackups(folder, { path: good, header }, keep).catch(asFailure);
-  writeRecord(options.output, { ...report, removed });
+  writeRecord(options.output, { ...report, removed }, CSV_COLUMNS.backup);
 }
 
 /** Runs until it is stopped. The first backup must succeed, because a wrong key or folder won't fix itself. */

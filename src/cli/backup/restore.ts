@@ -130,18 +130,22 @@ async function dryRun(source: Source, options: RestoreOptions): Promise<void> {
   const verified = await source.verify();
   const compared = await comparedFolders(options);
   if (verified !== undefined && options.safetyDistance !== "auto" && compared.length === 0) {
-    return writeRecord(options.output, verified);
+    return writeRecord(options.output, verified, []);
   }
   const trial = { ...options, safetyDistance: options.safetyDistance ?? "auto" };
   const build = await prepare(source, compared, trial, { isDryRun: true });
   const { file, report } = await inScratchFolder((dataDir) => build({ dataDir, nodeId: 1, address: "localhost:7070" }));
-  writeRecord(options.output, {
-    ...describeBackup(file, report.backup),
-    ...source.archive,
-    newest_entry_at: iso(report.time),
-    numbers_per_second: Number(report.rate.toPrecision(3)),
-    proposed_safety_distance: report.proposedDistance,
-  });
+  writeRecord(
+    options.output,
+    {
+      ...describeBackup(file, report.backup),
+      ...source.archive,
+      newest_entry_at: iso(report.time),
+      numbers_per_second: Number(report.rate.toPrecision(3)),
+      proposed_safety_distance: report.proposedDistance,
+    },
+    [],
+  );
 }
 
 async function run(source: Source, node: FirstNode, options: RestoreOptions): Promise<void> {

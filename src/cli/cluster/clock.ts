@@ -3,6 +3,7 @@ import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body } from "../../admin/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 export function clockCommand(): Command {
@@ -33,6 +34,6 @@ function setBackCommand(): Command {
       repeatability: "once",
     })) as Body<"setClockBack">;
     if (options.output === "table") writeLine(body.message);
-    else writeRecord(options.output, body);
+    else writeRecord(options.output, body, CSV_COLUMNS.clock);
   });
 }

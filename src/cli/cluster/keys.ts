@@ -9,6 +9,7 @@ import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from
 import { counter, overlapHours } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeListing, writeRecord } from "../output/output.js";
 import type { Column } from "../output/tables.js";
 
@@ -183,11 +184,11 @@ function writeKey(options: ConnectionOptions, body: unknown): void {
     const { name, role, key } = body as Body<"makeKey">;
     process.stderr.write(`API key for ${name} (${role}), shown only once:\n`);
     writeLine(key);
-  } else writeRecord(options.output, body);
+  } else writeRecord(options.output, body, CSV_COLUMNS.key);
 }
 
 function writeHolder(options: ConnectionOptions, body: unknown, what: string): void {
   const { name, role } = body as Body<"changeKey">;
   if (options.output === "table") writeLine(`${name} (${role}) ${what}.`);
-  else writeRecord(options.output, body);
+  else writeRecord(options.output, body, CSV_COLUMNS.key);
 }

@@ -14,6 +14,7 @@ import { secretVariables, withSecretFiles } from "../../node/config/secret-files
 import { fileStamp } from "../../node/data-dir/markers.js";
 import { addServerOptions } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeRecord } from "../output/output.js";
 import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
@@ -56,11 +57,15 @@ function bundleCommand(version: string): Command {
         error.code === "EEXIST" ? `${path} already exists: choose another name` : error.message,
       );
     });
-    writeRecord(options.output, {
-      file: path,
-      bytes: bytes.length,
-      nodes: reports.filter(({ failure }) => failure === "").length,
-    });
+    writeRecord(
+      options.output,
+      {
+        file: path,
+        bytes: bytes.length,
+        nodes: reports.filter(({ failure }) => failure === "").length,
+      },
+      CSV_COLUMNS.bundle,
+    );
   });
 }
 

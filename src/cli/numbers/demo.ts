@@ -1,6 +1,7 @@
 import { Argument, Command } from "commander";
 import type { Body } from "../../admin/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 const DEMOS = ["basic", "concurrent", "gaps", "load-test", "failover"] as const;
@@ -18,7 +19,7 @@ export function demoCommand(): Command {
         path: `/demo/${name}`,
         repeatability: "once",
       })) as Body<"demo">;
-      if (options.output !== "table") return writeRecord(options.output, body);
+      if (options.output !== "table") return writeRecord(options.output, body, CSV_COLUMNS.demo);
       for (const step of body.steps) writeLine(step);
       writeLine(`\n${body.summary}`);
     },

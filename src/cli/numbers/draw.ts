@@ -12,6 +12,7 @@ import {
   type ScopeOptions,
   scopeFields,
 } from "../base/scope-options.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
@@ -76,7 +77,7 @@ export function nextCommand(): Command {
     noteReplay(body, options);
     const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
     if (options.plain || isAtTerminal) writeLine(body.full_number);
-    else writeRecord(options.output, body);
+    else writeRecord(options.output, body, CSV_COLUMNS.drawn);
   });
 }
 
@@ -163,7 +164,12 @@ export function statusCommand(): Command {
         query: { consistency: options.consistency, ...scopeFields(options) },
         repeatability: "read",
       });
-      writeRecord(options.output, body, options.output === "table" && process.stdout.isTTY ? LEGACY_FIELDS : []);
+      writeRecord(
+        options.output,
+        body,
+        CSV_COLUMNS.status,
+        options.output === "table" && process.stdout.isTTY ? LEGACY_FIELDS : [],
+      );
     },
   );
 }

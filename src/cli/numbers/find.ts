@@ -51,7 +51,7 @@ export function findCommand(): Command {
         process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
       if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
       else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
-      else writeRecord(output, body, ["ranges"]);
+      else writeRecord(output, body, [], ["ranges"]);
     },
   );
 }

@@ -12,6 +12,7 @@ import {
   type ScopeOptions,
   scopeFields,
 } from "../base/scope-options.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix } from "./confirm-new-prefix.js";
 
@@ -73,7 +74,7 @@ export function reserveCommand(): Command {
     })) as Body<"reserve">;
     if (options.plain) for (const number of body.full_numbers) writeLine(number);
     else if (options.output === "csv" && !options.late) writeNumbers(body.full_numbers);
-    else writeRecord(options.output, body, ["full_numbers"]);
+    else writeRecord(options.output, body, CSV_COLUMNS.reserved, ["full_numbers"]);
   });
 }
 
@@ -128,6 +129,6 @@ function settleCommand(
         : { prefix: subject, ...named, period, message_id: messageId, ...scopeFields(options), ...own },
       repeatability: isReservation || messageId !== undefined ? "read" : "once",
     });
-    writeRecord(options.output, body, ["full_numbers"]);
+    writeRecord(options.output, body, CSV_COLUMNS.settled, ["full_numbers"]);
   });
 }

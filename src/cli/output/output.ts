@@ -29,11 +29,21 @@ export function writeLine(text: string): void {
   process.stdout.write(`${escapeInvisible(text)}\n`);
 }
 
-/** Writes one object. @param without properties to leave out of tables and CSV, such as redundant lists */
-export function writeRecord(output: OutputFormat, body: unknown, without: readonly string[] = []): void {
+/**
+ * Writes one object.
+ * @param csvColumns the order in CSV. Those that the object lacks are left out, and a newer node's properties go last.
+ * @param without properties to leave out of tables and CSV, such as redundant lists
+ */
+export function writeRecord(
+  output: OutputFormat,
+  body: unknown,
+  csvColumns: readonly string[],
+  without: readonly string[] = [],
+): void {
   const names = Object.keys(Object(body)).filter((name) => !without.includes(name));
+  const known = csvColumns.filter((name) => names.includes(name));
   if (output === "json") writeJson(body);
-  else if (output === "csv") writeCsv([body], names);
+  else if (output === "csv") writeCsv([body], [...new Set([...known, ...names])]);
   else writeProperties(body, names);
 }
 
@@ -51,7 +61,7 @@ export interface Listing {
   /** The noun in "No …" for an empty list. Defaults to the list's name. */
   readonly what?: string;
   readonly columns: readonly Column[];
-  /** The properties for CSV, if they are more than the terminal's columns. */
+  /** The properties for CSV, if they differ from the terminal's columns. New ones go last in either list. */
   readonly names?: readonly string[];
   /** Whether an earlier page has already been written. */
   readonly isContinuation?: boolean;

@@ -17,6 +17,7 @@ import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
 import { counter, version } from "../base/option-values.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 
@@ -68,7 +69,7 @@ function getCommand(): Command {
         path: `/config/${segment(prefix)}`,
         repeatability: "read",
       });
-      writeRecord(options.output, body);
+      writeRecord(options.output, body, CSV_COLUMNS.definition);
     },
   );
 }
@@ -98,7 +99,7 @@ function setCommand(): Command {
     const settings = { ...changes, allow_overlap: options.allowOverlap };
     if (isPattern(prefix)) return setMany(prefix, settings, options);
     rejectDryRun(options);
-    writeRecord(options.output, await set(prefix, settings, options));
+    writeRecord(options.output, await set(prefix, settings, options), CSV_COLUMNS.definition);
   });
 }
 
@@ -178,7 +179,7 @@ const DEFINITIONS: Listing = {
     ["ACTIVE", "is_active"],
     ["VERSION", "version"],
   ],
-  names: ["prefix", ...SETTING_NAMES.map((name) => PUBLIC_NAMES[name].rest), "version", "created_at", "updated_at"],
+  names: CSV_COLUMNS.definitions,
 };
 
 interface DeleteOptions extends ConnectionOptions {
@@ -208,7 +209,7 @@ function deleteCommand(): Command {
         query: { reason, force, expected_version: ifVersion, client_id: clientId },
         repeatability: "once",
       });
-      writeRecord(options.output, body);
+      writeRecord(options.output, body, CSV_COLUMNS.deleted);
     },
   );
 }

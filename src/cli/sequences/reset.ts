@@ -4,6 +4,7 @@ import { addServerOptions, type ConnectionOptions, connect } from "../base/conne
 import { period } from "../base/dates.js";
 import { counter, version } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
 interface ResetOptions extends ConnectionOptions, ScopeOptions {
@@ -43,7 +44,7 @@ export function resetCommand(): Command {
       },
       repeatability: "once",
     });
-    writeRecord(options.output, body);
+    writeRecord(options.output, body, CSV_COLUMNS.reset);
   });
 }
 
@@ -67,6 +68,6 @@ export function endSkippingCommand(): Command {
       repeatability: "once",
     })) as Body<"endSkipping">;
     if (options.output === "table") writeLine(body.message);
-    else writeRecord(options.output, body);
+    else writeRecord(options.output, body, CSV_COLUMNS.skippingEnded);
   });
 }

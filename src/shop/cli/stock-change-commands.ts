@@ -64,12 +64,14 @@ interface Changed {
   readonly held?: number;
 }
 
+const CHANGED_COLUMNS = ["product_id", "available", "version", "updated_at", "pieces", "held"];
+
 async function change(wanted: object, options: ChangeOptions): Promise<void> {
   const { reason, reference, generatedBy, idempotencyKey, force, output } = options;
   const body = { ...wanted, reason, reference, force, generated_by: generatedBy };
   const call = { method: "POST", path: "/stock/changes", body, repeatability: "keyed", idempotencyKey } as const;
   const { data } = (await connectToStock(options).call(call)) as { readonly data: Changed };
-  if (output !== "table") return writeRecord(output, data);
+  if (output !== "table") return writeRecord(output, data, CHANGED_COLUMNS);
   const { product_id: id, available, pieces, held } = data;
   const difference = pieces === undefined ? "" : ` (${pieces > 0 ? "+" : ""}${pieces})`;
   writeLine(`${available} of ${id} are available${difference}${held ? `; ${held} more are held for orders` : ""}`);

@@ -12,7 +12,7 @@ import type { Column } from "../../cli/output/tables.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { workbookOf } from "../../lib/xlsx-writer.js";
 import { changeOf, type ProductResponse } from "../domain/inventory/product-fields.js";
-import { LIST_FIELDS, type ListedProduct, readProductList } from "../lists/product-list.js";
+import { type ListedProduct, readProductList } from "../lists/product-list.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
 import {
   callList,
@@ -278,7 +278,18 @@ async function exportProducts(
   }
 }
 
-const COLUMNS = LIST_FIELDS.map(({ name }) => name);
+/** Spreadsheets read these by position, so new ones go last. */
+const COLUMNS = [
+  "product_id",
+  "name",
+  "available",
+  "price",
+  "location",
+  "supplier",
+  "reorder_level",
+  "version",
+  "set_aside",
+] as const;
 
 /** Reads all products as the content of a file. Warns if stock changed while the pages were read. */
 async function allProducts(options: ConnectionOptions, kind: string): Promise<string | Uint8Array> {

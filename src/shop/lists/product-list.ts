@@ -14,8 +14,8 @@ import {
 type Role = Exclude<keyof ProductResponse, "updated_at">;
 type ListField = Pick<ProductField, "kind" | "columns"> & { readonly name: Role };
 
-/** The product fields that a list may have, in the order of an export's columns. */
-export const LIST_FIELDS: readonly ListField[] = [
+/** The product fields that a list may have. */
+const LIST_FIELDS: readonly ListField[] = [
   ...PRODUCT_FIELDS,
   { name: "version", kind: "count", columns: [/^version$/] },
   { name: "set_aside", kind: "count", columns: [/^setaside$/] },

@@ -1,0 +1,42 @@
+// Scripts and spreadsheets read columns by position, so these lists only grow at the end. Don't derive one from an
+// object's keys, and don't add to a list that another is built from: append to the ones that a command uses.
+
+const FIRST_SETTINGS = [
+  ...["format_template", "padding_length", "separator", "start", "step", "maximum", "reset_rule", "time_zone"],
+  ...["fiscal_year_start", "fiscal_year_start_day", "scope", "gap_policy", "profile", "is_active", "description"],
+  ...["any_date", "days_ahead", "days_back", "chronological", "valid_from", "valid_until", "suppressed_seconds"],
+  ...["series_code", "document_required", "per_tenant"],
+];
+
+/** The CSV columns of the commands that print one response, and of `config list`. */
+export const CSV_COLUMNS = {
+  drawn: [
+    ...["full_number", "counter", "prefix", "period", "generated_at", "message_id"],
+    ...["created", "remaining", "replayed"],
+  ],
+  reserved: [
+    ...["reservation_id", "prefix", "binding", "count", "counter", "full_number", "period", "expires_at"],
+    ...["created", "replayed"],
+  ],
+  settled: ["state", "prefix", "period", "count", "counter", "full_number", "replayed", "note"],
+  status: [
+    ...["prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released"],
+    ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
+    ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
+  ],
+  definition: ["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
+  definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at"],
+  deleted: ["message", "version", "issued"],
+  reset: ["success", "message", "old_value", "new_value", "reset_id"],
+  skippingEnded: ["message", "was_skipping"],
+  closing: ["message", "period", "mode", "first_day", "last_day"],
+  correctedDate: ["full_number", "old_document_date", "document_date", "changed", "warnings"],
+  key: ["name", "role", "prefixes", "sites", "calls_per_minute", "key", "warning"],
+  clock: ["message", "previous_time", "time"],
+  backup: [
+    ...["file", "server", "cluster_id", "node_id", "index", "term", "time", "version", "rows", "bytes"],
+    ...["may_be_stale", "removed"],
+  ],
+  bundle: ["file", "bytes", "nodes"],
+  demo: ["name", "steps", "sequences", "success", "summary", "timestamp"],
+} as const;
