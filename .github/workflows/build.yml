@@ -27,6 +27,12 @@ jobs:
         with:
           init-shell: none
       - run: bash .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-test
+          path: test-logs
+          if-no-files-found: ignore
 
   # On the runner itself, whose Docker engine the other jobs' containers can't use.
   compose:
@@ -44,6 +50,12 @@ jobs:
           node-version: 24
       - run: npm run test:containers
       - run: npm test -- --grep Compose test/deploy/earlier-images.ts
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-compose
+          path: test-logs
+          if-no-files-found: ignore
 
   other-node:
     strategy:

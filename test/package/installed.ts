@@ -12,6 +12,7 @@ import { type Guide, OwnProject } from "./own-project.js";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 /** Installing from git builds Folio again, which takes minutes, so a separate job does it. */
 const isLong = process.env["FOLIO_TEST_PACKAGE"] === "long";
+const unlessLong = !isLong && "only with FOLIO_TEST_PACKAGE=long";
 /** Folders in `dist` that running tests write to. */
 const WRITTEN_BY_TESTS: ReadonlySet<string> = new Set(["earlier", "docs"]);
 const aNumber = /^INV\d{4}-0001\n$/;
@@ -48,7 +49,7 @@ t.test("the package works in a user's project", async (t) => {
     return new OwnProject(join(scratch, name), guide, node);
   };
 
-  await t.test("the package installs from git", { skip: !isLong }, async (t) => {
+  await t.test("the package installs from git", { skip: unlessLong }, async (t) => {
     const own = await project("from-git");
     await own.install(`git+${pathToFileURL(root)}`);
     const { cluster, number } = await own.firstNumber(t);
@@ -118,7 +119,7 @@ t.test("the package works in a user's project", async (t) => {
   await t.test("package linters report no problems", (t) => lints(t, own, modules, tarball));
   await t.test("the package can be required from CommonJS", (t) => requires(t, own, modules));
   await t.test("the package works in a bundle", (t) => bundles(t, own, modules));
-  await t.test("the package works in Next.js", { skip: !isLong }, async (t) => {
+  await t.test("the package works in Next.js", { skip: unlessLong }, async (t) => {
     const app = await project("next");
     await app.install(tarball);
     await runsInNext(t, app);

@@ -9,8 +9,15 @@ function comments(lines: readonly string[]): string {
 }
 
 function details({ ok, output, problem, logs }: FileResult): string[] {
-  if (ok) return [...new Set(output.match(/(?<=# SKIP ).+|left out: .+/g))];
+  if (ok) return [];
   return [...output.split("\n"), problem ?? "", logs ?? ""].filter((line) => !ROUTINE.test(line));
+}
+
+/** Names each skipped test with its reason, except those that --grep left out. */
+function skipped({ file, output }: FileResult): string[] {
+  return [...output.matchAll(/^\s*(?:not )?ok \d+ - (.+) # SKIP(?! filter:) ?(.*)$/gm)].map(
+    ([, title, reason]) => `SKIPPED ${sourceOf(file)}: ${title}${reason && ` (${reason})`}`,
+  );
 }
 
 /** For readers who see only the end of a long log. */
@@ -34,6 +41,7 @@ export function describeRun(results: readonly FileResult[], seconds: number, not
     ...notes,
     `{ total: ${pass + fail + skip}, pass: ${pass}, fail: ${fail}, skip: ${skip} }`,
     `${results.length - failed.length} of ${results.length} files passed in ${time}`,
+    ...results.flatMap(skipped),
     ...failed.map((result) => `FAILED ${sourceOf(result.file)}: ${cause(result)}`),
   ])}`;
 }

@@ -67,6 +67,17 @@ t.test("every kind of failure is reported, and the remaining files still run", a
   t.match(output, /^# FAILED .*crashes.mjs: the process exited with SIGKILL; last test: crashes > inner$/m);
 });
 
+t.test("the last lines name every skipped test with its reason", async (t) => {
+  const files = testFiles(t, {
+    skips: 't.test("a", { skip: "no shell" }, async () => {}); t.test("b", { skip: true }, async () => {});',
+  });
+  const { code, output } = await npmTest(files);
+  t.equal(code, 0);
+  t.match(output, /skip: 2 /);
+  t.same(output.match(/(?<=^# SKIPPED .*skips\.mjs: ).+/gm), ["a (no shell)", "b"]);
+  t.notMatch((await npmTest(["--grep=other", ...files])).output, "SKIPPED", "tests that --grep leaves out");
+});
+
 t.test("a wait that one file abandons doesn't fail the next file", async (t) => {
   const wait = JSON.stringify(new URL("../cluster/harness/wait.js", import.meta.url));
   const files = testFiles(t, {
