@@ -71,8 +71,12 @@ async function start(t: Test, release: (typeof RELEASES)[number], nodes: Readonl
     value
       .replaceAll(/folio-(\d)(\.folio-peers)?:7070/g, (_, id) => `${HOST}:${ports(Number(id)).peer}`)
       .replace("/etc/folio", join(root, "cluster"));
+  const archive = join(folder, "archive");
+  mkdirSync(archive);
   for (const [id, variables] of nodes) {
-    const set = Object.entries(variables).flatMap(([name, value]) => (value ? [[name, onLoopback(value)]] : []));
+    const set = Object.entries(variables).flatMap(([name, value]) =>
+      value ? [[name, name === "BACKUP_TO" ? archive : onLoopback(value)]] : [],
+    );
     const dataDir = join(folder, String(id));
     mkdirSync(dataDir);
     const env = {
