@@ -12,6 +12,8 @@ export interface PoolOptions {
 }
 
 const EXIT_SECONDS_MAX = 60;
+/** This file repeats the client's tests, and the client prints each warning only once in a process. */
+const OWN_WORKER = /released-client-tests\.test\.js$/;
 
 /** Runs the files in the given order: each worker takes the next one that is left. */
 export async function runFiles(files: readonly string[], options: PoolOptions): Promise<void> {
@@ -26,6 +28,7 @@ export async function runFiles(files: readonly string[], options: PoolOptions): 
       const result = await worker.run(file, timeoutSeconds);
       onResult(result);
       if (!result.ok) return;
+      if (OWN_WORKER.test(file) || OWN_WORKER.test(waiting[0] ?? "")) break;
     }
     const failure = await worker.finish(Math.min(timeoutSeconds, EXIT_SECONDS_MAX));
     if (failure !== undefined) onResult(failure);
