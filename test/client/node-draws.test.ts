@@ -31,7 +31,7 @@ class FakeStream extends EventEmitter {
 
 function fakeNode(hasCustomCredentials = false) {
   const stream = new FakeStream();
-  const channel = { makeBidiStreamRequest: () => stream } as unknown as Client;
+  const channel = { makeBidiStreamRequest: () => stream, makeUnaryRequest: () => undefined } as unknown as Client;
   const options = { address: "node", metadata: () => new Metadata(), hasCustomCredentials };
   return { stream, node: new DrawRouter({ channel, reconnect: () => undefined }, options) };
 }
