@@ -1,8 +1,10 @@
 import t from "tap";
+import { Divergence } from "../../simulation/checkers/divergence.js";
 import { EventQueue } from "../../simulation/engine/event-queue.js";
 import { NodeTime } from "../../simulation/engine/node-time.js";
 import type { Plan } from "../../simulation/engine/plan/plan.js";
 import { planRun } from "../../simulation/engine/plan/plan-run.js";
+import type { World, WorldNode } from "../../simulation/engine/world.js";
 import { type RunOutcome, runPlan, runSeed } from "../../simulation/run.js";
 import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "../../simulation/seed-runs.js";
 import { shrink } from "../../simulation/shrink.js";
@@ -51,6 +53,16 @@ t.test("the simulator ignores a queued heartbeat once its stream has closed (see
   t.equal(time.isHeartbeatWaiting(2, 300), true);
   stream.open = false;
   t.equal(time.isHeartbeatWaiting(2, 300), false);
+});
+
+t.test("the simulator treats a faulty node as sound once it starts on a peer's snapshot (seed 790154)", async (t) => {
+  const divergence = new Divergence({} as World);
+  const node = { integrity: "sound", status: "off", durable: { stateGeneration: 1 } } as WorldNode;
+  divergence.begin(node);
+  divergence.opened(node, 1);
+  t.equal(node.integrity, "faulty", "a restart on the same state changes nothing");
+  divergence.opened(node, 2);
+  t.equal(node.integrity, "sound");
 });
 
 t.test("a seed gives the same run in another thread, with or without tracing", async (t) => {

@@ -19,6 +19,8 @@ export class Divergence implements FaultyNodeWatch {
   readonly #blamed = new Set<number>();
   /** The faulty node's records that no sound node has applied yet. */
   #records: (CommandPlace & { readonly record: Uint8Array })[] = [];
+  /** The generation of the state that the fault hit. */
+  #generation = 0;
   #threwAt: number | undefined;
   #differsAt: number | undefined;
   /** Since when this process of the faulty node has heard this peer. */
@@ -34,9 +36,14 @@ export class Divergence implements FaultyNodeWatch {
   begin(node: WorldNode): void {
     node.integrity = "faulty";
     this.#blamed.add(node.id);
+    this.#generation = node.durable.stateGeneration;
     this.#records = [];
     this.#threwAt = this.#differsAt = this.#hearing = this.#silentLife = this.doomed = undefined;
     this.#watch(node, 0);
+  }
+
+  opened(node: WorldNode, generation: number): void {
+    if (node.integrity === "faulty" && generation !== this.#generation) node.integrity = "sound";
   }
 
   #watch(node: WorldNode, turn: number): void {

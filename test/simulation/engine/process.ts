@@ -104,6 +104,7 @@ function openState(world: World, node: ProcessOwner, log: LogStore): StateStore 
     storeId,
     defer: deferOf(world, node),
   });
+  world.divergence.opened(node, generation);
   const { stateRows, name } = node;
   // The write that was in flight may have reached the disk, whatever else is damaged there.
   if (hasSoundHeader(stateRows)) node.checkpointIndex = appliedIndexIn(stateRows);

@@ -108,6 +108,8 @@ export interface FaultyNodeWatch {
   /** The command that the faulty node's rules throw on: the next one that it applies, and that one for good. */
   doomed: "next" | CommandPlace | undefined;
   begin(node: WorldNode): void;
+  /** A starting node opened this state. If it crashed just before adopting a snapshot, that has replaced the faulty one. */
+  opened(node: WorldNode, generation: number): void;
   applied(place: CommandPlace, record: Uint8Array): void;
   threw(node: WorldNode, index: number): void;
   /** The faulty node gave an answer, or a snapshot, from its state after this entry. */
