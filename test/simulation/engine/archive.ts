@@ -3,7 +3,6 @@ import { type ArchivedReplica, Archiver } from "../../../src/node/archive/archiv
 import {
   ArchiveDamaged,
   type ArchiveTarget,
-  type Bytes,
   listSegments,
   markUpTo,
   readCatalog,
@@ -16,6 +15,7 @@ import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SnapshotSource } from "../../../src/raft/transport/transport.js";
+import { type Delivery, memoryTarget, type Objects } from "./memory-target.js";
 import type { ArchivePlan } from "./plan/plan.js";
 import { Random } from "./random.js";
 import type { World, WorldNode } from "./world.js";
@@ -45,10 +45,6 @@ const CHECKER = "archive";
 /** How long a healed cluster may take to archive everything. */
 export const ARCHIVED_WITHIN_MS = 10_000;
 const WITNESS_OBJECTS = /differs from the one in the archive|was replaced|doesn't continue/;
-
-type Objects = Map<string, Buffer>;
-/** Carries out a call to the store, at some time or never. */
-type Delivery = <Result>(call: () => Result, isWrite?: boolean) => Promise<Result>;
 
 /** A store of objects that all nodes share, with the production archiver on each, and the checks of what they write. */
 export class SimulatedArchive {
@@ -209,44 +205,4 @@ export class SimulatedArchive {
       }
     }
   }
-}
-
-function memoryTarget(
-  objects: Objects,
-  deliver: Delivery,
-  written?: (key: string, bytes: Buffer) => void,
-): ArchiveTarget {
-  const get = (key: string) => {
-    const bytes = objects.get(key);
-    if (bytes === undefined) throw new Error(`there is no object ${key}`);
-    return bytes;
-  };
-  const list = (folder: string) => {
-    const prefix = folder === "" ? "" : `${folder}/`;
-    const paths = [...objects.keys()].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
-    const folders = paths.filter((path) => path.includes("/")).map((path) => path.slice(0, path.indexOf("/")));
-    return { files: paths.filter((path) => !path.includes("/")).sort(), folders: [...new Set(folders)].sort() };
-  };
-  return {
-    name: "simulated",
-    list: (folder) => deliver(() => list(folder)),
-    size: (key) => deliver(() => get(key).length),
-    async *read(key) {
-      yield await deliver(() => get(key));
-    },
-    async write(key: string, bytes: Bytes) {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of bytes) chunks.push(chunk);
-      const whole = Buffer.concat(chunks);
-      await deliver(() => {
-        written?.(key, whole);
-        objects.set(key, whole);
-      }, true);
-    },
-    remove: (folder, names) =>
-      deliver(() => {
-        for (const name of names) objects.delete(`${folder}/${name}`);
-      }),
-    close: () => undefined,
-  };
 }
