@@ -15,6 +15,7 @@ import {
   readCatalog,
 } from "../../node/archive/layout.js";
 import { ArchiveBroken, loadArchived } from "../../node/archive/replay.js";
+import { withRetries } from "../../node/archive/store.js";
 import { openTarget } from "../../node/archive/target.js";
 import { nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, isUrl, parseArchive } from "../../node/config/parsers.js";
@@ -76,7 +77,8 @@ export async function openArchive(
 ): Promise<{ readonly target: ArchiveTarget; readonly catalog: Catalog }> {
   let target: ArchiveTarget | undefined;
   try {
-    target = await openTarget(parseArchive("The archive", text, withSecretFiles(nodeEnvironment(process.env))));
+    const store = await openTarget(parseArchive("The archive", text, withSecretFiles(nodeEnvironment(process.env))));
+    target = withRetries(store, (message) => new CommandFailure(exitCode.unexpected, message));
     return { target, catalog: await readCatalog(target) };
   } catch (error) {
     target?.close();

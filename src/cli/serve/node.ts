@@ -11,6 +11,7 @@ import type { KeySettings } from "../../api/auth/api-keys.js";
 import type { ClusterView } from "../../api/backend.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { ListenFailure } from "../../lib/errors.js";
+import { isFolderHanging } from "../../node/archive/target.js";
 import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, quoted } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
@@ -127,6 +128,12 @@ function collectLessOften(): void {
   setFlagsFromString("--heap-growing-percent=300");
 }
 
+/** The only way out while a thread is blocked. Supervisors count SIGTERM as a clean stop, and SIGKILL as a failure. */
+function endBySignal(code: number): void {
+  process.removeAllListeners("SIGTERM");
+  process.kill(process.pid, code === exitCode.ok ? "SIGTERM" : "SIGKILL");
+}
+
 async function runNode(version: string): Promise<void> {
   silenceGrpc();
   collectLessOften();
@@ -135,7 +142,10 @@ async function runNode(version: string): Promise<void> {
   if (process.env[WORKER_MARKER] !== undefined) return (await import("../../node/workers/worker.js")).runWorker(config);
   const level = config.logLevel;
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
-  process.once("exit", () => output.flushSync());
+  process.once("exit", (code) => {
+    output.flushSync();
+    if (isFolderHanging()) endBySignal(code);
+  });
   let logger = createLogger({ level, nodeId: config.nodeId }, output);
   // Node's default handler would block on a slow stderr.
   process.removeAllListeners("warning").on("warning", (warning) => logger.warn({ err: warning }, warning.message));

@@ -34,6 +34,11 @@ export class ArchiveDamaged extends Error {
   override readonly name = "ArchiveDamaged";
 }
 
+/** The store's retention rules don't allow deleting an object yet. */
+export class ObjectLocked extends Error {
+  override readonly name = "ObjectLocked";
+}
+
 /** Identifies a block of the journal, and with it the whole history up to there. */
 export interface JournalMark {
   readonly index: LogIndex;
@@ -255,15 +260,24 @@ export async function prune(target: ArchiveTarget, { id, fulls }: ArchivedCluste
     if (name.endsWith(".partial")) return takenAt < newestTime - DAY_MS;
     return FULL_NAME.test(name) && index < (oldestKept?.index ?? 0);
   });
+  // Locks expire oldest first, so whatever follows a locked object is left for a later run.
+  const remove = async (folder: string, names: readonly string[]) => {
+    try {
+      if (names.length > 0) await target.remove(folder, names);
+      return true;
+    } catch (error) {
+      if (error instanceof ObjectLocked) return false;
+      throw error;
+    }
+  };
   // Full backups go first, so that each one that remains still has its log.
-  if (outdated.length > 0) await target.remove(`${id}/full`, outdated);
+  await remove(`${id}/full`, outdated);
   if (oldestKept === undefined) return;
   for await (const { folder, highest } of segmentFolders(target, id, { after: 0, isReversed: false })) {
     const { files } = await target.list(folder);
     // The segment that ends with the backup stays, since a leader may continue from it.
     const covered = files.filter((name) => Number.parseInt(name, 10) < oldestKept.mark.index);
-    if (covered.length > 0) await target.remove(folder, covered);
-    if (highest >= oldestKept.index) return;
+    if (!(await remove(folder, covered)) || highest >= oldestKept.index) return;
   }
 }
 

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import {
   AbortMultipartUploadCommand,
   CompleteMultipartUploadCommand,
@@ -11,23 +12,28 @@ import {
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import type { ArchiveLocation } from "../config/parsers.js";
-import type { ArchiveTarget, Bytes, Listing } from "./layout.js";
+import { type Bytes, type Listing, ObjectLocked } from "./layout.js";
+import type { Store } from "./store.js";
 
 /** A request fails after this long without a connection, or without a byte moving. */
 const IDLE_TIMEOUT_MS = 5000;
 /** Assembling a large object can take the server a while. */
 const COMPLETE_TIMEOUT_MS = 300_000;
 const PART_BYTES = 8_388_608;
-/** An object has at most 10 000 parts, so parts grow by PART_BYTES after this many. */
-const PARTS_PER_SIZE = 1000;
+/** Cloudflare R2 needs parts of equal size. But an object has at most 10 000 parts, so they grow after 39 GiB. */
+const EQUAL_PARTS = 5000;
+const LARGE_PART_BYTES = 10 * PART_BYTES;
 const DELETES_AT_ONCE = 16;
+/** Stores have no common error code for an object under retention. */
+const LOCKED = /object ?lock|locked|retention|\bWORM\b|immutab/i;
 
 // The SDK would print a multi-line notice about future Node.js versions into the node's JSON log.
 process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
 
 /** An archive in a bucket of S3 or a compatible store. */
-export class S3Target implements ArchiveTarget {
+export class S3Target implements Store {
   readonly name: string;
+  readonly isBucket = true;
   readonly #client: S3Client;
   /** For completing an upload, because the idle timeout can't be set per request. */
   readonly #slowClient: S3Client;
@@ -71,7 +77,11 @@ export class S3Target implements ArchiveTarget {
       if (page.IsTruncated === undefined && page.Name === undefined) throw new Error("the response is not from S3");
       for (const { Key = "" } of page.Contents ?? []) files.push(Key.slice(prefix.length));
       for (const { Prefix = "" } of page.CommonPrefixes ?? []) folders.push(Prefix.slice(prefix.length, -1));
-      token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+      const next = page.IsTruncated === true ? (page.NextContinuationToken ?? "") : undefined;
+      if (next === "" || (next !== undefined && next === token)) {
+        throw new Error("the store cut a listing short, and gave no token to continue it");
+      }
+      token = next;
     } while (token !== undefined);
     return { files: files.sort(), folders: folders.sort() };
   }
@@ -81,8 +91,8 @@ export class S3Target implements ArchiveTarget {
   }
 
   /** Reads in ranges, so that a slow reader doesn't hold a connection until it times out. */
-  async *read(key: string): AsyncIterable<Uint8Array> {
-    for (let offset = 0, size = 1; offset < size; ) {
+  async *read(key: string, start = 0): AsyncIterable<Uint8Array> {
+    for (let offset = start, size = start + 1; offset < size; ) {
       const request = { ...this.#object(key), Range: `bytes=${offset}-${offset + PART_BYTES - 1}` };
       const response = await this.#client.send(new GetObjectCommand(request)).catch((error: Error) => {
         // An empty object has no range.
@@ -101,13 +111,17 @@ export class S3Target implements ArchiveTarget {
     const parts: { PartNumber: number; ETag: string | undefined }[] = [];
     let uploadId: string | undefined;
     try {
-      for await (const { body, isLast } of partsOf(bytes)) {
+      for await (const { content, isLast } of partsOf(bytes)) {
         if (isLast && uploadId === undefined) {
-          await this.#client.send(new PutObjectCommand({ ...object, Body: body }));
+          await this.#client.send(new PutObjectCommand({ ...object, ...content })).catch(async (error: Error) => {
+            // An earlier attempt may have stored it, and a name determines its bytes.
+            const size = isLocked(error) ? await this.size(key).catch(() => undefined) : undefined;
+            if (size !== content.Body.length) throw error;
+          });
           return;
         }
         uploadId ??= (await this.#client.send(new CreateMultipartUploadCommand(object))).UploadId;
-        const part = { ...object, UploadId: uploadId, PartNumber: parts.length + 1, Body: body };
+        const part = { ...object, UploadId: uploadId, PartNumber: parts.length + 1, ...content };
         const { ETag } = await this.#client.send(new UploadPartCommand(part));
         parts.push({ PartNumber: part.PartNumber, ETag });
       }
@@ -125,7 +139,9 @@ export class S3Target implements ArchiveTarget {
   async remove(folder: string, names: readonly string[]): Promise<void> {
     const remove = (name: string) => this.#client.send(new DeleteObjectCommand(this.#object(`${folder}/${name}`)));
     for (let at = 0; at < names.length; at += DELETES_AT_ONCE) {
-      await Promise.all(names.slice(at, at + DELETES_AT_ONCE).map(remove));
+      await Promise.all(names.slice(at, at + DELETES_AT_ONCE).map(remove)).catch((error: Error) => {
+        throw isLocked(error) ? new ObjectLocked(error.message) : error;
+      });
     }
   }
 
@@ -135,18 +151,29 @@ export class S3Target implements ArchiveTarget {
   }
 }
 
-/** Yields at least one part. */
-async function* partsOf(bytes: Bytes): AsyncGenerator<{ readonly body: Buffer; readonly isLast: boolean }> {
-  let chunks: Uint8Array[] = [];
-  let length = 0;
+function isLocked({ name, message }: Error): boolean {
+  return LOCKED.test(`${name} ${message}`);
+}
+
+/** Yields at least one part. A bucket with Object Lock rejects a part without its MD5. */
+async function* partsOf(bytes: Bytes) {
+  let [chunks, length, md5] = [[] as Uint8Array[], 0, createHash("md5")];
   let count = 0;
-  for await (const chunk of bytes) {
-    if (length >= PART_BYTES * (1 + Math.floor(count / PARTS_PER_SIZE))) {
-      yield { body: Buffer.concat(chunks), isLast: false };
-      [chunks, length, count] = [[], 0, count + 1];
+  const content = () => ({ Body: Buffer.concat(chunks), ContentMD5: md5.digest("base64") });
+  for await (let rest of bytes) {
+    while (rest.length > 0) {
+      const room = (count < EQUAL_PARTS ? PART_BYTES : LARGE_PART_BYTES) - length;
+      if (room === 0) {
+        yield { content: content(), isLast: false };
+        [chunks, length, md5, count] = [[], 0, createHash("md5"), count + 1];
+        continue;
+      }
+      const piece = rest.subarray(0, room);
+      chunks.push(piece);
+      md5.update(piece);
+      length += piece.length;
+      rest = rest.subarray(room);
     }
-    chunks.push(chunk);
-    length += chunk.length;
   }
-  yield { body: Buffer.concat(chunks), isLast: true };
+  yield { content: content(), isLast: true };
 }

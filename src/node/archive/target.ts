@@ -3,21 +3,35 @@ import { type FileHandle, mkdir, open, readdir, rm, rmdir, stat } from "node:fs/
 import { dirname, join, resolve } from "node:path";
 import { publishFile, syncDirectory } from "../../lib/atomic-file.js";
 import type { ArchiveLocation } from "../config/parsers.js";
-import type { ArchiveTarget, Bytes, Listing } from "./layout.js";
+import type { Bytes, Listing } from "./layout.js";
+import type { Store } from "./store.js";
 
 const READ_BYTES = 1_048_576;
 /** A long write syncs this often, so that no single sync delays the other writes for long. */
 const SYNC_BYTES = 8_388_608;
+const HANGING_MS = 1000;
+
+/** When each of this thread's running calls to a folder began. */
+const running = new Set<{ readonly since: number }>();
+
+/** Whether a share has stopped responding. Node.js can't exit then, because it waits for the blocked thread. */
+export function isFolderHanging(): boolean {
+  return [...running].some(({ since }) => performance.now() - since >= HANGING_MS);
+}
+
+function missingFolder(): Error {
+  return Object.assign(new Error("the folder doesn't exist"), { code: "ENOENT" });
+}
 
 /** The S3 library is only loaded for an S3 location. */
-export async function openTarget(location: ArchiveLocation): Promise<ArchiveTarget> {
+export async function openTarget(location: ArchiveLocation): Promise<Store> {
   if (location.kind === "folder") return new FolderTarget(location.path);
   const { S3Target } = await import("./s3-target.js");
   return new S3Target(location);
 }
 
 /** An archive in a folder. The folder is never created: a missing one may be a volume that isn't mounted. */
-class FolderTarget implements ArchiveTarget {
+class FolderTarget implements Store {
   readonly name: string;
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -27,7 +41,11 @@ class FolderTarget implements ArchiveTarget {
 
   /** Makes one call at a time. Calls to a hanging network share would otherwise use up the threads that LevelDB needs. */
   #serial<Result>(call: () => Promise<Result>): Promise<Result> {
-    const result = this.#queue.then(call);
+    const result = this.#queue.then(() => {
+      const started = { since: performance.now() };
+      running.add(started);
+      return call().finally(() => running.delete(started));
+    });
     this.#queue = result.catch(() => undefined);
     return result;
   }
@@ -36,7 +54,7 @@ class FolderTarget implements ArchiveTarget {
     return this.#serial(async () => {
       const entries = await readdir(join(this.name, folder), { withFileTypes: true }).catch(async (error: unknown) => {
         if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-        await stat(this.name).catch(() => Promise.reject(new Error("the folder doesn't exist")));
+        await stat(this.name).catch(() => Promise.reject(missingFolder()));
         return [];
       });
       const names = (isFolder: boolean) =>
@@ -49,15 +67,15 @@ class FolderTarget implements ArchiveTarget {
     return (await this.#serial(() => stat(join(this.name, key)))).size;
   }
 
-  async *read(key: string): AsyncIterable<Uint8Array> {
+  async *read(key: string, start = 0): AsyncIterable<Uint8Array> {
     const file = await this.#serial(() => open(join(this.name, key), "r"));
     try {
-      let left = (await this.#serial(() => file.stat())).size;
-      while (left > 0) {
-        const buffer = Buffer.allocUnsafe(Math.min(left, READ_BYTES));
-        const { bytesRead } = await this.#serial(() => file.read(buffer));
+      const { size } = await this.#serial(() => file.stat());
+      for (let position = start; position < size; ) {
+        const buffer = Buffer.allocUnsafe(Math.min(size - position, READ_BYTES));
+        const { bytesRead } = await this.#serial(() => file.read(buffer, 0, buffer.length, position));
         if (bytesRead === 0) return;
-        left -= bytesRead;
+        position += bytesRead;
         yield buffer.subarray(0, bytesRead);
       }
     } finally {
@@ -90,7 +108,7 @@ class FolderTarget implements ArchiveTarget {
 
   async #makeFolder(folder: string): Promise<void> {
     if (await stat(folder).catch(() => undefined)) return;
-    if (folder === this.name) throw new Error("the folder doesn't exist");
+    if (folder === this.name) throw missingFolder();
     await this.#makeFolder(dirname(folder));
     await mkdir(folder).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "EEXIST") throw error;

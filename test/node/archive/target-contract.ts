@@ -2,17 +2,18 @@ import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { Test } from "tap";
-import type { ArchiveTarget } from "../../../src/node/archive/layout.js";
+import type { Store } from "../../../src/node/archive/store.js";
 
 /** What every adapter must do. @param target empty */
-export async function checkTarget(t: Test, target: ArchiveTarget): Promise<void> {
-  const read = (key: string) => buffer(Readable.from(target.read(key)));
+export async function checkTarget(t: Test, target: Store): Promise<void> {
+  const read = (key: string, start = 0) => buffer(Readable.from(target.read(key, start)));
   t.same(await target.list(""), { files: [], folders: [] });
   t.same(await target.list("a/b"), { files: [], folders: [] });
   for (const key of ["a/2", "a/1", "a/b/3", "ab"]) await target.write(key, [Buffer.from(key)]);
   t.same(await target.list(""), { files: ["ab"], folders: ["a"] });
   t.same(await target.list("a"), { files: ["1", "2"], folders: ["b"] });
   t.equal((await read("a/b/3")).toString(), "a/b/3");
+  t.equal((await read("a/b/3", 2)).toString(), "b/3");
   await t.rejects(read("a/missing"));
 
   const chunks = Array.from({ length: 18 }, () => randomBytes(1_000_000));
