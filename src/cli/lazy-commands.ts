@@ -59,9 +59,14 @@ const lazyCommands: readonly LazyCommand[] = [
     load: async () => (await import("./backup/restore.js")).restoreCommand(),
   },
   {
+    name: "archive",
+    description: "list the histories in an archive, and what can be restored",
+    load: async () => (await import("./backup/archive.js")).archiveCommand(),
+  },
+  {
     name: "start-afresh",
-    description: "abandon the clusters in an archive, so that a new cluster can start counting from 1",
-    load: async () => (await import("./backup/restore.js")).startAfreshCommand(),
+    description: "give up the histories in an archive, so that a new cluster can start counting from 1",
+    load: async () => (await import("./backup/archive.js")).startAfreshCommand(),
   },
   {
     name: "recover",

@@ -110,6 +110,9 @@ const SINCE = {
   looksPastOffStepRuns: 9,
   /** A prefix can have a tenant, whose first draw copies a `perTenant` definition. Keys can be restricted by patterns. */
   tenants: 9,
+
+  /** A restore records where each history ended, by position and hash. */
+  restoreRecordsEnds: 10,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -43,7 +43,8 @@ export function clusterReport({
 function skippingReminder(distance: number): string {
   return (
     `New sequences, sites and periods skip ${distance > 0 ? distance : "the lost"} numbers at their first draw, because the lost data may have used them. ` +
-    "Once every existing sequence and site has drawn a new number, run `folio end-skipping --reason TEXT`. Otherwise next year starts with a gap."
+    "Import each application's list of numbers, starting a day before the restored time, and run `folio reconcile`. " +
+    "Then run `folio end-skipping --reason TEXT`, or next year starts with a gap. A series that is missing from those lists can then repeat numbers."
   );
 }
 

@@ -82,7 +82,7 @@ async function run(options: RecoverOptions): Promise<RecoveryReport> {
     if (keeper.interrupted !== undefined) writeInterrupted(keeper.interrupted, safetyDistance);
     if (options.yes === undefined) await confirm();
     const point = { time: keeper.interrupted?.knownUntil ?? known.newestTime, index: known.logEnd.index };
-    const later = await readFromBackupTo(clustersIn(stores), point);
+    const later = await readFromBackupTo({ state: stores.state, clusterIds: clustersIn(stores), point });
     const address = options.address ?? own;
     const clusterId = systemRandomness.id();
     const cluster = { nodeId, address, clusterId, safetyDistance, now: systemClock.wall(), holdsLevel: holdsLevel() };

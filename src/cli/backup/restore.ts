@@ -4,32 +4,22 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { makeDirectory } from "../../lib/atomic-file.js";
-import { retire } from "../../node/archive/layout.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
 import { findReplacedData } from "../../node/data-dir/known-files.js";
 import { isBeingRestored } from "../../node/data-dir/markers.js";
 import type { ReplacedData } from "../../node/recovery/issued.js";
-import { type RestoreReport, restore } from "../../node/recovery/restore.js";
+import { NO_PROPOSAL, type RestoreReport, restore } from "../../node/recovery/restore.js";
+import type { SourceOptions } from "../../node/recovery/sources.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
 import { requireEmpty, requireUnused } from "../base/data-dir.js";
 import { until } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
-import { isInteractive, requireYes } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
 import { clusterReport, eventsNotice, holdsLevel, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 import { readReplaced, replaceData } from "./replaced-data.js";
-import {
-  describeBackup,
-  inScratchFolder,
-  iso,
-  listClusters,
-  openArchive,
-  openSource,
-  type Source,
-  type SourceOptions,
-} from "./restore-source.js";
+import { describeBackup, inScratchFolder, iso, openSource, type Source } from "./restore-source.js";
 
 /** The node that the restored cluster starts with. */
 interface FirstNode {
@@ -68,7 +58,10 @@ export function restoreCommand(): Command {
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
     .option("--until <time>", "restore the archive up to this time; numbers issued later are skipped", untilTime)
-    .option("--cluster <id>", "the cluster to restore, if the archive has several")
+    .option(
+      "--cluster <id>",
+      "the history to restore, if the archive has several (see folio archive); the others' numbers are skipped",
+    )
     .option(
       "--replace [folders...]",
       "move aside any existing data in --data-dir and in the other node folders passed to this option",
@@ -98,7 +91,7 @@ Stop the old cluster first, or both would issue the same numbers: its members ar
 folders are unchanged. If it is interrupted, no node starts a cluster there until you run it again.
 
 --replace first checks that the safety distance covers every number in the data that it replaces. It keeps that data in
-before-restore-*. Restoring a file also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
+before-restore-*. Every restore also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
 ADMIN_API_KEYS and create new ones. If no key has been revoked since, use --keep-keys instead.
@@ -125,15 +118,19 @@ function requireNode(options: RestoreOptions, command: Command): FirstNode {
   return { dataDir, nodeId, address };
 }
 
-/** Restores into a folder that is deleted afterwards, unless checking a file's checksums answers all that was asked. */
-async function dryRun(source: Source, options: RestoreOptions): Promise<void> {
+/**
+ * Restores into a folder that is deleted afterwards, unless checking a file's checksums answers all that was asked.
+ * @returns the proposed distance, if there is one
+ */
+async function dryRun(source: Source, options: RestoreOptions): Promise<number | undefined> {
   const verified = await source.verify();
   const compared = await comparedFolders(options);
   if (verified !== undefined && options.safetyDistance !== "auto" && compared.length === 0) {
-    return writeRecord(options.output, verified, []);
+    writeRecord(options.output, verified, []);
+    return undefined;
   }
-  const trial = { ...options, safetyDistance: options.safetyDistance ?? "auto" };
-  const build = await prepare(source, compared, trial, { isDryRun: true });
+  const { safetyDistance } = options;
+  const build = await prepare(source, compared, options, typeof safetyDistance === "number" ? safetyDistance : "trial");
   const { file, report } = await inScratchFolder((dataDir) => build({ dataDir, nodeId: 1, address: "localhost:7070" }));
   writeRecord(
     options.output,
@@ -142,15 +139,16 @@ async function dryRun(source: Source, options: RestoreOptions): Promise<void> {
       ...source.archive,
       newest_entry_at: iso(report.time),
       numbers_per_second: Number(report.rate.toPrecision(3)),
-      proposed_safety_distance: report.proposedDistance,
+      proposed_safety_distance: report.proposedDistance ?? null,
     },
     [],
   );
+  return report.proposedDistance;
 }
 
 async function run(source: Source, node: FirstNode, options: RestoreOptions): Promise<void> {
   if (source.archive !== undefined && options.safetyDistance === undefined) {
-    await dryRun(source, options);
+    if ((await dryRun(source, options)) === undefined) throw new CommandFailure(exitCode.usage, NO_PROPOSAL);
     const advice = "add --safety-distance auto to accept the suggested value, or pass a number";
     throw new CommandFailure(exitCode.usage, `nothing was changed: ${advice}`);
   }
@@ -160,7 +158,7 @@ async function run(source: Source, node: FirstNode, options: RestoreOptions): Pr
   await source.verify();
   // Verifying may have taken minutes.
   if (replace === undefined) await requireFillable(dataDir);
-  const build = await prepare(source, await comparedFolders(options), options, { isDryRun: false });
+  const build = await prepare(source, await comparedFolders(options), options, options.safetyDistance ?? 0);
   if (replace === undefined) return writeResult({ ...(await build(node)), moved: [] }, source, node, options);
   await makeDirectory(dataDir);
   const others = otherFolders(options);
@@ -189,19 +187,15 @@ async function comparedFolders(options: RestoreOptions): Promise<readonly string
 }
 
 /** Reads what must not be repeated. @returns the restore itself */
-async function prepare(source: Source, compared: readonly string[], options: RestoreOptions, { isDryRun = false }) {
-  const { safetyDistance = 0, keepKeys = false } = options;
+async function prepare(
+  source: Source,
+  compared: readonly string[],
+  { keepKeys }: RestoreOptions,
+  safetyDistance: number | "auto" | "trial",
+) {
   const replaced: ReplacedData[] = [];
   for (const folder of compared) replaced.push(await readReplaced(folder, await source.point()));
-  const later = await source.later();
-  if (later?.isComplete === false && safetyDistance === "auto" && !isDryRun) {
-    const why = "auto can't account for numbers that are missing from the archive";
-    throw new CommandFailure(
-      exitCode.usage,
-      `nothing was changed: pass a number for --safety-distance, because ${why}`,
-    );
-  }
-  const knowledge = { replaced, later };
+  const knowledge = { replaced, readLater: source.later };
   return ({ dataDir, nodeId, address }: FirstNode) =>
     source.load(async ({ parts, log }, file) => {
       const cluster = {
@@ -212,7 +206,7 @@ async function prepare(source: Source, compared: readonly string[], options: Res
         holdsLevel: holdsLevel(),
       };
       const report = await fillStores({ dataDir, nodeId, notice }, (stores) =>
-        restore(stores, parts, { ...cluster, ...knowledge, log, safetyDistance, keepsKeys: keepKeys }),
+        restore(stores, parts, { ...cluster, ...knowledge, log, safetyDistance, keepsKeys: keepKeys === true }),
       );
       return { file, report };
     });
@@ -268,52 +262,4 @@ function keysAdvice(names: readonly string[]): string {
   return `The API keys of ${names.join(", ")} were revoked. Otherwise, the restore could reactivate keys that you revoked after taking the backup.
 To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=KEY. Then give each caller a new key:
   folio keys rotate ${names[0]} --api-key KEY`;
-}
-
-interface StartAfreshOptions {
-  readonly keep?: string;
-  readonly yes?: true;
-}
-
-export function startAfreshCommand(): Command {
-  return new Command("start-afresh")
-    .description("abandon the clusters in an archive, so that a new cluster can start counting from 1")
-    .argument("[archive]", "a folder or s3://bucket/path; default: BACKUP_TO")
-    .option("--keep <cluster-id>", "abandon all clusters except this one")
-    .option("--yes", "skip the confirmation prompt")
-    .addHelpText("after", AFRESH_HELP)
-    .action((text: string | undefined, options: StartAfreshOptions) =>
-      startAfresh(text ?? process.env["BACKUP_TO"] ?? "", options).catch((error: unknown) => {
-        throw asCommandFailure(error);
-      }),
-    );
-}
-
-const AFRESH_HELP = `
-Nothing is deleted, and \`folio restore --cluster ID\` can still restore an abandoned cluster. Waiting nodes continue within seconds.
-
-Examples:
-  $ folio start-afresh s3://backups/folio
-${exitCodeHelp}`;
-
-async function startAfresh(text: string, { keep, yes }: StartAfreshOptions): Promise<void> {
-  if (text === "") throw new CommandFailure(exitCode.usage, "specify the archive, or set BACKUP_TO");
-  if (keep !== undefined && !/^[0-9a-f]{32}$/.test(keep)) {
-    throw new CommandFailure(exitCode.usage, "--keep needs a cluster id of 32 hexadecimal digits");
-  }
-  const { target, catalog } = await openArchive(text);
-  try {
-    const clusters = catalog.clusters.filter(({ id, isRetired }) => id !== keep && !isRetired);
-    const what = clusters.length > 0 ? `cluster ${listClusters(clusters)}` : catalog.backupFile;
-    if (what === undefined) return writeLine(`${target.name} contains nothing to abandon.`);
-    if (yes === undefined) {
-      const unchanged = `nothing was changed: confirm with --yes to abandon ${what}`;
-      if (!isInteractive()) throw new CommandFailure(exitCode.usage, unchanged);
-      await requireYes(`The numbers of ${what} may then be issued again. Continue?`, "nothing was changed");
-    }
-    await retire(target, catalog, keep);
-    writeLine(`Abandoned ${what}. Nothing was deleted.`);
-  } finally {
-    target.close();
-  }
 }

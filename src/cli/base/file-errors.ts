@@ -1,7 +1,7 @@
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
-import { RecoveryRefused } from "../../node/recovery/stores.js";
+import { ChoiceNeeded, RecoveryRefused } from "../../node/recovery/stores.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
 
@@ -20,7 +20,8 @@ export function explainFileError(path: string, error: unknown): unknown {
 /** Turns storage, backup and file system errors into command failures. Other errors pass through. */
 export function asCommandFailure(error: unknown): unknown {
   if (error instanceof RecoveryRefused) return new CommandFailure(exitCode.conflict, error.message);
-  if (error instanceof FolderFailure) return new CommandFailure(exitCode.usage, error.message);
+  if (error instanceof FolderFailure || error instanceof ChoiceNeeded)
+    return new CommandFailure(exitCode.usage, error.message);
   if (error instanceof StorageFailure && error.code === "FOREIGN") {
     return new CommandFailure(exitCode.conflict, error.message);
   }

@@ -8,6 +8,7 @@ import { snapshotFile } from "../../raft/storage/snapshot/file.js";
 import { SnapshotDecoder } from "../../raft/storage/snapshot/stream.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import { chunksOf, type SnapshotResponse } from "../../raft/transport/transport.js";
+import { type History, markLineage, type RestoreRecord } from "./histories.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,
@@ -18,7 +19,6 @@ import {
   type FullBackup,
   type JournalMark,
   markAt,
-  markContinued,
   markUpTo,
   nameFull,
   nameSegment,
@@ -57,10 +57,8 @@ export interface ArchiverOptions {
   readonly target: ArchiveTarget;
   readonly keepMs: number;
   readonly state: Pick<StateStore, "get">;
-  /** The clusters that this one was restored or recovered from. */
-  readonly predecessors: () => readonly string[];
-  /** When that happened, in ms since the epoch. */
-  readonly restoredAt?: () => number | undefined;
+  /** The cluster's record of its restores and recoveries; undefined if there were none. */
+  readonly restore: () => RestoreRecord | undefined;
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after">;
   readonly notice: ReplicaObserver["notice"];
@@ -172,6 +170,12 @@ export class Archiver {
     return this.#seen?.catalog.clusters.find(({ id }) => id === this.#replica?.clusterId);
   }
 
+  get #history(): History {
+    const { state, restore } = this.#options;
+    const { clusterId = "", appliedIndex = 0 } = this.#replica ?? {};
+    return { clusterId, appliedIndex, state, restore: restore() };
+  }
+
   get #isAwaitingResponse(): boolean {
     return this.#failure === "" && this.#options.clock.monotonic() - this.#startedAt < this.#limits.holdMs;
   }
@@ -184,9 +188,8 @@ export class Archiver {
     const last = this.#judged;
     const isFinal = last?.verdict.kind === "agrees" && this.#agreedFor === clusterId;
     if (last?.catalog === catalog && (isFinal || last.index === appliedIndex)) return last.verdict;
-    const { state, predecessors, restoredAt, target, clock } = this.#options;
-    const history = { clusterId, predecessors: predecessors(), restoredAt: restoredAt?.(), appliedIndex, state };
-    const verdict = judge(history, catalog, target.name);
+    const { target, clock } = this.#options;
+    const verdict = judge(this.#history, catalog, target.name);
     if (last?.index !== appliedIndex) this.#progressAt = clock.monotonic();
     if (verdict.kind === "agrees") this.#agreedFor = clusterId;
     this.#judged = { catalog, index: appliedIndex, verdict };
@@ -315,16 +318,8 @@ export class Archiver {
     this.#writer = undefined;
     if (term === undefined || !this.#mayWrite) return;
     const { target, keepMs, clock, notice } = this.#options;
-    const { clusterId } = replica;
     const own = this.#own;
-    const clusters = this.#seen?.catalog.clusters ?? [];
-    const earlier = clusters.filter(({ id, end }) => {
-      const isInJournal = markAt(this.#options.state, end.index)?.journalHash === end.journalHash;
-      return id !== clusterId && (isInJournal || this.#options.predecessors().includes(id));
-    });
-    for (const { id } of earlier) {
-      if (own?.predecessors.includes(id) !== true) await markContinued(target, clusterId, id);
-    }
+    await markLineage(target, this.#history, this.#seen?.catalog.clusters ?? []);
     const writer = new Writer({
       ...this.#options,
       limits: this.#limits,
@@ -334,11 +329,8 @@ export class Archiver {
     });
     await writer.resume(own);
     this.#writer = writer;
-    const pruneAll = async () => {
-      for (const cluster of own === undefined ? [] : [own, ...earlier])
-        await prune(target, cluster, clock.wall() - keepMs);
-    };
-    pruneAll().catch((error: unknown) => {
+    if (own === undefined) return;
+    prune(target, own, clock.wall() - keepMs).catch((error: unknown) => {
       if (this.#isStopped) return;
       notice("warn", `Old objects in the archive ${target.name} can't be deleted (${describeFailure(error)}).`);
     });

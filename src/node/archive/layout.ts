@@ -4,6 +4,7 @@ import type { Entry, LogIndex } from "../../raft/core/types.js";
 import { indexKey, journalKey } from "../../raft/state-machine/journal.js";
 import { checkRecord, decodeEntry, encodeRecord } from "../../raft/storage/log/record.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
+import type { HistoryEnd } from "../../sequence/state/state.js";
 
 // The names and formats of the archive's objects: README.md in this folder.
 
@@ -74,6 +75,8 @@ export interface ArchivedCluster {
   readonly id: string;
   /** The clusters that it was restored or recovered from. */
   readonly predecessors: readonly string[];
+  /** The histories whose numbers its restores kept or skipped, and where they ended then. */
+  readonly ends: readonly HistoryEnd[];
   /** Oldest first. */
   readonly fulls: readonly FullBackup[];
   readonly lastSegment: Segment | undefined;
@@ -81,6 +84,8 @@ export interface ArchivedCluster {
   readonly end: JournalMark;
   /** An operator gave it up, and it has archived nothing since. */
   readonly isRetired: boolean;
+  /** The names of the markers that say so. */
+  readonly retirements: readonly string[];
 }
 
 export interface Catalog {
@@ -94,6 +99,7 @@ const MARK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
 const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${MARK}\.backup$`);
 const SEGMENT_NAME = new RegExp(String.raw`^${MARK}-(\d{1,16})-(\d{1,16})\.log$`);
 const CONTINUES = "continues-";
+const COVERS = /^covers-([0-9a-f]{32})-(\d{1,16})-([0-9a-f]{16})$/;
 const RETIRED = "retired-";
 const BACKUP_FILE = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
 const DAY_MS = 86_400_000;
@@ -219,17 +225,24 @@ async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedC
     .filter((name) => name.startsWith(CONTINUES))
     .map((name) => name.slice(CONTINUES.length))
     .filter((name) => CLUSTER_ID.test(name));
-  return { id, predecessors, fulls, lastSegment, end, isRetired: files.includes(`${RETIRED}${end.index}`) };
+  const ends = files.flatMap((name) => {
+    const [, clusterId, index, entryHash = ""] = COVERS.exec(name) ?? [];
+    return clusterId === undefined ? [] : [{ clusterId, index: Number(index), entryHash }];
+  });
+  // The end moves back if objects are deleted.
+  const retirements = files.filter(
+    (name) => name.startsWith(RETIRED) && Number(name.slice(RETIRED.length)) >= end.index,
+  );
+  return { id, predecessors, ends, fulls, lastSegment, end, isRetired: retirements.length > 0, retirements };
 }
 
-/** The cluster that took over from this one, unless an operator gave it up. */
-export function successorOf({ clusters }: Catalog, clusterId: string): ArchivedCluster | undefined {
-  return clusters.find(({ isRetired, predecessors }) => !isRetired && predecessors.includes(clusterId));
-}
-
-/** The clusters whose numbers must be continued: neither replaced nor given up. Normally there is at most one. */
-export function currentClusters(catalog: Catalog): readonly ArchivedCluster[] {
-  return catalog.clusters.filter(({ id, isRetired }) => !isRetired && successorOf(catalog, id) === undefined);
+/** How far the segments continue a full backup without a hole, by their names. @param segments ordered by their ends */
+export function restorableEnd(full: FullBackup, segments: readonly Segment[]): JournalMark {
+  let reached: Pick<FullBackup, "index" | "mark"> = full;
+  for (const { first, mark } of segments) {
+    if (first <= reached.index + 1 && mark.index > reached.index) reached = { index: mark.index, mark };
+  }
+  return reached.mark;
 }
 
 const note = (text: string) => [Buffer.from(`${text}\n`)];
@@ -238,14 +251,15 @@ export function markContinued(target: ArchiveTarget, clusterId: string, predeces
   return target.write(`${clusterId}/${CONTINUES}${predecessor}`, note(`Restored or recovered from ${predecessor}.`));
 }
 
-/** Gives up every cluster but `kept`, and the backup files. Nothing is deleted. */
-export async function retire(target: ArchiveTarget, catalog: Catalog, kept = ""): Promise<void> {
-  const text = note("Given up with `folio start-afresh`.");
-  const others = catalog.clusters.filter(({ id, isRetired }) => id !== kept && !isRetired);
-  // Oldest first, so that an interrupted run leaves the newest cluster in force.
-  others.sort((a, b) => a.predecessors.length - b.predecessors.length);
-  for (const { id, end } of others) await target.write(`${id}/${RETIRED}${end.index}`, text);
-  if (catalog.backupFile !== undefined) await target.write(`${RETIRED}${catalog.backupFile}`, text);
+export function markCovered(target: ArchiveTarget, clusterId: string, end: HistoryEnd): Promise<void> {
+  const text = note(`Keeps or skips the numbers of ${end.clusterId} up to entry ${end.index}.`);
+  return target.write(`${clusterId}/covers-${end.clusterId}-${end.index}-${end.entryHash}`, text);
+}
+
+/** @param what a cluster, or the name of a backup file */
+export function markRetired(target: ArchiveTarget, what: ArchivedCluster | string): Promise<void> {
+  const key = typeof what === "string" ? `${RETIRED}${what}` : `${what.id}/${RETIRED}${what.end.index}`;
+  return target.write(key, note("Given up with `folio start-afresh`."));
 }
 
 /**

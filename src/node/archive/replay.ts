@@ -1,7 +1,8 @@
 import type { Entry, LogIndex } from "../../raft/core/types.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
-import type { ArchivedEntries, RestoreSource } from "../recovery/restore.js";
+import { type ArchivedEntries, DigestMismatch } from "../recovery/apply-archived.js";
+import type { RestoreSource } from "../recovery/restore.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,
@@ -13,6 +14,8 @@ import {
 } from "./layout.js";
 
 const READS_AT_ONCE = 16;
+/** Each attempt loads a whole backup. Two copies of a cluster need three, and two more if the newest backup is the other's. */
+const FORK_ATTEMPTS_MAX = 8;
 
 /** The archive can't be replayed beyond a point. The message says why. */
 export class ArchiveBroken extends Error {
@@ -34,8 +37,38 @@ export interface ReplayOptions {
 }
 
 /**
- * Runs `load` on the newest full backup that isn't after `until`, with the log that follows it. If that backup is
- * damaged, it says so and tries the one before.
+ * Two copies of a cluster may have mixed their segments under one id. Names don't show which belong together, so
+ * after a digest has differed, each segment is tried before it is applied, and the replay starts over if it has
+ * followed the wrong copy.
+ */
+class ForkSearch {
+  /** The first failure. Until then, the replay trusts every segment. */
+  mismatch: DigestMismatch | undefined;
+  /** The keys of segments that led earlier attempts to another end. */
+  avoided = new Set<string>();
+  /** What this attempt has applied. */
+  taken: Segment[] = [];
+  /** The first segment that didn't fit in this attempt. Its writer branched off there. */
+  misfit: Segment | undefined;
+  #attempts = 1;
+
+  /** @returns whether the same full backup is worth another attempt @throws if the search is over */
+  retries(error: unknown): boolean {
+    const isFirst = this.mismatch === undefined;
+    if (error instanceof DigestMismatch) this.mismatch ??= error;
+    else if (isFirst || !(error instanceof ArchiveBroken)) throw error;
+    if (++this.#attempts > FORK_ATTEMPTS_MAX) throw this.mismatch;
+    const fork = this.misfit?.first ?? Number.POSITIVE_INFINITY;
+    const wrong = this.taken.filter(({ mark }) => mark.index >= fork).map(({ key }) => key);
+    this.avoided = new Set(wrong.length === 0 ? [] : [...this.avoided, ...wrong]);
+    [this.taken, this.misfit] = [[], undefined];
+    return isFirst || wrong.length > 0;
+  }
+}
+
+/**
+ * Runs `load` on the newest full backup that isn't after `until`, with the log from there to `cluster.end`. If that
+ * backup is damaged or doesn't lead there, it tries the one before.
  * @throws ArchiveDamaged if there is no intact backup, and whatever `load` throws
  */
 export async function loadArchived<Result>(
@@ -45,30 +78,42 @@ export async function loadArchived<Result>(
   load: (source: RestoreSource, full: FullBackup) => Promise<Result>,
 ): Promise<Result> {
   const { until = Number.POSITIVE_INFINITY, warn } = options;
-  for (const full of cluster.fulls.filter(({ mark }) => mark.time <= until).reverse()) {
-    const source = { parts: readSnapshotFile(target.read(full.key)), log: readLog(target, cluster, full, options) };
+  const fulls = cluster.fulls.filter(({ mark }) => mark.time <= until && mark.index <= cluster.end.index);
+  const search = new ForkSearch();
+  for (let full = fulls.pop(); full !== undefined; ) {
     try {
-      return await load(source, full);
+      const log = readLog(target, cluster, full, options, search);
+      const result = await load({ parts: readSnapshotFile(target.read(full.key)), log }, full);
+      if (search.mismatch === undefined) return result;
+      warn(`some objects were left out, probably those of a copy of the cluster: ${search.mismatch.message}`);
+      return result;
     } catch (error) {
-      if (!(error instanceof SnapshotDamaged)) throw error;
-      warn(`${target.name}/${full.key} is damaged: ${error.message}`);
+      if (error instanceof SnapshotDamaged) warn(`${target.name}/${full.key} is damaged: ${error.message}`);
+      else if (search.retries(error)) continue;
+      full = fulls.pop();
     }
   }
-  throw new ArchiveDamaged(`${target.name} has no intact full backup of cluster ${cluster.id}`);
+  throw search.mismatch ?? new ArchiveDamaged(`${target.name} has no intact full backup of cluster ${cluster.id}`);
 }
 
-/** Yields the entries after a full backup, each once and in order. @throws ArchiveBroken */
+type Reached = Pick<FullBackup, "index" | "mark">;
+
+/** Yields the entries after a full backup, each once and in order. @throws ArchiveBroken, DigestMismatch */
 async function* readLog(
   target: ArchiveTarget,
-  { id, end }: ArchivedCluster,
+  cluster: ArchivedCluster,
   full: FullBackup,
   { until = Number.POSITIVE_INFINITY, warn }: ReplayOptions,
+  search: ForkSearch,
 ): AsyncGenerator<ArchivedEntries> {
   yield { entries: [], expected: { ...full.mark, place: `${target.name}/${full.key}` } };
-  const segments = await listSegments(target, id, full.index);
-  let reached = { index: full.index, time: full.mark.time };
+  // A cluster that is still running adds segments, but the restore records the end that it saw first.
+  const segments = (await listSegments(target, cluster.id, full.index)).filter(
+    ({ key, mark }) => mark.index <= cluster.end.index && !search.avoided.has(key),
+  );
+  let reached: Reached = full;
   let damage: ArchiveDamaged | undefined;
-  for await (const { segment, entries } of readUseful(target, segments, () => reached.index)) {
+  for await (const { segment, entries } of readConnected(target, segments, () => reached.index)) {
     if (entries instanceof ArchiveDamaged) {
       warn(entries.message);
       damage ??= entries;
@@ -76,18 +121,44 @@ async function* readLog(
     }
     const { key, mark } = segment;
     const unseen = entries.filter(({ index }) => index > reached.index);
-    if (mark.time > until) return yield { entries: unseen, until };
-    yield { entries: unseen, expected: { ...mark, place: `${target.name}/${key}` } };
-    reached = mark;
+    const expected = { ...mark, place: `${target.name}/${key}` };
+    if (!(yield* offer({ entries: unseen, expected, until: mark.time > until ? until : undefined }, segment, search)))
+      continue;
+    if (mark.time > until) return;
+    reached = { index: mark.index, mark };
     damage = undefined;
   }
-  if (reached.index >= end.index || reached.time >= until) return;
-  const missing = `the entries after ${reached.index} are missing from ${target.name}/${id}/log`;
-  throw new ArchiveBroken(damage?.message ?? missing, reached.time);
+  if (reached.mark.time < until) requireEnd(`${target.name}/${cluster.id}/log`, cluster, reached, damage);
 }
 
-/** Reads ahead, and yields the segments that continue from `reached`. Ends at the first gap that none of them bridges. */
-async function* readUseful(
+/** @returns whether the segment had new entries that were applied */
+function* offer(unseen: ArchivedEntries, segment: Segment, search: ForkSearch): Generator<ArchivedEntries, boolean> {
+  const isNew = unseen.entries.length > 0;
+  if (search.mismatch === undefined) {
+    if (isNew) yield unseen;
+    return isNew;
+  }
+  const misfits: Segment[] = [];
+  yield { ...unseen, onMisfit: () => misfits.push(segment) };
+  search.misfit ??= misfits[0];
+  if (misfits.length > 0 || !isNew) return false;
+  search.taken.push(segment);
+  return true;
+}
+
+function requireEnd(
+  place: string,
+  { end }: ArchivedCluster,
+  { index, mark }: Reached,
+  damage: Error | undefined,
+): void {
+  if (mark.index === end.index && mark.entryHash === end.entryHash) return;
+  if (index >= end.index) throw new DigestMismatch({ ...end, place }, mark.time);
+  throw new ArchiveBroken(damage?.message ?? `the entries after ${index} are missing from ${place}`, mark.time);
+}
+
+/** Reads ahead, and yields the segments that begin at or before `reached`. Ends at the first gap that none of them bridges. */
+async function* readConnected(
   target: ArchiveTarget,
   segments: readonly Segment[],
   reached: () => LogIndex,
@@ -106,6 +177,6 @@ async function* readUseful(
     if (next !== undefined) ahead.push(read(next));
     if (entries instanceof ArchiveDamaged) yield { segment, entries };
     else if (entries instanceof Error) throw entries;
-    else if (segment.first <= reached() + 1 && segment.mark.index > reached()) yield { segment, entries };
+    else if (segment.first <= reached() + 1) yield { segment, entries };
   }
 }

@@ -1,26 +1,16 @@
-import type { LogIndex } from "../../raft/core/types.js";
-import type { StateStore } from "../../raft/storage/state-store.js";
 import {
-  type ArchivedCluster,
-  type Catalog,
   currentClusters,
-  type JournalMark,
-  markAt,
-  successorOf,
-} from "./layout.js";
+  describeCluster,
+  follows,
+  type History,
+  hasApplied,
+  hasRecorded,
+  replaces,
+} from "./histories.js";
+import type { ArchivedCluster, Catalog, JournalMark } from "./layout.js";
 
 // Compares a node's history with the archive's. These functions are pure; archiver.ts acts on their verdicts.
-
-/** What a node has applied. */
-export interface History {
-  readonly clusterId: string;
-  /** The clusters that it was restored or recovered from. */
-  readonly predecessors: readonly string[];
-  /** When that happened, in ms since the epoch. */
-  readonly restoredAt?: number | undefined;
-  readonly appliedIndex: LogIndex;
-  readonly state: Pick<StateStore, "get">;
-}
+// A node can't know whether it is production or a test, so no message tells it to give up another history.
 
 export type Verdict =
   | { readonly kind: "agrees" }
@@ -31,71 +21,79 @@ export type Verdict =
   /** Another cluster's numbers are the current ones. */
   | { readonly kind: "foreign"; readonly reason: string };
 
-/**
- * Whether the node has applied the marked entry. Only the same entry with another journal hash means that the node or
- * the archive's writer computed wrong results. The comparison between nodes settles which, and stopping here would
- * let one faulty leader stop a healthy cluster.
- */
-function hasApplied({ state, appliedIndex }: History, mark: JournalMark): boolean {
-  return mark.index <= appliedIndex && markAt(state, mark.index)?.entryHash === mark.entryHash;
-}
-
-function describe({ id, end }: ArchivedCluster): string {
-  return `cluster ${id}, up to ${new Date(end.time).toISOString()}`;
-}
-
 /** @param archive its folder or URL */
 export function judge(history: History, catalog: Catalog, archive: string): Verdict {
-  const { clusterId, predecessors, restoredAt = Number.POSITIVE_INFINITY, appliedIndex } = history;
+  const { clusterId, appliedIndex } = history;
   const own = catalog.clusters.find(({ id }) => id === clusterId);
-  const restore = `stop all nodes and run \`folio restore ${archive} --replace\``;
-  const keep = `\`folio start-afresh ${archive} --keep ${clusterId}\``;
-  const successor = successorOf(catalog, clusterId);
-  if (successor !== undefined) {
-    const reason =
-      `This node's cluster was replaced: the archive ${archive} continues with ${describe(successor)}. ` +
-      `Start the node with an empty folder and let it join that cluster. If that cluster was only a test, stop it and run ${keep}.`;
-    return { kind: "foreign", reason };
-  }
+  const unknown = unknownClusters(history, catalog);
+  const other = unknown.find((cluster) => follows(cluster, clusterId)) ?? unknown[0];
+  const foreign = other && `${describeOther(history, own, other, archive)} ${pointTo(archive)}.`;
   if (own !== undefined && own.end.index > appliedIndex) {
     const reason =
       `The archive ${archive} extends to entry ${own.end.index} (${new Date(own.end.time).toISOString()}), ` +
-      `but this node has only applied entry ${appliedIndex}, so it issues no numbers until it has caught ` +
-      `up. If every node reports this, their disks were rolled back: ${restore}.`;
-    return { kind: "behind", end: own.end, reason };
+      `but this node has only applied entry ${appliedIndex}, so it issues no numbers until it has caught up. ` +
+      `If every node reports this, ${rollbackOrCopy(archive)}`;
+    return { kind: "behind", end: own.end, reason: foreign ?? reason };
   }
   if (own !== undefined && !hasApplied(history, own.end)) {
-    const reason =
-      `This node's entry ${own.end.index} differs from the one in the archive ${archive}: its disk was rolled back, or a copy of ` +
-      `the cluster is running. It issues no numbers. To continue, ${restore}.`;
-    return { kind: "forked", reason };
+    const reason = `This node's entry ${own.end.index} differs from the one in the archive ${archive}, so it issues no numbers: ${rollbackOrCopy(archive)}`;
+    return { kind: "forked", reason: foreign ?? reason };
   }
-  // A restore can't have allowed for what its predecessor did afterwards.
-  const other = currentClusters(catalog).find(
+  return foreign === undefined ? { kind: "agrees" } : { kind: "foreign", reason: foreign };
+}
+
+/** The other current clusters that have numbers which this node neither holds nor skips. */
+function unknownClusters(history: History, catalog: Catalog): readonly ArchivedCluster[] {
+  const { clusterId, restore } = history;
+  const others = currentClusters(catalog).filter(({ id, end }) => id !== clusterId && !hasApplied(history, end));
+  if (restore !== undefined && restore.ends.length > 0) return others.filter((other) => !hasRecorded(history, other));
+  // A restore below level 10 recorded only its time. Such nodes keep their rule, so that an upgrade stops none.
+  return others.filter(
     ({ id, end }) =>
-      id !== clusterId && (!predecessors.includes(id) || end.time > restoredAt) && !hasApplied(history, end),
+      !catalog.clusters.some(({ isRetired, predecessors }) => !isRetired && predecessors.includes(id)) &&
+      !(restore?.predecessors.includes(id) === true && end.time <= restore.time),
   );
-  if (other === undefined) return { kind: "agrees" };
-  if (predecessors.includes(other.id)) {
-    const reason =
-      `The archive ${archive} holds the numbers of ${describe(other)}, which kept running after this node's data was restored. ` +
-      `To continue from those numbers, ${restore}. If the safety distance already covers them, or a clock was wrong, run ${keep}.`;
-    return { kind: "foreign", reason };
+}
+
+function describeOther(
+  { clusterId, restore }: History,
+  own: ArchivedCluster | undefined,
+  other: ArchivedCluster,
+  archive: string,
+): string {
+  const [ours, theirs] = [`this node's cluster ${clusterId}`, `cluster ${describeCluster(other)}`];
+  if (follows(other, clusterId)) {
+    return own === undefined || replaces(other, own)
+      ? `This node's cluster was replaced: the archive ${archive} continues with ${theirs}, which was restored from ${ours}.`
+      : `The archive ${archive} has two histories: ${theirs} was restored from ${ours}, which kept running afterwards.`;
   }
-  const reason =
-    `The archive ${archive} holds the numbers of ${describe(other)}, and this node's cluster doesn't continue that history. ` +
-    `To continue from those numbers, ${restore}. If that cluster is unrelated, give each its own BACKUP_TO. To abandon it, run ${keep}.`;
-  return { kind: "foreign", reason };
+  const found = `The archive ${archive} holds the numbers of ${theirs}`;
+  const ifTest = "If this node is a test, start it without BACKUP_TO.";
+  const wasSeen = restore?.predecessors.includes(other.id) || restore?.ends.some((end) => end.clusterId === other.id);
+  if (wasSeen !== true) return `${found}, and ${ours} doesn't continue that history. ${ifTest}`;
+  return (
+    `${found}, which goes further than the restore of ${ours} knew: it kept running after this node's data was restored, or an ` +
+    `older source was restored. ${ifTest} Otherwise, restore again with BACKUP_TO set and --replace, which skips those numbers.`
+  );
+}
+
+/** Two copies under one cluster id look exactly like a rollback, so only the operator can tell them apart. */
+function rollbackOrCopy(archive: string): string {
+  return (
+    "the disks were rolled back, or a copy of the cluster has written to the archive. Stop all nodes and any copy, and run " +
+    `\`folio restore ${archive} --replace\`. If you are sure that the other was a copy, restart the nodes with a new, empty BACKUP_TO instead.`
+  );
+}
+
+function pointTo(archive: string): string {
+  return `To see its histories and what you can do, run \`folio archive ${archive}\``;
 }
 
 /** Why empty nodes must not create a cluster, as a clause; "" if they may. */
 export function bootstrapVeto(catalog: Catalog, archive: string): string {
   const [current] = currentClusters(catalog);
   const file = catalog.clusters.length === 0 ? catalog.backupFile : undefined;
-  const found = current === undefined ? file : `the numbers of ${describe(current)}`;
+  const found = current === undefined ? file : `the numbers of cluster ${describeCluster(current)}`;
   if (found === undefined) return "";
-  return (
-    `the archive ${archive} holds ${found}, and a new cluster would issue them again. Stop the nodes and run ` +
-    `\`folio restore ${archive} --replace\`, or run \`folio start-afresh ${archive}\` to start again from 1`
-  );
+  return `the archive ${archive} holds ${found}, and a new cluster would issue them again. ${pointTo(archive)}`;
 }

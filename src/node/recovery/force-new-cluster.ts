@@ -9,6 +9,8 @@ import {
 import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
+import { endAt } from "../archive/histories.js";
+import { markUpTo } from "../archive/layout.js";
 import { type Survey, survey } from "./inspect.js";
 import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
@@ -97,7 +99,8 @@ export async function recoverNewCluster(
     ...plan,
     end: endOf(stores.log.recovery),
     term: before.term + 1,
-    predecessors: clustersIn(stores),
+    from: before.configuration.clusterId,
+    predecessors: [...clustersIn(stores), ...(cluster.later?.clusters ?? [])],
     by: "recover",
     revokesKeys: false,
     reason,
@@ -120,6 +123,8 @@ interface Beginning extends RecoveryPlan {
   readonly term: number;
   /** The new base of the log, after a restore. */
   readonly base?: LogCut;
+  /** The id of the cluster that the data is from. */
+  readonly from: string;
   /** The ids of the clusters that the new one continues. */
   readonly predecessors: readonly string[];
   readonly by: "recover" | "restore";
@@ -160,16 +165,19 @@ export async function continueAlone(
   const restored = isCompared ? await readReaches(state) : [];
   // The state knows its own cluster's skips better than a node that is behind, which may have missed their end.
   const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
+  const last = markUpTo(state, end.index);
+  const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
     readsArchive: isArchived || later !== undefined,
-    laterSkipping: ofOther(later?.skipping),
+    laterSkippings: (later?.skippings ?? []).filter(ofOther),
     replaced: replaced.map(({ issued, skipping }) => ({
       issued: beyond(issued, restored),
       skipping: ofOther(skipping),
     })),
     predecessors,
+    ends: [...ownEnds, ...(later?.ends ?? [])],
     provenance,
     reason,
     window,

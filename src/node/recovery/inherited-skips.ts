@@ -13,8 +13,8 @@ export interface Inherited extends Pick<Skipping, "skips" | "restoredIndexes"> {
   readonly covered: number;
 }
 
-export function inheritFromArchive(other: Skipping | undefined): readonly Inherited[] {
-  return other === undefined ? [] : [{ ...other, covered: 0 }];
+export function inheritFromArchive(others: readonly Skipping[]): readonly Inherited[] {
+  return others.map((other) => ({ ...other, covered: 0 }));
 }
 
 /**

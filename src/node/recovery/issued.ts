@@ -10,7 +10,9 @@ import { ALL_SERIES } from "../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../sequence/machine/codec/rows.js";
 import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import type { Restore } from "../../sequence/state/state.js";
+import type { HistoryEnd, Restore } from "../../sequence/state/state.js";
+import { type History, hasApplied } from "../archive/histories.js";
+import { markAt } from "../archive/layout.js";
 import type { SeriesName } from "./known-series.js";
 import { rowsOf } from "./stores.js";
 
@@ -40,16 +42,23 @@ export interface RestorePoint {
   readonly time: number;
   /** Unknown before a replay up to a given time. */
   readonly index?: number;
+  /** The restored journal, once it is loaded. Only that shows where another history branched off. */
+  readonly history?: History;
 }
 
 /** What happened after the point that is restored. */
 export interface LaterHistory {
+  /** The clusters that the new one continues. */
   readonly clusters: readonly string[];
+  /** Where each history ended, even if it couldn't be read that far. */
+  readonly ends?: readonly HistoryEnd[];
   readonly reaches: readonly Reach[];
-  readonly skipping?: Skipping | undefined;
-  /** The time of its newest entry, in ms since the epoch. */
+  readonly skippings?: readonly Skipping[];
+  /** The time of the newest entry of `clusters`, in ms since the epoch. */
   readonly time: number;
   readonly rate: number;
+  /** Some entries couldn't be replayed, so `reaches` lacks their numbers. */
+  readonly hasHole?: boolean;
 }
 
 /** The data of a stopped node, which a restore replaces. */
@@ -109,7 +118,7 @@ export async function readReaches(
     for (const series of rows.map(seriesOfRow)) if (series.guard >= 0) note(series, series.guard, false);
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
-    if (journal === undefined || isRestored(entry, journal.after)) break;
+    if (journal === undefined || isRestored(state, entry, journal.after)) break;
     for (const use of usesOf(machine, entry)) {
       for (const last of lastCounters(use)) note(seriesOf(use), last, use.kind !== "reset", usedFormat(use));
     }
@@ -117,8 +126,13 @@ export async function readReaches(
   return [...reaches.values()];
 }
 
-/** Compares both, because the clock may have been set back, and another cluster may have used the same index. */
-function isRestored(entry: JournalEntry, { time, index = entry.index }: RestorePoint): boolean {
+function isRestored(state: StateStore, entry: JournalEntry, point: RestorePoint): boolean {
+  const { time, index = entry.index, history } = point;
+  if (history !== undefined && entry.index <= history.appliedIndex) {
+    const mark = markAt(state, entry.index);
+    return mark !== undefined && hasApplied(history, mark);
+  }
+  // Both are compared, because the clock may have been set back, and another cluster may have used the same index.
   return entry.time <= time && entry.index <= index;
 }
 

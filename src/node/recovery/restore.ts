@@ -1,15 +1,15 @@
-import { Batch } from "../../generated/folio/log/v1/log.js";
-import type { Entry, Position } from "../../raft/core/types.js";
+import type { Position } from "../../raft/core/types.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
-import { journalLink } from "../../raft/state-machine/journal.js";
-import { type OwnOutcomes, ReplicatedState } from "../../raft/state-machine/replicated-state.js";
+import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
 import type { StateBuilder, StateRow, StateStore } from "../../raft/storage/state-store.js";
 import { mountMachines } from "../state-machines.js";
+import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
 import {
   DISTANCE_MAX,
+  type LaterHistory,
   proposeDistance,
   type Reach,
   type ReplacedData,
@@ -18,8 +18,7 @@ import {
   seriesId,
 } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
-import { CHECKPOINT_BYTES } from "./offline-node.js";
-import { checkpoint, RecoveryRefused, rowsOf, type Stores } from "./stores.js";
+import { ChoiceNeeded, RecoveryRefused, rowsOf, type Stores } from "./stores.js";
 
 export interface RestoreReport extends Omit<RecoveryReport, "before"> {
   readonly backup: SnapshotHeader;
@@ -31,17 +30,9 @@ export interface RestoreReport extends Omit<RecoveryReport, "before"> {
   readonly bytes: number;
   /** Numbers per second of the busiest sequence, shortly before `knownUntil`. */
   readonly rate: number;
-  readonly proposedDistance: number;
+  /** undefined if the archive has a hole, which may hide any number of draws. */
+  readonly proposedDistance: number | undefined;
   readonly safetyDistance: number;
-}
-
-/** Consecutive entries of an archive. */
-export interface ArchivedEntries {
-  readonly entries: readonly Entry[];
-  /** The block that the journal must have afterwards, and the object that says so. */
-  readonly expected?: { readonly index: number; readonly journalHash: string; readonly place: string };
-  /** The replay ends before the first entry after this time. */
-  readonly until?: number;
 }
 
 export interface RestoreSource {
@@ -52,25 +43,27 @@ export interface RestoreSource {
 }
 
 export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pick<RestoreSource, "log"> {
-  /** auto: the proposal. */
-  readonly safetyDistance: number | "auto";
+  /** auto: the proposal. trial: any distance that passes the checks, for a dry run. */
+  readonly safetyDistance: number | "auto" | "trial";
+  /** Finds `later` once the backup is loaded. */
+  readonly readLater?: (loaded: LoadedState) => Promise<LaterHistory | undefined>;
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
   /** The data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
   readonly replaced?: readonly ReplacedData[];
 }
 
-/** A replay computed other results than the cluster that wrote the archive. */
-export class DigestMismatch extends Error {
-  override readonly name = "DigestMismatch";
-  /** @param intactUntil the time of the last entry whose digest matched, in ms since the epoch */
-  constructor(
-    message: string,
-    readonly intactUntil: number,
-  ) {
-    super(message);
-  }
+/** The state that a restore or recovery starts from. */
+export interface LoadedState {
+  readonly state: StateStore;
+  /** The clusters that its log has belonged to, oldest first. */
+  readonly clusterIds: readonly string[];
+  /** The position and time of its newest entry. A survivor's state may not have applied it yet. */
+  readonly point: { readonly index: number; readonly time: number };
 }
+
+export const NO_PROPOSAL =
+  "nothing was changed: pass a number for --safety-distance, because auto can't account for numbers that are missing from the archive";
 
 /** Greater than every key of the state. */
 const AFTER_ALL_KEYS = "\x7f";
@@ -95,22 +88,27 @@ export async function restore(
     throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
   }
   const { header, position, configuration, time, rows, bytes } = await loadState(state, { parts, log: cluster.log });
-  const { later, now, replaced = [] } = cluster;
+  const { now, replaced = [] } = cluster;
+  const loaded = { state, clusterIds: [header.clusterId], point: { index: position.index, time } };
+  const later = cluster.later ?? (await cluster.readLater?.(loaded));
   const knownUntil = Math.max(time, later?.time ?? 0);
   const rate = Math.max(recentRate(state, { index: position.index, time }), later?.rate ?? 0);
   const known = replaced.length > 0 ? [...(await readReaches(state)), ...(later?.reaches ?? [])] : [];
   const shortfall = findShortfall(state, replaced, known);
-  const proposedDistance = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
-  const safetyDistance = cluster.safetyDistance === "auto" ? proposedDistance : cluster.safetyDistance;
+  const estimate = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
+  const proposedDistance = later?.hasHole === true ? undefined : estimate;
+  if (cluster.safetyDistance === "auto" && proposedDistance === undefined) throw new ChoiceNeeded(NO_PROPOSAL);
+  const safetyDistance = typeof cluster.safetyDistance === "number" ? cluster.safetyDistance : estimate;
   if (shortfall !== undefined && shortfall.slots > safetyDistance) throw shortfallError(shortfall);
   if (safetyDistance > 0) assertPlausible({ from: time, to: now });
   const when = new Date(time).toISOString();
   const done = await continueAlone(
     stores,
-    { ...cluster, safetyDistance },
+    { ...cluster, safetyDistance, later },
     {
       knownUntil: time,
       safetyDistance,
+      from: header.clusterId,
       predecessors: [header.clusterId, ...(later?.clusters ?? [])],
       end: position,
       term: Math.max(position.term, header.currentTerm) + 1,
@@ -174,30 +172,9 @@ export async function loadState(state: StateStore, { parts, log }: RestoreSource
   state.adopt(builder);
   const replicated = new ReplicatedState(state, Object.values(mountMachines(state)));
   requireAt(replicated.applied, header);
-  if (log !== undefined) await replay(state, replicated, log);
+  if (log !== undefined) await applyArchived(state, replicated, log);
   const { applied: position, time, configuration = header.configuration } = replicated;
   return { header, position, configuration, time, ...size };
-}
-
-const NO_SESSION: OwnOutcomes = { session: -1, nonce: "", registered: () => undefined, settled: () => undefined };
-
-async function replay(state: StateStore, replicated: ReplicatedState, log: AsyncIterable<ArchivedEntries>) {
-  const save = () => {
-    replicated.flush();
-    return checkpoint(state);
-  };
-  for await (const { entries, expected, until } of log) {
-    const intactUntil = replicated.time;
-    for (const entry of entries) {
-      if (until !== undefined && entry.body.kind === "command" && Batch.decode(entry.body.payload).time > until) break;
-      replicated.apply(entry, NO_SESSION);
-      if (state.overlayBytes >= CHECKPOINT_BYTES) await save();
-    }
-    if (expected === undefined || journalLink(state, expected.index)?.startsWith(expected.journalHash)) continue;
-    const message = `the digest at entry ${expected.index} differs from the one recorded in ${expected.place}`;
-    throw new DigestMismatch(message, intactUntil);
-  }
-  await save();
 }
 
 async function isEmpty(state: StateStore): Promise<boolean> {

@@ -11,7 +11,7 @@ import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/res
 import { floorFor } from "../../sequence/state/ledger.js";
 import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import type { LostCounter } from "../../sequence/state/state.js";
+import type { HistoryEnd, LostCounter } from "../../sequence/state/state.js";
 import {
   highestPerSequence,
   type Inherited,
@@ -52,12 +52,13 @@ export interface SkipOptions {
   readonly known?: readonly Reach[];
   /** The state and `known` together have every number of an archive. */
   readonly readsArchive?: boolean;
-  /** The pending skips of the archived cluster, if that cluster came from a later restore. */
-  readonly laterSkipping?: Skipping | undefined;
+  /** The pending skips of archived clusters that came from other restores. */
+  readonly laterSkippings?: readonly Skipping[];
   /** The data that the restore replaces. Its numbers are all known, so no distance is added to them. */
   readonly replaced?: readonly Omit<ReplacedData, "folder" | "reaches">[];
   /** The ids of the clusters that the new one continues. */
   readonly predecessors?: readonly string[];
+  readonly ends?: readonly HistoryEnd[];
   readonly provenance: Provenance;
   /** The reason for the audit trail. */
   readonly reason: string;
@@ -82,12 +83,13 @@ export async function skipAhead(
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
-  const { known = [], replaced = [], laterSkipping, predecessors = [], provenance, reason, window } = options;
+  const { known = [], replaced = [], laterSkippings = [], provenance, reason, window } = options;
+  const { predecessors = [], ends = [] } = options;
   const { tables } = node.machine;
   const since = node.end.index + 1;
   const archived = options.readsArchive === true ? known : undefined;
   const inherited = [
-    ...inheritFromArchive(laterSkipping),
+    ...inheritFromArchive(laterSkippings),
     ...replaced.flatMap(({ skipping }) =>
       inheritFromReplaced(tables, skipping, { archived, distance: options.distance }),
     ),
@@ -104,7 +106,7 @@ export async function skipAhead(
   ]);
   const skip = { since, distance: options.distance + earlier.distance, lost: [...lost.values()] };
   // A cluster that is held at an older level rejects this.
-  await node.run([{ kind: "noteRestore", provenance, predecessors, skip, reason }], window.to);
+  await node.run([{ kind: "noteRestore", provenance, predecessors, ends, skip, reason }], window.to);
   await node.checkpoint();
   return report;
 }

@@ -13,6 +13,11 @@ export class RecoveryRefused extends Error {
   override readonly name = "RecoveryRefused";
 }
 
+/** A restore can't continue until the operator passes another option, which the message names. Nothing was changed. */
+export class ChoiceNeeded extends Error {
+  override readonly name = "ChoiceNeeded";
+}
+
 const ROWS_PER_PAGE = 1000;
 
 /** @throws StorageFailure WRITE_FAILED */

@@ -3,7 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import type { Definition } from "../definition/definition.js";
 import type { Provenance } from "../state/provenance.js";
 import { NO_FLOOR, type NumberRange, nextCounter, roomFrom, type Series, type SeriesReset } from "../state/series.js";
-import type { Restore, RestoreSkip, SequenceState } from "../state/state.js";
+import type { HistoryEnd, Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { CLUSTER } from "../text.js";
 
 // A restore can only advance the series that it knows, under today's definitions. The lost data may have had others, or
@@ -14,6 +14,7 @@ export interface NoteRestore extends Pick<Restore, "predecessors"> {
   readonly kind: "noteRestore";
   readonly provenance: Provenance;
   readonly skip: RestoreSkip;
+  readonly ends?: readonly HistoryEnd[];
   readonly reason: string;
 }
 
@@ -32,6 +33,7 @@ export interface SkippingEnded {
 /** The reason in the audit record of a draw that skipped. It is hashed, so it must never change. */
 export const SKIP_REASON = "safety distance of a restore: the lost data may have used these numbers";
 const PREDECESSORS_MAX = 100;
+const ENDS_MAX = 200;
 const NO_SKIP = { since: 0, distance: 0, lost: [] };
 
 const RESTORE_FIELDS = { count: "integer", reason: "text" } as const;
@@ -40,10 +42,11 @@ const END_FIELDS = { reason: "text" } as const;
 export const NOTE_RESTORE: CommandKind<NoteRestore, { readonly kind: "restoreNoted" }, typeof RESTORE_FIELDS> = {
   result: "restoreNoted",
   needs: "skipsAfterRestore",
-  toMessage: ({ predecessors, skip, ...note }) => ({
+  toMessage: ({ predecessors, skip, ends = [], ...note }) => ({
     ...note,
     predecessors: [...predecessors],
     skip: { ...skip, lost: [...skip.lost] },
+    ends: [...ends],
   }),
   fromMessage: ({ skip = NO_SKIP, ...message }, provenance) => ({ kind: "noteRestore", provenance, ...message, skip }),
   apply: applyNote,
@@ -63,13 +66,14 @@ export const END_SKIPPING: CommandKind<EndSkipping, SkippingEnded, typeof END_FI
   audit: { fields: END_FIELDS, detailsOf: ({ wasSkipping }, { reason }) => (wasSkipping ? { reason } : undefined) },
 };
 
-function applyNote(state: SequenceState, note: NoteRestore, { time, index }: CommandContext) {
+function applyNote(state: SequenceState, note: NoteRestore, { time, index, rules }: CommandContext) {
   const earlier = state.restore();
   const skips = note.skip.distance > 0 || note.skip.lost.length > 0 ? [note.skip] : [];
   state.putRestore({
     time,
     predecessors: [...new Set([...note.predecessors, ...(earlier?.predecessors ?? [])])].slice(0, PREDECESSORS_MAX),
     skips: [...skips, ...(earlier?.skips ?? [])],
+    ends: rules.restoreRecordsEnds ? [...(note.ends ?? []), ...(earlier?.ends ?? [])].slice(0, ENDS_MAX) : [],
   });
   state.indexAudit(CLUSTER, index);
   return { kind: "restoreNoted" } as const;

@@ -25,6 +25,16 @@ export interface Restore {
   readonly predecessors: readonly string[];
   /** One for each restore, newest first; empty once the skipping was ended. */
   readonly skips: readonly RestoreSkip[];
+  /** The histories whose numbers were restored or skipped, newest restore first. Empty below level 10. */
+  readonly ends: readonly HistoryEnd[];
+}
+
+/** Where a cluster's history ended when a restore saw it. */
+export interface HistoryEnd {
+  readonly clusterId: string;
+  readonly index: number;
+  /** The start of the hash of that log entry, in hex. */
+  readonly entryHash: string;
 }
 
 /** One restore's safety distance and lost counters, which a series skips at its next draw. */

@@ -113,7 +113,7 @@ t.test("a slow node startup doesn't count towards the timeout for archive reques
     target: { name: "slow", list: () => new Promise(() => undefined) } as unknown as ArchiveTarget,
     keepMs: 0,
     state: { get: () => undefined },
-    predecessors: () => [],
+    restore: () => undefined,
     clock: { monotonic: () => now, wall: () => now },
     timers: { after: () => ({ cancel: () => undefined }) },
     notice: () => undefined,

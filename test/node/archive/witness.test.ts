@@ -16,7 +16,7 @@ t.test(
     await drawAndStop(world, "lost", 5);
     const before = await world.objects();
     const empty = await world.start("empty", { REQUEST_DEADLINE_MS: "2000" });
-    await empty.waitsWith(/holds the numbers of cluster .* `folio restore .* `folio start-afresh /);
+    await empty.waitsWith(/holds the numbers of cluster .* `folio archive /);
     await t.rejects(empty.draw("INV"), { code: "NOT_EXECUTED" });
     t.same(await world.objects(), before, "it archives nothing");
 
@@ -74,7 +74,11 @@ t.test(
 
     const options = ["--data-dir", world.path("snapshot"), "--node-id", "1", "--safety-distance", "100", "--yes"];
     t.match(await folio(["recover", "--new-cluster", ...options]), { code: 0 });
-    t.equal(await drawAndStop(world, "snapshot", 1), 106);
+    const uninformed = await world.start("snapshot", IMPATIENT);
+    await uninformed.waitsWith(/goes further than the restore .* again with BACKUP_TO set/);
+    await uninformed.stop();
+    t.match(await folio(["recover", "--new-cluster", ...options], { BACKUP_TO: world.archive }), { code: 0 });
+    t.equal(await drawAndStop(world, "snapshot", 1), 206);
     await (await world.start("node")).waitsWith(/cluster was replaced/);
   },
 );

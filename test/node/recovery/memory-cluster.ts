@@ -108,7 +108,7 @@ export async function readArchive(ends: readonly Backup[], backup: Backup): Prom
   return {
     clusters: line.map(({ cluster }) => cluster.id),
     reaches: mergeReaches(all.flatMap(({ issued }) => issued)),
-    skipping: all.at(-1)?.skipping,
+    skippings: all.slice(-1).flatMap(({ skipping }) => skipping ?? []),
     time: newest.time,
     rate: 0,
   };

@@ -151,6 +151,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
   explain: fc.record({ prefix, reason: text, documentRef: text }),
   noteRestore: fc.record({
     predecessors: fc.array(text),
+    ends: fc.array(fc.record({ clusterId: text, index: number, entryHash: text })),
     skip: fc.record({ since: number, distance: number, lost: fc.array(fc.record({ prefix: text, counter: number })) }),
     reason: text,
   }),

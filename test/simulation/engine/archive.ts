@@ -9,7 +9,8 @@ import {
   readSegment,
 } from "../../../src/node/archive/layout.js";
 import { ArchiveBroken, loadArchived } from "../../../src/node/archive/replay.js";
-import { DigestMismatch, loadState } from "../../../src/node/recovery/restore.js";
+import { DigestMismatch } from "../../../src/node/recovery/apply-archived.js";
+import { loadState } from "../../../src/node/recovery/restore.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
 import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
@@ -75,7 +76,7 @@ export class SimulatedArchive {
       keepMs: this.#plan.keepMs,
       limits: this.#plan.limits,
       state,
-      predecessors: () => [],
+      restore: () => undefined,
       clock: node.time,
       timers: { after: (delayMs, callback) => node.time.after(delayMs, this.#draining(callback)) },
       notice: (level, message) => {

@@ -419,7 +419,7 @@ export class SequenceTables implements SequenceState {
   putRestore(restore: Restore): void {
     this.#restore = restore;
     const skips = restore.skips.map((skip) => ({ ...skip, lost: [...skip.lost] }));
-    const stored = { ...restore, predecessors: [...restore.predecessors], skips };
+    const stored = { ...restore, predecessors: [...restore.predecessors], skips, ends: [...restore.ends] };
     this.#state.put(RESTORE_KEY, StoredRestore.encode(stored).finish());
   }
 

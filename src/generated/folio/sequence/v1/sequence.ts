@@ -968,7 +968,19 @@ export interface NoteRestore {
   /** The ids of the clusters that this one continues. Field 1 is reserved for a prefix in all commands. */
   predecessors: string[];
   reason: string;
-  skip: RestoreSkip | undefined;
+  skip:
+    | RestoreSkip
+    | undefined;
+  /** From level 10. */
+  ends: HistoryEnd[];
+}
+
+/** Where a cluster's history ended when a restore saw it. */
+export interface HistoryEnd {
+  clusterId: string;
+  index: number;
+  /** The start of the hash of that log entry, in hex. */
+  entryHash: string;
 }
 
 /** What one restore leaves for series to skip at their next draw. */
@@ -1002,6 +1014,7 @@ export interface StoredRestore {
   time: number;
   predecessors: string[];
   skips: RestoreSkip[];
+  ends: HistoryEnd[];
 }
 
 function createBaseCommand(): Command {
@@ -9505,7 +9518,7 @@ export const StoredFormat: MessageFns<StoredFormat> = {
 };
 
 function createBaseNoteRestore(): NoteRestore {
-  return { predecessors: [], reason: "", skip: undefined };
+  return { predecessors: [], reason: "", skip: undefined, ends: [] };
 }
 
 export const NoteRestore: MessageFns<NoteRestore> = {
@@ -9518,6 +9531,9 @@ export const NoteRestore: MessageFns<NoteRestore> = {
     }
     if (message.skip !== undefined) {
       RestoreSkip.encode(message.skip, writer.uint32(50).fork()).join();
+    }
+    for (const v of message.ends) {
+      HistoryEnd.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -9557,6 +9573,82 @@ export const NoteRestore: MessageFns<NoteRestore> = {
             }
 
             message.skip = RestoreSkip.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.ends.push(HistoryEnd.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHistoryEnd(): HistoryEnd {
+  return { clusterId: "", index: 0, entryHash: "" };
+}
+
+export const HistoryEnd: MessageFns<HistoryEnd> = {
+  encode(message: HistoryEnd, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    if (message.index !== 0) {
+      writer.uint32(16).uint64(message.index);
+    }
+    if (message.entryHash !== "") {
+      writer.uint32(26).string(message.entryHash);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryEnd {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryEnd();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.entryHash = reader.string();
             continue;
           }
         }
@@ -9825,7 +9917,7 @@ export const SkippingEnded: MessageFns<SkippingEnded> = {
 };
 
 function createBaseStoredRestore(): StoredRestore {
-  return { time: 0, predecessors: [], skips: [] };
+  return { time: 0, predecessors: [], skips: [], ends: [] };
 }
 
 export const StoredRestore: MessageFns<StoredRestore> = {
@@ -9838,6 +9930,9 @@ export const StoredRestore: MessageFns<StoredRestore> = {
     }
     for (const v of message.skips) {
       RestoreSkip.encode(v!, writer.uint32(42).fork()).join();
+    }
+    for (const v of message.ends) {
+      HistoryEnd.encode(v!, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -9877,6 +9972,14 @@ export const StoredRestore: MessageFns<StoredRestore> = {
             }
 
             message.skips.push(RestoreSkip.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.ends.push(HistoryEnd.decode(reader, reader.uint32()));
             continue;
           }
         }
