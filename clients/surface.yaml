@@ -27,11 +27,11 @@ records:
     later: created
   SequenceConfig:
     of: ConfigInfo
-    later: document_required per_tenant
+    later: document_required per_tenant tenant_required
     fields: >-
       prefix template padding separator start step maximum reset_rule time_zone fiscal_year_start fiscal_year_start_day scope is_active
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description version
-      document_required per_tenant
+      document_required per_tenant tenant_required
     # Nodes of earlier versions don't report the newer settings, and use these values.
     presets:
       {
@@ -137,7 +137,7 @@ options:
     fields: >-
       template padding separator start step maximum reset_rule time_zone fiscal_year_start fiscal_year_start_day scope is_active
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description
-      document_required per_tenant
+      document_required per_tenant tenant_required
     plain: true
     results: SequenceConfig
   UpdateOptions: { of: UpdateConfigRequest, fields: allow_overlap expected_version client_id correlation_id }

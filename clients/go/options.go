@@ -283,6 +283,8 @@ type ConfigChange struct {
 	DocumentRequired *bool
 	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
 	PerTenant *bool
+	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+	TenantRequired *bool
 }
 
 // UpdateOptions are all optional. See Ptr.

@@ -189,6 +189,7 @@ func updateConfigRequest(prefix string, change ConfigChange, options UpdateOptio
 			GapPolicy:          change.GapPolicy,
 			DocumentRequired:   change.DocumentRequired,
 			PerTenant:          change.PerTenant,
+			TenantRequired:     change.TenantRequired,
 		},
 	}
 }

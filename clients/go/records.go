@@ -136,6 +136,8 @@ type SequenceConfig struct {
 	DocumentRequired bool
 	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
 	PerTenant bool
+	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+	TenantRequired bool
 }
 
 func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
@@ -167,6 +169,7 @@ func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
 		Version:            message.GetVersion(),
 		DocumentRequired:   message.GetDocumentRequired(),
 		PerTenant:          message.GetPerTenant(),
+		TenantRequired:     message.GetTenantRequired(),
 	}
 }
 

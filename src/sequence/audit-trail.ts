@@ -41,6 +41,7 @@ export const CLUSTER_KINDS = [
   "clockSetBack",
   "restoreNoted",
   "skippingEnded",
+  "tenantChanged",
   COMMAND_FAILED,
 ] as const satisfies readonly AuditKind[];
 

@@ -3,6 +3,7 @@ import type { CommandContext } from "./apply-context.js";
 import type { AuditFields, CommandKind, CommandMessage } from "./command-kind.js";
 import { ANNOTATE } from "./commands/annotate.js";
 import { CHANGE_KEY } from "./commands/change-key.js";
+import { CHANGE_TENANT } from "./commands/change-tenant.js";
 import { CLOSE_PERIOD } from "./commands/close-period.js";
 import { CONFIGURE } from "./commands/configure.js";
 import { CONFIRM } from "./commands/confirm.js";
@@ -62,6 +63,7 @@ export const COMMANDS = {
   endSkipping: END_SKIPPING,
   explain: ANNOTATE,
   correctDate: CORRECT_DATE,
+  changeTenant: CHANGE_TENANT,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
 
 /** Checks that a command kind is listed under its own name. */

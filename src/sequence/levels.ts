@@ -113,6 +113,12 @@ const SINCE = {
 
   /** A restore records where each history ended, by position and hash. */
   restoreRecordsEnds: 10,
+  /** An import, a reset or a close copies a `perTenant` definition too, and so does adding a tenant. */
+  copiesBeforeDraw: 10,
+  tenantRequired: 10,
+  suspensions: 10,
+  /** A tenant's prefix in the wrong letter case gets a suggestion with its tenant. */
+  suggestsTenant: 10,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -21,12 +21,13 @@ import type { SlotState } from "./state/slot-states.js";
 export type { AuditKind, AuditRecord } from "./audit-trail.js";
 
 export type Query =
-  | { readonly kind: "status"; readonly prefix: string; readonly scope: ScopeValues }
+  | ({ readonly kind: "status"; readonly prefix: string; readonly scope: ScopeValues } & OrShared)
   /** The definition in force, or an earlier version. */
-  | { readonly kind: "definition"; readonly prefix: string; readonly version?: number | undefined }
+  | ({ readonly kind: "definition"; readonly prefix: string; readonly version?: number | undefined } & OrShared)
   /** The sequence's closed days. */
   | { readonly kind: "closings"; readonly prefix: string }
   | DefinitionsQuery
+  | TenantsQuery
   /** The next `count` numbers as they would be drawn now. */
   | { readonly kind: "preview"; readonly prefix: string; readonly scope: ScopeValues; readonly count: number }
   | DryRunQuery
@@ -51,6 +52,30 @@ export type Query =
   /** The callers that have API keys stored in the cluster. */
   | { readonly kind: "keyHolders" }
   | EventsQuery;
+
+export interface OrShared {
+  /** If a tenant doesn't have the sequence yet, answer as its copy of the per-tenant definition would, with version 0. */
+  readonly orShared?: boolean | undefined;
+}
+
+/** A page of the tenants that have sequences or are suspended, in the order of their sequences. */
+export interface TenantsQuery {
+  readonly kind: "tenants";
+  /** Start after this tenant; "" starts at the first. */
+  readonly after: string;
+  readonly limit: number;
+  /** Only ids that contain this text, in any letter case. */
+  readonly search: string;
+  /** Only what one of these prefixes or patterns selects. */
+  readonly patterns: readonly string[];
+}
+
+export interface TenantsAnswer {
+  readonly kind: "tenants";
+  readonly tenants: { readonly tenant: string; readonly suspended: boolean; readonly sequences: number }[];
+  /** Pass as `after` for the following page; undefined at the end. A page can be short or empty before the end. */
+  readonly next: string | undefined;
+}
 
 /** A page of definitions by prefix, ascending; those of tenants come last. */
 export interface DefinitionsQuery {
@@ -181,7 +206,7 @@ export interface ExportQuery {
 }
 
 /** The head of each sequence's chain, ordered by prefix. */
-export interface CheckpointsQuery {
+export interface CheckpointsQuery extends OrShared {
   readonly kind: "checkpoints";
   /** undefined: all sequences. */
   readonly prefix: string | undefined;
@@ -412,8 +437,10 @@ export interface Absent {
   readonly wasDeleted?: boolean;
   /** true: a draw won't create it, so it has to be defined. */
   readonly needsDefinition?: true;
-  /** The definition that the tenant's first draw would copy. */
+  /** The definition that the tenant would get. */
   readonly copy?: Definition;
+  /** With `copy`: the version of the per-tenant definition. */
+  readonly sharedVersion?: number;
 }
 
 export type QueryAnswer =
@@ -422,6 +449,7 @@ export type QueryAnswer =
   | KeyHoldersAnswer
   | ClosingsAnswer
   | DefinitionsAnswer
+  | TenantsAnswer
   | PreviewAnswer
   | DryRunAnswer
   | SharedNumbersAnswer
@@ -443,7 +471,7 @@ export type QueryAnswer =
   | Absent;
 
 /** Resolves a period's name. */
-export interface PeriodQuery {
+export interface PeriodQuery extends OrShared {
   readonly kind: "period";
   readonly prefix: string;
   readonly period: string;
@@ -458,7 +486,7 @@ export interface PeriodAnswer {
   readonly calendars: readonly Calendar[];
 }
 
-export interface PeriodReportQuery {
+export interface PeriodReportQuery extends OrShared {
   readonly kind: "periodReport";
   readonly prefix: string;
   readonly days: Days;

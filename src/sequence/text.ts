@@ -2,10 +2,15 @@
 export const TENANT_SYNTAX = "[A-Za-z0-9_-][A-Za-z0-9._-]{0,63}";
 export const NAME_SYNTAX = "[A-Za-z0-9_-][A-Za-z0-9._-]{0,49}";
 export const PREFIX_SYNTAX = `(?:${TENANT_SYNTAX}:)?${NAME_SYNTAX}`;
+const TENANT = new RegExp(`^${TENANT_SYNTAX}$`);
 const PREFIX = new RegExp(`^${PREFIX_SYNTAX}$`);
 
 /** The prefix of audit records about the cluster itself. No sequence can have it. */
 export const CLUSTER = "";
+
+export function isTenant(text: string): boolean {
+  return TENANT.test(text);
+}
 
 export function isPrefix(text: string): boolean {
   return PREFIX.test(text);

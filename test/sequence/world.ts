@@ -264,7 +264,7 @@ export class World {
   }
 
   query(query: Query): Promise<QueryAnswer> {
-    return this.queries(() => Promise.resolve()).run(query, this.time);
+    return this.queries(() => Promise.resolve()).run(query, this.time, this.level);
   }
 
   /** Queries as one node has them: for what one read means for another. */

@@ -55,10 +55,10 @@ export const LIST_CHECKPOINTS = defineEndpoint({
 
 export async function signedCheckpoints(
   { backend, signer }: Pick<EndpointDependencies, "backend" | "signer">,
-  { prefix, after, limit }: Omit<CheckpointsQuery, "kind">,
+  query: Omit<CheckpointsQuery, "kind">,
 ) {
-  const { answer } = await backend.query({ kind: "checkpoints", prefix, after, limit }, "linearizable");
-  const { heads, earlier, next, journal } = expectAnswer(answer, "checkpoints", prefix ?? "");
+  const { answer } = await backend.query({ kind: "checkpoints", ...query }, "linearizable");
+  const { heads, earlier, next, journal } = expectAnswer(answer, "checkpoints", query.prefix ?? "");
   const { clusterId } = backend.cluster();
   const time = new Date().toISOString();
   const sign = (head: ChainHead) => signCheckpoint({ clusterId, time, ...head }, signer);

@@ -152,7 +152,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
           ? () => true
           : await documentFilter(
               backend,
-              await resolvePeriod(backend, prefix, documentPeriod, "document_period"),
+              await resolvePeriod(backend, prefix, documentPeriod, { field: "document_period" }),
               reading,
             );
       const write = await exportWriter(format);

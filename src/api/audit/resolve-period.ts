@@ -1,5 +1,5 @@
 import { ALL_DAYS, type Days } from "../../sequence/definition/closed-periods.js";
-import type { PeriodAnswer } from "../../sequence/query.js";
+import type { OrShared, PeriodAnswer } from "../../sequence/query.js";
 import type { Backend } from "../backend.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";
@@ -17,9 +17,9 @@ export async function resolvePeriod(
   backend: Backend,
   prefix: string,
   period: string | undefined,
-  field = "period",
+  { field = "period", ...shared }: OrShared & { readonly field?: string } = {},
 ): Promise<ResolvedPeriod> {
-  const { answer } = await backend.query({ kind: "period", prefix, period: period ?? "" }, "linearizable");
+  const { answer } = await backend.query({ kind: "period", prefix, period: period ?? "", ...shared }, "linearizable");
   const resolved = expectAnswer(answer, "period", prefix);
   const days = period === undefined ? ALL_DAYS : resolved.days;
   if (days === undefined) throw invalidField(field, "a valid period, such as 2026, 2026-Q4, 2026-11 or 2026-11-20");

@@ -9,7 +9,7 @@ import {
   type JWTVerifyResult,
   jwtVerify,
 } from "jose";
-import { TENANT_SYNTAX } from "../../sequence/text.js";
+import { isTenant } from "../../sequence/text.js";
 import { isRole, ROLES, type Role } from "./roles.js";
 
 export interface TokenSettings {
@@ -113,15 +113,10 @@ export class Tokens implements KnownTokens {
     // A provider that omits the claim by mistake must not open every tenant.
     if (tenants === undefined && role === "administrator") return caller;
     const ids = [tenants].flat().map((id) => (Number.isSafeInteger(id) ? String(id) : id));
-    if (ids.length > 0 && ids.every(isTenant)) return { ...caller, tenants: ids };
+    if (ids.length > 0 && ids.every((id): id is string => typeof id === "string" && isTenant(id)))
+      return { ...caller, tenants: ids };
     return { fault: `its ${tenantClaim} claim must be a tenant id of 1 to 64 characters (A-Z a-z 0-9 . _ -)` };
   }
-}
-
-const TENANT = new RegExp(`^${TENANT_SYNTAX}$`);
-
-function isTenant(id: unknown): id is string {
-  return typeof id === "string" && TENANT.test(id);
 }
 
 function readClaim(payload: JWTPayload, claim: string): unknown {

@@ -9,6 +9,10 @@ const IPV6_SUBNET_BITS = 64;
  * @param address without the port. IPv6 addresses are grouped by /64.
  */
 export function budgetKey(authorisation: Authorisation, address: string): string {
-  if (authorisation.ok && authorisation.principal !== ANONYMOUS) return authorisation.principal;
-  return `address:${normalizeIP(address, IPV6_SUBNET_BITS)}`;
+  if (!authorisation.ok || authorisation.principal === ANONYMOUS) {
+    return `address:${normalizeIP(address, IPV6_SUBNET_BITS)}`;
+  }
+  const { principal, keyId, readablePrefixes } = authorisation;
+  // Tokens of different tenants can have the same subject.
+  return keyId === undefined && readablePrefixes ? `${readablePrefixes.toSorted().join()} ${principal}` : principal;
 }

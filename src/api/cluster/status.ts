@@ -2,6 +2,7 @@ import { type Static, Type } from "typebox";
 import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
+import { isOfTenants } from "../endpoint/restricted-keys.js";
 import { instant, nullableInteger } from "../schema/responses.js";
 
 const response = Type.Object({
@@ -89,6 +90,8 @@ const response = Type.Object({
   ),
 });
 
+const NO_ADDRESSES = { address: "", restAddress: "", grpcAddress: "" };
+
 /** The cluster as this node sees it. */
 export const GET_CLUSTER = defineEndpoint({
   name: "getCluster",
@@ -140,6 +143,8 @@ export const GET_CLUSTER = defineEndpoint({
   },
   handler: async (_request, { backend, caller, features, securityWarnings }) => {
     const view = backend.cluster();
+    // A tenant learns whether the cluster works, but not where it runs or how it could be attacked.
+    const isOwner = !isOfTenants(caller);
     return {
       cluster_id: view.clusterId,
       node_id: view.nodeId,
@@ -153,18 +158,18 @@ export const GET_CLUSTER = defineEndpoint({
       reason: view.reason,
       time_zone: view.timeZone,
       last_backup: backupJson(view.lastBackup),
-      ...(view.archive && { archive: archiveJson(view.archive) }),
+      ...(isOwner && view.archive && { archive: archiveJson(view.archive) }),
       ...(view.skipping && {
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
-      nodes: view.nodes.map(memberJson),
+      nodes: view.nodes.map((member) => memberJson(isOwner ? member : { ...member, ...NO_ADDRESSES })),
       // Callers expect these fields, with or without the plugin that sets them.
       serves_orders: false,
       users_elsewhere: false,
       serves_demos: false,
       ...features,
       caller: { principal: caller.principal, is_administrator: caller.isAdministrator === true },
-      ...(securityWarnings && { safety: securityWarnings().map(warningJson) }),
+      ...(isOwner && securityWarnings && { safety: securityWarnings().map(warningJson) }),
     };
   },
 });

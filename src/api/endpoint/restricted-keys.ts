@@ -31,9 +31,14 @@ export function mayRead({ readablePrefixes }: Pick<RestrictedCaller, "readablePr
   return readablePrefixes?.some((one) => typeof prefix === "string" && selects(one, prefix)) !== false;
 }
 
+/** Whether the key or token only covers sequences of tenants, and so belongs to a customer rather than to the cluster's owner. */
+export function isOfTenants({ readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">): boolean {
+  return readablePrefixes?.every((one) => tenantOf(one) !== "") === true;
+}
+
 /** Rejects a tenant's key or token at a plugin. A plugin's data has no tenants, and shows what other callers did. */
 export function tenantProblem({ principal, readablePrefixes }: RestrictedCaller): Problem | undefined {
-  if (readablePrefixes?.every((one) => tenantOf(one) !== "") !== true) return undefined;
+  if (readablePrefixes === undefined || !isOfTenants({ readablePrefixes })) return undefined;
   const message = `${principal} is restricted to ${readablePrefixes.join(", ")}, and tenants can only use sequences`;
   return new Problem("FORBIDDEN", message, { principal });
 }

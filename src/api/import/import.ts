@@ -166,8 +166,10 @@ export const TAKE_OVER = defineEndpoint({
     const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
     if (behind.length > 0 && !isDryRun) throw invalidField("behind", "omitted unless dry_run is true");
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
-    const { definition } = expectAnswer(known.answer, "definition", prefix);
-    const about = { kind: "takeOver", prefix, reason, provenance: requestProvenance(given, caller) } as const;
+    const { copy, sharedVersion } = known.answer.kind === "absent" ? known.answer : {};
+    const definition = copy ?? expectAnswer(known.answer, "definition", prefix).definition;
+    const provenance = requestProvenance(given, caller);
+    const about = { kind: "takeOver", prefix, reason, provenance, ...(copy && { sharedVersion }) } as const;
     const commands = toImportCommands(definition, numbers, nameInNumbers).map(
       (one): TakeOver => ({ ...about, ...one }),
     );

@@ -6,12 +6,14 @@ import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { instantText } from "../endpoint/number-formatter.js";
+import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";
 import {
   counterField,
   FULL_NUMBERS_MAX,
   fullNumberField,
+  PAGE_LIMIT_MAX,
   patternField,
   prefixField,
   textField,
@@ -55,6 +57,12 @@ const numberResponse = Type.Object({
   ),
 });
 
+const documentsResponse = Type.Object({
+  sequences: Type.Array(batchResponse, {
+    description: "The document's numbers in each sequence, if `prefix` is a pattern",
+  }),
+});
+
 export const FIND_NUMBERS = defineEndpoint({
   name: "findNumbers",
   route: "GET /numbers",
@@ -67,7 +75,7 @@ export const FIND_NUMBERS = defineEndpoint({
     document_ref: Type.Optional(textField),
     prefix: Type.Optional(patternField),
   },
-  response: Type.Union([numberResponse, batchResponse]),
+  response: Type.Union([numberResponse, batchResponse, documentsResponse]),
   example: { response: foundNumberExample },
   handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, context) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
@@ -81,11 +89,30 @@ export const FIND_NUMBERS = defineEndpoint({
     if (fullNumber !== undefined) return findByNumber(context, { kind: "number", fullNumber, prefix });
     if (documentRef === undefined)
       throw invalidField("document_ref", "set if both full_number and counter are omitted");
-    if (prefix === undefined || isPattern(prefix))
-      throw invalidField("prefix", "a single sequence (no wildcard) when document_ref is set");
-    return findByDocument(context, documentRef, prefix);
+    if (prefix === undefined) throw invalidField("prefix", "a sequence or a pattern when document_ref is set");
+    return (isPattern(prefix) ? findInPattern : findByDocument)(context, documentRef, prefix);
   },
 });
+
+async function findInPattern(
+  { backend, caller, formatter }: EndpointContext,
+  documentRef: string,
+  pattern: string,
+): Promise<Static<typeof documentsResponse>> {
+  const page = { after: "", limit: PAGE_LIMIT_MAX, pattern };
+  const { definitions, next } = await visibleDefinitions(caller, backend, page, "linearizable");
+  if (next !== undefined) throw invalidField("prefix", `a pattern that selects at most ${PAGE_LIMIT_MAX} sequences`);
+  const sequences: Static<typeof batchResponse>[] = [];
+  let listed = 0;
+  for (const { prefix } of definitions) {
+    const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "local");
+    if (answer.kind !== "document" || answer.drawn === undefined) continue;
+    listed += answer.drawn.count;
+    sequences.push(batchBody(formatter, answer.drawn, listed <= FULL_NUMBERS_MAX));
+  }
+  if (sequences.length > 0) return { sequences };
+  throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${pattern}`);
+}
 
 async function findByDocument(
   { backend, formatter }: EndpointContext,

@@ -6,7 +6,7 @@ import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
-import { consistencyField, prefixField } from "../schema/fields.js";
+import { consistencyField, flagField, prefixField } from "../schema/fields.js";
 import { scopeProperties } from "../schema/requests.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
 import { toConfigInfo } from "../sequences/definition-schema.js";
@@ -17,6 +17,7 @@ const replicatedLog = {
 };
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
+const routeRequest = { ...request, or_shared: Type.Optional(flagField) };
 
 export const GET_STATUS = defineEndpoint({
   name: "getStatus",
@@ -24,7 +25,7 @@ export const GET_STATUS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "Get the status of a sequence",
-  request,
+  request: routeRequest,
   response: Type.Object({
     prefix: Type.String(),
     current_counter: Type.Integer({
@@ -121,8 +122,11 @@ export const GET_STATUS_RPC = defineEndpoint({
 
 export async function readStatus(
   backend: Backend,
-  { prefix, consistency = "linearizable", ...scope }: Fields<typeof request>,
+  { prefix, consistency = "linearizable", or_shared: orShared, ...scope }: Fields<typeof routeRequest>,
 ) {
-  const result = await backend.query({ kind: "status", prefix, scope: requestScope(scope) }, consistency);
+  const result = await backend.query(
+    { kind: "status", prefix, scope: requestScope(scope), ...(orShared && { orShared }) },
+    consistency,
+  );
   return { reading: result, status: expectAnswer(result.answer, "status", prefix) };
 }

@@ -47,7 +47,9 @@ export const CLOSE_PERIOD = defineEndpoint({
   },
   handler: async ({ prefix, period, mode, reason }, { backend, propose }) => {
     // Only the days of a fiscal year depend on settings.
-    const { days = undefined } = /^[0-9]{4}$/.test(period) ? await resolvePeriod(backend, prefix, period) : {};
+    const { days = undefined } = /^[0-9]{4}$/.test(period)
+      ? await resolvePeriod(backend, prefix, period, { orShared: true })
+      : {};
     const closed = await propose({ kind: "closePeriod", prefix, period, mode, reason, days }, "periodClosed");
     const { firstDay, lastDay, hardUntil = lastDay } = closed;
     const isInFuture = hardUntil < firstDay;

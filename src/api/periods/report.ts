@@ -1,3 +1,4 @@
+import { Type } from "typebox";
 import { instantText } from "../../sequence/audit-line.js";
 import { sealText } from "../../sequence/checkpoint-text.js";
 import { daysFromCivil } from "../../sequence/definition/civil-date.js";
@@ -8,7 +9,7 @@ import { resolvePeriod } from "../audit/resolve-period.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
-import { closedPeriodField, prefixField } from "../schema/fields.js";
+import { closedPeriodField, flagField, prefixField } from "../schema/fields.js";
 import { periodReport } from "./report-schema.js";
 
 const counts = { total: 98, in_use: 98, void: 0, released: 0, reserved: 0, skipped: 0 };
@@ -73,17 +74,21 @@ export const REPORT_PERIOD = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "Get the signed closing report of a period: its numbers, gaps, open reservations and later changes",
-  request: { prefix: prefixField, period: closedPeriodField },
+  request: { prefix: prefixField, period: closedPeriodField, or_shared: Type.Optional(flagField) },
   // Records from before level 7 are all read once, before the first byte of the response.
   extraTimeoutMs: 600_000,
   response: periodReport,
   example: { request: { period: "2026-11" }, response: example },
-  handler: async ({ prefix, period }, { backend, signer, readOptions }) => {
+  handler: async ({ prefix, period, or_shared: orShared }, { backend, signer, readOptions }) => {
+    const shared = orShared ? { orShared } : {};
     // The checkpoint comes first, and later records are left out: the report says exactly what is signed.
-    const { checkpoints, earlier = [] } = await signedCheckpoints({ backend, signer }, { prefix, after: "", limit: 1 });
+    const { checkpoints, earlier = [] } = await signedCheckpoints(
+      { backend, signer },
+      { prefix, after: "", limit: 1, ...shared },
+    );
     const { record = 0, time = new Date().toISOString() } = checkpoints[0] ?? {};
-    const { definition, days, calendars } = await resolvePeriod(backend, prefix, period);
-    const query = { kind: "periodReport", prefix, days, calendars, record, time: Date.parse(time) } as const;
+    const { definition, days, calendars } = await resolvePeriod(backend, prefix, period, shared);
+    const query = { kind: "periodReport", prefix, days, calendars, record, time: Date.parse(time), ...shared } as const;
     const found = expectAnswer((await backend.query(query, "local", readOptions)).answer, "periodReport", prefix);
     const report = {
       prefix,

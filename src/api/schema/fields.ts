@@ -54,7 +54,7 @@ export function word(values: readonly string[]) {
 }
 
 const MESSAGE_ID_SYNTAX = "[0-9]{1,16}-[0-9]{1,9}";
-const PREFIX_EXPECTED =
+export const PREFIX_EXPECTED =
   "1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon";
 
 export const prefixField = Type.String({
@@ -68,6 +68,12 @@ export const patternField = Type.String({
   pattern: `^${NAME_SYNTAX}$|^\\*$|^(?:${TENANT_SYNTAX}|\\*):(?:${NAME_SYNTAX}|\\*)$`,
   description: `${PREFIX_EXPECTED}; or TENANT:*, *:NAME, *:*, or * for all without a tenant`,
   examples: ["SG"],
+});
+
+export const tenantField = Type.String({
+  pattern: `^${TENANT_SYNTAX}$`,
+  description: "1 to 64 of the characters A-Z a-z 0-9 . _ -, not starting with a dot",
+  examples: ["acme"],
 });
 
 /** The first characters of a prefix. */

@@ -1,6 +1,7 @@
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Absent } from "../../sequence/query.js";
 import type { Refused } from "../../sequence/result.js";
+import { tenantOf } from "../../sequence/tenants.js";
 import type { Authorisation } from "../auth/api-keys.js";
 
 /**
@@ -153,10 +154,8 @@ export function authProblem({ refusal }: Authorisation & { readonly ok: false })
 /** The error for reading a sequence that doesn't exist. */
 export function noSequence(prefix: string, { wasDeleted = false, copy }: Absent): Problem {
   const fact = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
-  const message =
-    copy === undefined
-      ? fact
-      : `${fact}: its first draw or definition change will create it from the per-tenant definition`;
+  const remedy = `to create it from the per-tenant definition, import its old numbers or run folio tenants add ${tenantOf(prefix)}`;
+  const message = copy === undefined ? fact : `${fact}: ${remedy}`;
   const errors = [
     { field: "prefix", expected: wasDeleted ? "an existing sequence" : "a prefix that was used before", message },
   ];

@@ -1,6 +1,8 @@
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 import { Compile } from "typebox/schema";
 import { isOneEditAway } from "../../lib/similar-names.js";
+import { isPattern } from "../../sequence/tenants.js";
+import { PREFIX_EXPECTED } from "./fields.js";
 import { type FieldError, invalidFields } from "./problem.js";
 import { noExtraProperties } from "./requests.js";
 
@@ -143,6 +145,9 @@ const QUOTED_LITERAL = /^(-?[0-9]{1,16}|true|false)$/;
 
 /** "At most 200 characters" doesn't help a caller that sent the number 4711. */
 function withType(described: string, type: string | undefined, sent: unknown): string {
+  if (described === PREFIX_EXPECTED && typeof sent === "string" && isPattern(sent)) {
+    return "a single sequence, such as INV or acme:INV: this call doesn't take a pattern";
+  }
   if (type === "string") return typeof sent === "string" ? described : `a string: ${described}`;
   return typeof sent === "string" && QUOTED_LITERAL.test(sent) ? `${described}, without quotes` : described;
 }

@@ -35,6 +35,7 @@ const readRequest = {
   prefix: prefixField,
   consistency: Type.Optional(consistencyField),
   version: Type.Optional(versionField),
+  or_shared: Type.Optional(flagField),
 };
 
 const read = {
@@ -46,8 +47,10 @@ const read = {
   response: definitionResponse,
   otherResponses: { 304: Type.Null({ description: "The version matches If-None-Match" }) },
   example: { response: definitionExample },
-  handler: async ({ prefix, consistency, version }: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
-    const { answer } = await backend.query({ kind: "definition", prefix, version }, consistency ?? "linearizable");
+  handler: async (request: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
+    const { prefix, consistency = "linearizable", version, or_shared: orShared } = request;
+    const query = { kind: "definition", prefix, version, ...(orShared && { orShared }) } as const;
+    const { answer } = await backend.query(query, consistency);
     if (answer.kind === "absent" && version !== undefined)
       throw new Problem("NOT_FOUND", `${prefix} has no version ${version}`);
     const { definition } = expectAnswer(answer, "definition", prefix);

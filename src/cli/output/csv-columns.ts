@@ -24,8 +24,11 @@ export const CSV_COLUMNS = {
     ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
     ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
   ],
-  definition: ["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
-  definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at"],
+  definition: [
+    ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
+    "tenant_required",
+  ],
+  definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at", "tenant_required"],
   deleted: ["message", "version", "issued"],
   reset: ["success", "message", "old_value", "new_value", "reset_id"],
   skippingEnded: ["message", "was_skipping"],

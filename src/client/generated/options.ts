@@ -301,6 +301,8 @@ export interface ConfigChange {
   readonly documentRequired?: boolean;
   /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
   readonly perTenant?: boolean;
+  /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
+  readonly tenantRequired?: boolean;
 }
 
 export interface UpdateOptions extends CallOptions {

@@ -107,6 +107,8 @@ export interface SequenceConfig {
   readonly documentRequired: boolean;
   /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
   readonly perTenant: boolean;
+  /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
+  readonly tenantRequired: boolean;
 }
 
 export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
@@ -140,6 +142,7 @@ export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
     version: fields.version ?? 0,
     documentRequired: fields.documentRequired ?? false,
     perTenant: fields.perTenant ?? false,
+    tenantRequired: fields.tenantRequired ?? false,
   };
 }
 

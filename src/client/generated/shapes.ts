@@ -35,6 +35,6 @@ export const shapes = {
   ExportOptions: parseShape(`fromTime toTime period ${CALL}`),
   AuditOptions: parseShape(`after limit# newestFirst:flag prefix kind site documentRef ${WHO} fromTime toTime ${CALL}`),
   EventsOptions: parseShape(`after prefix kind site documentRef ${WHO} expand:flag ${CALL} signal:signal`),
-  ConfigChange: parseShape(`template padding# separator start# step# maximum# resetRule timeZone fiscalYearStart# fiscalYearStartDay# scope isActive:flag anyDate:flag daysAhead# daysBack# chronological:flag validFrom validUntil suppressedSeconds# seriesCode gapPolicy profile description documentRequired:flag perTenant:flag prefix:ignored version:ignored`),
+  ConfigChange: parseShape(`template padding# separator start# step# maximum# resetRule timeZone fiscalYearStart# fiscalYearStartDay# scope isActive:flag anyDate:flag daysAhead# daysBack# chronological:flag validFrom validUntil suppressedSeconds# seriesCode gapPolicy profile description documentRequired:flag perTenant:flag tenantRequired:flag prefix:ignored version:ignored`),
   UpdateOptions: parseShape(`allowOverlap:flag expectedVersion# clientId correlationId ${CALL}`),
 };

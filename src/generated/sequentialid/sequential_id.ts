@@ -527,7 +527,11 @@ export interface ConfigInfo {
     | boolean
     | undefined;
   /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
-  perTenant?: boolean | undefined;
+  perTenant?:
+    | boolean
+    | undefined;
+  /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
+  tenantRequired?: boolean | undefined;
 }
 
 export interface GetConfigRequest {
@@ -5484,6 +5488,7 @@ function createBaseConfigInfo(): ConfigInfo {
     gapPolicy: undefined,
     documentRequired: undefined,
     perTenant: undefined,
+    tenantRequired: undefined,
   };
 }
 
@@ -5581,6 +5586,9 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     }
     if (message.perTenant !== undefined) {
       writer.uint32(336).bool(message.perTenant);
+    }
+    if (message.tenantRequired !== undefined) {
+      writer.uint32(344).bool(message.tenantRequired);
     }
     return writer;
   },
@@ -5814,6 +5822,14 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
             message.perTenant = reader.bool();
             continue;
           }
+          case 43: {
+            if (tag !== 344) {
+              break;
+            }
+
+            message.tenantRequired = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5862,6 +5878,7 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     message.gapPolicy = object.gapPolicy ?? undefined;
     message.documentRequired = object.documentRequired ?? undefined;
     message.perTenant = object.perTenant ?? undefined;
+    message.tenantRequired = object.tenantRequired ?? undefined;
     return message;
   },
 };

@@ -2,16 +2,20 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
+import { expectAnswer } from "../../api/endpoint/results.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { placeholderIn } from "../../client/arguments.js";
 import type { Draw } from "../../sequence/command.js";
+import type { Definition } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
+import type { Query, TenantsAnswer } from "../../sequence/query.js";
 import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { ANY, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 import { definitionsOf } from "./time-zone-check.js";
@@ -22,7 +26,7 @@ export function watchDraws(
   backend: Pick<Backend, "query">,
   logger: Logger,
 ): DrawListeners {
-  const onDrawn = [watchRanges(ranges, logger), watchTypos(backend, logger)];
+  const onDrawn = [watchRanges(ranges, logger), watchTypos(backend, logger), watchTenants(backend, logger)];
   return { onDrawn, onAnswered: watchDocumentIds(registry, logger) };
 }
 
@@ -120,44 +124,95 @@ function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => v
 
 /** One check covers at most this many new sequences, however many a caller creates. */
 const SUSPECTS_MAX = 100;
-/** The pause after the longest check. Shorter checks pause less. */
+/** The pause after a check that read PREFIXES_COMPARED_MAX names. Other checks pause in proportion. */
 const PAUSE_MS = 10_000;
+
+/**
+ * Collects new sequences, and checks them in batches.
+ * @param check returns how many names it read
+ */
+function inBatches(check: (suspects: readonly Definition[]) => Promise<number>, logger: Logger) {
+  const suspects: Definition[] = [];
+  let isChecking = false;
+  let nextCheckMs = 0;
+  const checkAll = async (): Promise<void> => {
+    while (suspects.length > 0) {
+      const pauseMs = nextCheckMs - performance.now();
+      if (pauseMs > 0) await wait(pauseMs, undefined, { ref: false });
+      const read = await check(suspects.splice(0)).catch((error: unknown) => {
+        logger.debug({ err: error }, "new sequences could not be checked for typos");
+        return PREFIXES_COMPARED_MAX;
+      });
+      nextCheckMs = performance.now() + (PAUSE_MS * read) / PREFIXES_COMPARED_MAX;
+    }
+    isChecking = false;
+  };
+  return (definition: Definition): void => {
+    if (suspects.length < SUSPECTS_MAX) suspects.push(definition);
+    if (isChecking) return;
+    isChecking = true;
+    void checkAll();
+  };
+}
 
 /**
  * Logs a warning when a draw creates a sequence whose prefix resembles one in use.
  * @returns the listener for draws
  */
 export function watchTypos(backend: Pick<Backend, "query">, logger: Logger): (drawn: Drawn) => void {
-  const suspects: PrefixInUse[] = [];
-  let isChecking = false;
-  let nextCheckMs = 0;
-  const check = async (): Promise<void> => {
-    const pauseMs = nextCheckMs - performance.now();
-    if (pauseMs > 0) await wait(pauseMs, undefined, { ref: false });
+  const suspect = inBatches(async (suspects) => {
     const inUse: PrefixInUse[] = [];
     for (const tenant of new Set(suspects.map(({ prefix }) => tenantOf(prefix)))) {
       for await (const definition of definitionsOf(backend, withTenant(tenant, ANY))) {
         if (inUse.push(definition) >= PREFIXES_COMPARED_MAX) break;
       }
     }
-    nextCheckMs = performance.now() + (PAUSE_MS * inUse.length) / PREFIXES_COMPARED_MAX;
-    isChecking = false;
-    for (const typo of typosAmong(suspects.splice(0), inUse)) {
+    for (const typo of typosAmong(suspects, inUse)) {
       logger.warn(
         typo,
         `a draw created ${typo.prefix}, which looks like a typo for ${typo.meant}: ${typoRemedy(typo)}`,
       );
     }
-  };
+    return inUse.length;
+  }, logger);
   return ({ created, definition }) => {
-    if (!created || definition.explicit) return;
-    if (suspects.length < SUSPECTS_MAX) suspects.push(definition);
-    if (isChecking) return;
-    isChecking = true;
-    check().catch((error: unknown) => {
-      isChecking = false;
-      logger.debug({ err: error }, "new sequences could not be checked for typos");
-    });
+    if (created && !definition.explicit) suspect(definition);
+  };
+}
+
+/**
+ * Logs a warning when a draw creates a sequence for a doubtful tenant, or one that was deleted.
+ * @returns the listener for draws
+ */
+export function watchTenants(backend: Pick<Backend, "query">, logger: Logger): (drawn: Drawn) => void {
+  const suspect = inBatches(async (suspects) => {
+    for (const { prefix } of suspects.filter(({ version }) => version > 1)) {
+      const remedy = "suspend tenants that have left, or set tenant_required";
+      logger.warn(
+        { prefix },
+        `a draw created the deleted sequence ${prefix} again, so its numbers may repeat: ${remedy}`,
+      );
+    }
+    const ids = suspects.map(({ prefix }) => tenantOf(prefix));
+    const spellings = new Set(ids.map((id) => id.toLowerCase()));
+    const alike: string[] = [];
+    let read = 0;
+    for (let after: string | undefined = ""; after !== undefined; ) {
+      const query: Query = { kind: "tenants", after, limit: 1000, search: "", patterns: [withTenant(ANY, ANY)] };
+      const { tenants, next }: TenantsAnswer = expectAnswer(
+        (await backend.query(query, "local")).answer,
+        "tenants",
+        "",
+      );
+      alike.push(...tenants.map(({ tenant }) => tenant).filter((id) => spellings.has(id.toLowerCase())));
+      read += tenants.length;
+      after = next;
+    }
+    for (const { message, ...finding } of tenantFindings(alike, ids)) logger.warn(finding, message);
+    return read;
+  }, logger);
+  return ({ created, definition }) => {
+    if (created && tenantOf(definition.prefix) !== "") suspect(definition);
   };
 }
 

@@ -12,7 +12,8 @@ import {
   withClosing,
 } from "../definition/closed-periods.js";
 import { localDate } from "../definition/time-zone.js";
-import { indexInAudit } from "../draws/allocate.js";
+import { unusedCopy } from "../definition-checks/validate.js";
+import { createSequence, indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import type { Sequence } from "../state/ledger.js";
@@ -85,7 +86,10 @@ function applyClosePeriod(
 ): PeriodClosed | Refused {
   const { prefix, period, mode } = command;
   if (!["soft", "hard", "open"].includes(mode)) return invalid("mode", "invalidMode");
-  const sequence = state.sequence(prefix);
+  const known = state.sequence(prefix);
+  // A routine close must not bring back a deleted sequence, whose next draw would repeat its numbers.
+  const sequence =
+    known ?? (state.formerSequence(prefix) ? undefined : unusedCopy(state, prefix, { index, time, rules }));
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, closings } = sequence;
   const asked = (rules.hardCloseFreezes ? command.days : undefined) ?? daysOfPeriod(definition, period);
@@ -101,6 +105,7 @@ function applyClosePeriod(
   }
   const changed = JSON.stringify(next) !== JSON.stringify(closings);
   if (changed) {
+    if (known === undefined) createSequence(state, sequence, rules);
     sequence.closings = next;
     state.putClosings(sequence);
     indexInAudit(state, sequence, index);

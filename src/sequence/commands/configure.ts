@@ -13,7 +13,13 @@ import { templateOf } from "../definition/definition-template.js";
 import { isSameFormat, mayOverlap } from "../definition/overlap-index.js";
 import { profileProblem } from "../definition-checks/profiles.js";
 import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
-import { buildSequence, changeDefinition, initialDefinition, versionProblem } from "../definition-checks/validate.js";
+import {
+  buildSequence,
+  changeDefinition,
+  initialDefinition,
+  tenantCopy,
+  versionProblem,
+} from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
 import { type Refused, refused } from "../rejection.js";
@@ -22,6 +28,7 @@ import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
+import { localName } from "../tenants.js";
 
 /** Creates a sequence or changes its definition. */
 export interface Configure {
@@ -36,6 +43,8 @@ export interface Configure {
   readonly allowsOverlap?: boolean | undefined;
   /** How many formats had been defined when the API checked for overlaps; absent: it didn't check. */
   readonly formatChanges?: number | undefined;
+  /** A new sequence must be a copy of a `perTenant` definition, and never gets the default format. */
+  readonly onlyCopy?: boolean | undefined;
 }
 
 export interface Configured {
@@ -50,9 +59,11 @@ const AUDIT_FIELDS = { version: "integer", change: "settings" } as const;
 
 export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
   result: "configured",
-  fieldsNeed: ({ change }) =>
-    settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
-  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges }) => {
+  fieldsNeed: ({ change, onlyCopy }) => [
+    onlyCopy === true ? "copiesBeforeDraw" : undefined,
+    ...settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
+  ],
+  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy }) => {
     const { zoneTransitions = [], ...settings } = change;
     return {
       ...settings,
@@ -62,10 +73,11 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
       ifAbsent,
       allowsOverlap,
       formatChanges,
+      onlyCopy,
     };
   },
   fromMessage: (
-    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, zoneTransitions, ...rest },
+    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, zoneTransitions, ...rest },
     provenance,
   ) => {
     // Every setting has its field in the message, or this does not compile.
@@ -73,7 +85,17 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
     const given = Object.entries(settings).filter(([, setting]) => setting !== undefined);
     const zone = settings.timeZone === undefined ? {} : { zoneTransitions };
     const change: DefinitionChange = { ...Object.fromEntries(given), ...zone };
-    return { kind: "configure", provenance, prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges };
+    return {
+      kind: "configure",
+      provenance,
+      prefix,
+      change,
+      expectedVersion,
+      ifAbsent,
+      allowsOverlap,
+      formatChanges,
+      onlyCopy,
+    };
   },
   apply: applyConfigure,
   toRecord: ({ definition, created, changed = true }) => ({
@@ -103,6 +125,10 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   if (problem !== undefined) return problem;
   const current = state.sequence(prefix)?.definition;
   if (current !== undefined && command.ifAbsent) return unchanged(current);
+  const mustCopy = current === undefined && command.onlyCopy === true && context.rules.copiesBeforeDraw;
+  if (mustCopy && tenantCopy(state, prefix, context.time) === undefined) {
+    return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name: localName(prefix) });
+  }
   const stale = versionProblem(prefix, current?.version ?? 0, command.expectedVersion);
   if (stale !== undefined) return stale;
   const next = changeDefinition(

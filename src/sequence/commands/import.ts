@@ -3,13 +3,13 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import { closedProblem } from "../definition/closed-periods.js";
-import type { Definition } from "../definition/definition.js";
+import { type Definition, SETTING_NAMES } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
-import { versionProblem } from "../definition-checks/validate.js";
-import { type Allocation, indexInAudit, takeNumbers } from "../draws/allocate.js";
+import { tenantCopy, unusedCopy, versionProblem } from "../definition-checks/validate.js";
+import { type Allocation, createSequence, indexInAudit, takeNumbers } from "../draws/allocate.js";
 import { hasDrawn, holeAfter, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
 import { dateOf, farDateProblem, resolveDrawTarget, seriesFloor, validityProblem } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
@@ -26,6 +26,7 @@ import { NO_DAYS, type NumberRange, nextCounter, recordedStep, type Series } fro
 import { scopeKeyOf } from "../state/series-identity.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
+import { localName } from "../tenants.js";
 
 /**
  * Imports consecutive numbers that another system issued, for one document or none. The series continues after them.
@@ -48,6 +49,8 @@ export interface TakeOver extends NormalForms {
   readonly expectedVersion: number;
   /** The list's previous number in this series. It must be known already, or these numbers would leave a gap. */
   readonly behind?: number;
+  /** The sequence didn't exist yet, so the numbers were parsed with this version of the per-tenant definition. */
+  readonly sharedVersion?: number | undefined;
 }
 
 export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | "skipped"> {
@@ -81,6 +84,7 @@ const AUDIT_FIELDS = {
 export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
   result: "takenOver",
   needs: "imports",
+  fieldsNeed: ({ sharedVersion }) => (sharedVersion === undefined ? [] : ["copiesBeforeDraw"]),
   toMessage: (command) => ({
     ...command,
     behind: command.behind,
@@ -92,6 +96,7 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
     provenance,
     ...message,
     behind: message.behind,
+    sharedVersion: message.sharedVersion,
     scope: message.scope ?? EMPTY_SCOPE,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
@@ -150,10 +155,13 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   const { prefix, first, count, documentDate } = given;
   const problem = drawProblem(given);
   if (problem !== undefined) return problem;
-  const sequence = state.sequence(prefix);
+  const known = state.sequence(prefix);
+  const sequence = known ?? unusedCopy(state, prefix, context);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, template } = sequence;
-  const stale = versionProblem(prefix, definition.version, given.expectedVersion);
+  const stale =
+    versionProblem(prefix, definition.version, given.expectedVersion) ??
+    copyProblem(state, definition, given, context.rules);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
   if (first > maximum - (count - 1) * step) return invalid("first", "importPastMaximum", { prefix, maximum });
@@ -176,7 +184,19 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
     validityProblem(definition, place.date) ??
     orderProblem(state, old, parts, floor, context.rules) ??
     profiledDrawProblem(definition, range, { ...place, scope }, context.rules);
-  return violation ?? importNumbers(state, old, parts, floor, context);
+  if (violation !== undefined) return violation;
+  if (known === undefined) createSequence(state, sequence, context.rules);
+  return importNumbers(state, old, parts, floor, context);
+}
+
+/** A sequence's first version can have any settings, so its number doesn't prove that they are those of the parser. */
+function copyProblem(state: SequenceState, own: Definition, given: TakeOver, rules: Rules): Refused | undefined {
+  const { prefix, sharedVersion } = given;
+  if (sharedVersion === undefined || !rules.copiesBeforeDraw) return undefined;
+  const isCurrent = state.sequence(localName(prefix))?.definition.version === sharedVersion;
+  const copy = tenantCopy(state, prefix, 0);
+  if (isCurrent && SETTING_NAMES.every((name) => copy?.[name] === own[name])) return undefined;
+  return refused("PRECONDITION_FAILED", "expectedVersion", "copyChanged", { prefix });
 }
 
 interface Import extends ImportRequest {

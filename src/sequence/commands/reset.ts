@@ -9,7 +9,8 @@ import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../defini
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { profiledResetProblem } from "../definition-checks/profiles.js";
-import { versionProblem } from "../definition-checks/validate.js";
+import { unusedCopy, versionProblem } from "../definition-checks/validate.js";
+import { createSequence } from "../draws/allocate.js";
 import { dateProblem, scopeProblem, seriesFloor } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
@@ -133,14 +134,9 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
 
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue } = reset;
-  const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const sequence = sequenceToReset(state, reset, context);
+  if ("kind" in sequence) return sequence;
   const { definition, template, ledger } = sequence;
-  const stale = versionProblem(prefix, definition.version, reset.expectedVersion);
-  if (stale !== undefined) return stale;
-  if (!Number.isSafeInteger(newValue) || newValue < 0 || newValue > definition.maximum) {
-    return invalid("newValue", "invalidNewValue", { maximum: definition.maximum });
-  }
   const date = dayOf(definition, reset.period, context.time);
   if ("kind" in date) return date;
   const scope = normalizedScope(reset, context.rules);
@@ -168,6 +164,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if ("kind" in plan) return plan;
   const violation = profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules);
   if (violation !== undefined) return violation;
+  if (state.sequence(prefix) === undefined) createSequence(state, sequence, context.rules);
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
@@ -197,6 +194,19 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     ...moved,
     ...(plan.isNewSeries && { isNewSeries: true }),
   };
+}
+
+/** The sequence, or the copy that a tenant would get, if its version and maximum allow the reset. */
+function sequenceToReset(state: SequenceState, reset: Reset, context: CommandContext): Sequence | Refused {
+  const { prefix, newValue } = reset;
+  const known = state.sequence(prefix);
+  // A restore can't know the definition that a lost sequence had, so that one skips at its first draw instead.
+  const sequence = known ?? (reset.mayBeIssued === true ? undefined : unusedCopy(state, prefix, context));
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const { maximum } = sequence.definition;
+  const isInRange = Number.isSafeInteger(newValue) && newValue >= 0 && newValue <= maximum;
+  const stale = versionProblem(prefix, known?.definition.version ?? 0, reset.expectedVersion);
+  return stale ?? (isInRange ? sequence : invalid("newValue", "invalidNewValue", { maximum }));
 }
 
 function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {

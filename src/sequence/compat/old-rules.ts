@@ -9,12 +9,16 @@ import type { NumberRange, Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /**
- * Before `tenants`, `perTenant` is always false. A caller that sends back the definition that it has read includes it, and
- * must not have to wait until all members know that setting.
+ * Before their levels, `perTenant` and `tenantRequired` are always false. A caller that sends back the definition that it
+ * has read includes them, and must not have to wait until all members know those settings.
  */
 export function changeForOlderMembers(change: DefinitionChange, rules: Rules): DefinitionChange {
-  const { perTenant, ...known } = change;
-  return perTenant === false && !rules.tenants ? known : change;
+  const { perTenant, tenantRequired, ...known } = change;
+  return {
+    ...known,
+    ...((rules.tenants ? perTenant !== undefined : perTenant) && { perTenant }),
+    ...((rules.tenantRequired ? tenantRequired !== undefined : tenantRequired) && { tenantRequired }),
+  };
 }
 
 /** Before `fills`, a list could only repeat numbers that one run of earlier imports holds. */

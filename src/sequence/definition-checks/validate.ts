@@ -23,13 +23,24 @@ import { seriesProblem } from "../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf } from "../tenants.js";
-import { isPrintable } from "../text.js";
+import { isPrefix, isPrintable } from "../text.js";
 
 /** A tenant's first version of a `perTenant` definition; undefined if the prefix has no tenant, or there is none. */
 export function tenantCopy(state: SequenceState, prefix: string, time: number): Definition | undefined {
   const shared = tenantOf(prefix) === "" ? undefined : state.sequence(localName(prefix))?.definition;
   if (shared?.perTenant !== true) return undefined;
-  return { ...shared, prefix, perTenant: false, version: 1, datedYears: 0, createdAt: time, updatedAt: time };
+  const own = { prefix, perTenant: false, tenantRequired: false };
+  return { ...shared, ...own, version: 1, datedYears: 0, createdAt: time, updatedAt: time };
+}
+
+/** The sequence that a tenant's import, reset or close would create. It is only stored once the command succeeds. */
+export function unusedCopy(
+  state: SequenceState,
+  prefix: string,
+  context: Pick<CommandContext, "index" | "time" | "rules">,
+): Sequence | undefined {
+  const copy = context.rules.copiesBeforeDraw && isPrefix(prefix) ? tenantCopy(state, prefix, context.time) : undefined;
+  return copy && buildSequence(state, copy, context);
 }
 
 /** The definition that a new prefix starts from: its tenant's copy, or this cluster's default. */
@@ -48,7 +59,7 @@ export function initialDefinition(state: SequenceState, prefix: string, time: nu
 export function buildSequence(
   state: SequenceState,
   definition: Definition,
-  { index, rules }: CommandContext,
+  { index, rules }: Pick<CommandContext, "index" | "rules">,
 ): Sequence {
   const { prefix } = definition;
   const former = state.formerSequence(prefix);
@@ -157,6 +168,9 @@ function wholeProblem(next: Definition, change: DefinitionChange): Refused | und
   }
   if (next.perTenant && tenantOf(next.prefix) !== "") {
     return invalid("perTenant", "tenantNotPerTenant", { name: localName(next.prefix) });
+  }
+  if (next.tenantRequired && !next.perTenant) {
+    return invalid(change.tenantRequired === undefined ? "perTenant" : "tenantRequired", "requiredNeedsPerTenant");
   }
   const validity = validityProblem(next, change);
   if (validity !== undefined) return validity;

@@ -209,6 +209,12 @@ export const DEFINITION_SETTINGS = {
     initial: false,
     needs: "tenants",
   },
+  tenantRequired: {
+    purpose: "Reject draws without a tenant, and draws for a tenant that hasn't been added (requires per_tenant)",
+    kind: "flag",
+    initial: false,
+    needs: "tenantRequired",
+  },
 } as const satisfies Readonly<Record<string, SettingRule>>;
 
 export type SnakeCase<Name extends string> = Name extends `${infer First}${infer Others}`

@@ -5,7 +5,7 @@ import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
-import { type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import {
   freezePool,
   lowestFree,
@@ -26,7 +26,7 @@ import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type 
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { localName } from "../tenants.js";
+import { localName, tenantOf, withTenant } from "../tenants.js";
 import {
   backdatingProblem,
   type DrawTarget,
@@ -75,10 +75,9 @@ export function planAllocation(
   context: CommandContext,
 ): Allocation | Refused {
   const known = state.sequence(wanted.prefix);
-  const sequence = known ?? newSequence(state, wanted.prefix, context);
+  const sequence = sequenceToDrawFrom(state, wanted.prefix, known, context);
   if ("kind" in sequence) return sequence;
   const { definition, template } = sequence;
-  if (!definition.isActive) return refused("CONFLICT", "prefix", "inactive", { prefix: wanted.prefix });
   const place = resolveDrawTarget(definition, template, wanted, context.time);
   if ("kind" in place) return place;
   const isFar = context.rules.typoChecks
@@ -250,10 +249,27 @@ function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step
   return [...ranges.slice(0, -1), { first: before.first, last: fresh.last }];
 }
 
-/** Creates a sequence on its first draw. */
+/** Creates a sequence on its first use. */
 export function createSequence(state: SequenceState, sequence: Sequence, rules: Rules): void {
   state.putDefinition(sequence);
   if (rules.typoChecks) state.indexLetterCase(sequence.definition.prefix);
+}
+
+/** Every path to a new number comes through here. */
+function sequenceToDrawFrom(
+  state: SequenceState,
+  prefix: string,
+  known: Sequence | undefined,
+  context: CommandContext,
+): Sequence | Refused {
+  const tenant = tenantOf(prefix);
+  if (tenant !== "" && state.isSuspended(tenant)) return refused("CONFLICT", "prefix", "tenantSuspended", { tenant });
+  const sequence = known ?? newSequence(state, prefix, context);
+  if ("kind" in sequence) return sequence;
+  const { definition } = sequence;
+  if (!definition.isActive) return refused("CONFLICT", "prefix", "inactive", { prefix });
+  if (definition.tenantRequired) return invalid("prefix", "tenantMissing", { prefix });
+  return sequence;
 }
 
 /** The sequence for an unknown prefix. It is only stored once the draw succeeds. */
@@ -261,13 +277,20 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
   const problem = prefixProblem(prefix, context.rules);
   if (problem !== undefined) return problem;
   const copy = tenantCopy(state, prefix, context.time);
-  if (copy !== undefined) return buildSequence(state, copy, context);
+  const [tenant, name] = [tenantOf(prefix), localName(prefix)];
+  if (copy !== undefined) {
+    if (state.sequence(name)?.definition.tenantRequired !== true) return buildSequence(state, copy, context);
+    const id = state.formerSequence(prefix) === undefined ? "tenantNotAdded" : "tenantDeleted";
+    return refused("NOT_FOUND", "prefix", id, { prefix, tenant });
+  }
   // The default format would be a guess: the caller most likely expects that of the sequence with the same name.
-  const name = localName(prefix);
   const namesake =
     name === prefix ? undefined : (state.sequence(name)?.definition.prefix ?? state.sequenceInOtherCase(name));
   if (namesake === name) return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name });
-  if (namesake !== undefined) return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant: namesake });
+  if (namesake !== undefined) {
+    const meant = context.rules.suggestsTenant ? withTenant(tenant, namesake) : namesake;
+    return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant });
+  }
   const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
   if (!autoCreate) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;

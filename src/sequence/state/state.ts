@@ -65,6 +65,9 @@ export interface SequenceState {
   keyRing(): KeyRing;
   putKeyRing(ring: KeyRing): void;
 
+  isSuspended(tenant: string): boolean;
+  putSuspended(tenant: string, isSuspended: boolean): void;
+
   sequence(prefix: string): Sequence | undefined;
   /** An existing prefix that differs from this one only in letter case. */
   sequenceInOtherCase(prefix: string): string | undefined;

@@ -1,7 +1,8 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { localName } from "../../../src/sequence/tenants.js";
+import type { MemberView } from "../../../src/api/backend.js";
+import { localName, tenantOf } from "../../../src/sequence/tenants.js";
 import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
 import { stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
@@ -25,7 +26,10 @@ function callsAbout(prefix: string, document: Answer["body"]): readonly InjectOp
     Object.entries(operations).map(([method, { parameters = [], requestBody }]) => {
       const isAsked = parameters.some((one) => one.in === "query" && one.name === "prefix");
       const id = path.includes("/reservations/") ? `${prefix}~1-0` : "1";
-      const url = path.replace("{prefix}", prefix).replace(/\{\w+\}/, id);
+      const url = path
+        .replace("{prefix}", prefix)
+        .replace("{tenant}", tenantOf(prefix) || "1")
+        .replace(/\{\w+\}/, id);
       const [content] = Object.values(requestBody?.content ?? {});
       const own = (name: string, value: unknown) =>
         name === "prefix" ? prefix : name === "full_number" ? `${localName(prefix)}-4242` : value;
@@ -89,6 +93,7 @@ t.test("an error about overlapping number formats doesn't name sequences that th
 t.test("no REST route leaks another tenant's data to a tenant's key", async (t) => {
   const { document, asShop, asked } = await restrictedServer(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
   await asked("POST", "/next", { prefix: "rival:INV", document_ref: "rival-1" });
+  await asked("POST", "/tenants/rival2/suspend", { reason: "unpaid" });
   const responses = async (prefix: string) => {
     const texts: string[] = [];
     for (const one of callsAbout(prefix, document)) {
@@ -115,6 +120,11 @@ t.test("no REST route leaks another tenant's data to a tenant's key", async (t) 
   }
   t.match(await asShop({ url: "/api/v1/orders" }), { statusCode: 403 }, "the shop has no tenants");
   t.match((await asked("GET", "/status/rival:INV")).body, { total_generated: 1 }, "nothing was changed");
+  for (const url of ["acme", "acme/suspend", "rival2/resume"]) {
+    const payload = url === "acme" ? {} : { reason: "my own wish" };
+    t.match(await asShop({ method: "POST", url: `/api/v1/tenants/${url}`, payload }), { statusCode: 403 }, url);
+  }
+  t.match((await asShop({ url: "/api/v1/tenants" })).json(), { tenants: [{ tenant: "acme" }], next: null });
 });
 
 t.test(
@@ -129,3 +139,18 @@ t.test(
     t.equal((await asked("GET", "/status/INVOICE")).status, 404, "nothing was drawn");
   },
 );
+
+t.test("a tenant's key sees the cluster's health, but no addresses or security problems", async (t) => {
+  const safety = () => [{ about: "peers" as const, problem: "off", remedy: "turn it on", isExposed: true }];
+  const { backend, asked, make } = await startServerWithKeys(t, { safety });
+  const addresses = { address: "10.0.0.1:7070", restAddress: "10.0.0.1:8080", grpcAddress: "10.0.0.1:9090" };
+  const member = { id: 1, kind: "voter", role: "leader", reachable: true, version: "", ...addresses } as MemberView;
+  const view = { ...backend.cluster(), nodes: [member] };
+  backend.cluster = () => view;
+  const read = async (name: string, prefixes: string[]) =>
+    asked("GET", "/cluster", undefined, await make(name, "reader", { prefixes }));
+  t.match((await read("erp", ["INV"])).body, { nodes: [{ address: addresses.address }], safety: [{ about: "peers" }] });
+  const { status, body, text } = await read("portal", ["acme:*"]);
+  t.match([status, body], [200, { healthy: true, nodes: [{ id: 1 }] }]);
+  t.notMatch(text, /10\.0\.0\.1|safety/);
+});

@@ -50,6 +50,8 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
   backend.result = async () => REFUSED;
   backend.answer = async ({ kind }) => {
     if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
+    if (kind === "definitions")
+      return { kind, definitions: [{ ...defaultDefinition("SG", 0), perTenant: true }], next: undefined };
     if (kind === "sharedNumbers") return { kind, shared: [], formatChanges: 0 };
     if (kind === "otherText") return { kind, found: undefined };
     if (kind === "correction") return { kind, result: REFUSED, textOnDate: undefined, passed: [] };
@@ -65,7 +67,10 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
   });
   t.ok(taking.length > 20, `${taking.length} calls have such a body`);
   for (const [path, { post }] of taking) {
-    const url = path.replace("{prefix}", "SG").replace("{id}", "SG~1-0").replace("{name}", "erp");
+    const url = path
+      .replace("{prefix}", "SG")
+      .replace("{id}", "SG~1-0")
+      .replace(/\{name\}|\{tenant\}/, "erp");
     const { schema = {}, example = {} } = post?.requestBody?.content["application/json"] ?? {};
     const { properties = {}, required = [] } = schema;
     const least = LEAST[path] ?? Object.fromEntries(required.map((name) => [name, example[name]]));

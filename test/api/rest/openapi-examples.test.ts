@@ -99,7 +99,13 @@ const UNKNOWN = ["confirmReservation", "releaseReservation"];
 
 /** Some numbers, as a new cluster has them soon. */
 async function drawSome(app: RestApp): Promise<void> {
-  await call(app, postText("/api/v1/config/INV", '{"format_template":"{PREFIX}{YYYY}-{SEQ:4}","reset_rule":"yearly"}'));
+  await call(
+    app,
+    postText(
+      "/api/v1/config/INV",
+      '{"format_template":"{PREFIX}{YYYY}-{SEQ:4}","reset_rule":"yearly","per_tenant":true}',
+    ),
+  );
   await call(app, postText("/api/v1/batch/INV", '{"count":3}'));
   await call(app, postText("/api/v1/next", '{"prefix":"SG"}'));
   await call(app, postText("/api/v1/config/INVV", "{}"));

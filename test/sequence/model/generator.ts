@@ -22,6 +22,7 @@ import {
   RIVAL_FORMATS,
   rarely,
   recent,
+  SHARING,
 } from "./values.js";
 
 /** What a step may look at to build its command. */
@@ -275,6 +276,40 @@ const CLUSTER_STEPS = {
 
 const STEPS: Readonly<Record<string, StepKind<unknown>>> = { ...SEQUENCE_STEPS, ...CLUSTER_STEPS };
 
+/** Only the lives with tenants have these. */
+const TENANT_STEPS = {
+  shareWith: kind(6, { change: pick(...SHARING), which: pick(0, 0, 1) }, ({ change, which }, fields, scene) =>
+    configureOf({ change, ifAbsent: false, version: "any" }, { ...fields, prefix: which }, scene),
+  ),
+  addTenant: kind(2, {}, (_, fields, scene) => {
+    const { prefix, provenance } = requestOf(fields, scene);
+    return build.configure(prefix, {}, { provenance, ifAbsent: true, onlyCopy: true });
+  }),
+  misspell: kind(1, {}, (_, fields) => build.draw("initech:a", { provenance: provenanceOf(fields) })),
+  suspend: kind(
+    4,
+    { tenant: pick("acme", "acme", "globex"), suspended: pick(true, false, false) },
+    (asked, fields) => ({
+      kind: "changeTenant",
+      provenance: provenanceOf(fields),
+      ...asked,
+      reason: "unpaid",
+    }),
+  ),
+  // The list was parsed with the shared definition, perhaps before the last change of either definition.
+  importShared: kind(4, { first: pick(1, 5), age: pick(0, 0, 1) }, ({ first, age }, fields, scene) => {
+    const { prefix, provenance, scope } = requestOf(fields, scene);
+    const shared = scene.books.sharedDefinition(prefix);
+    const { version: expectedVersion } = scene.books.sequenceOrNew(prefix);
+    const more = { provenance, scope, expectedVersion };
+    return shared && build.takeOver(prefix, first, { ...more, sharedVersion: shared.version - age });
+  }),
+  reset: { ...SEQUENCE_STEPS.reset, weight: 3 },
+  close: { ...SEQUENCE_STEPS.close, weight: 2 },
+  delete: { ...SEQUENCE_STEPS.delete, weight: 2 },
+};
+const ALL_STEPS: typeof STEPS = { ...STEPS, ...TENANT_STEPS };
+
 export interface CommandStep {
   readonly does: string;
   readonly parameters: unknown;
@@ -356,7 +391,7 @@ const counterStep: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /** Steps of sequences whose formats nearly collide, and calls that name their numbers. `prefixes` index the scene's. */
-const textStep = (prefixes: readonly number[]): fc.Arbitrary<Step> =>
+const textStep = (prefixes: readonly number[], more: typeof STEPS = {}): fc.Arbitrary<Step> =>
   fc.oneof(
     ...commandSteps(
       {
@@ -376,6 +411,7 @@ const textStep = (prefixes: readonly number[]): fc.Arbitrary<Step> =>
         settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
         close: { ...SEQUENCE_STEPS.close, weight: 1 },
         delete: SEQUENCE_STEPS.delete,
+        ...more,
       },
       { prefix: pick(...prefixes) },
     ),
@@ -439,12 +475,15 @@ export function lives(levels: readonly number[]): fc.Arbitrary<Life> {
     { weight: 1, arbitrary: life(upTo(30, counterStep), [false, false, false, true]) },
     { weight: 2, arbitrary: life(disasters, [false, false, false, true], pick(...LOST_CHANGES)) },
     { weight: 2, arbitrary: life(upTo(80, textStep([0, 0, 0, 0, 1, 2])), mostly, pick(...RIVAL_FORMATS)) },
-    { weight: 1, arbitrary: life(upTo(80, textStep([0, 0, 1, 3, 3, 4, 5])), mostly, pick(...RIVAL_FORMATS)) },
+    {
+      weight: 1,
+      arbitrary: life(upTo(80, textStep([0, 0, 1, 3, 3, 4, 5], TENANT_STEPS)), mostly, pick(...RIVAL_FORMATS)),
+    },
   );
 }
 
 export function toCommand({ does, parameters, fields, isJoined }: CommandStep, scene: Scene): Command | undefined {
-  const command = STEPS[does]?.command(parameters, fields, scene);
+  const command = ALL_STEPS[does]?.command(parameters, fields, scene);
   if (command === undefined || !("messageId" in command) || ("reservation" in command && command.reservation !== "")) {
     return command;
   }

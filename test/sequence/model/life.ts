@@ -22,6 +22,9 @@ import { type Request, type RestDriver, toRequest } from "./rest.js";
 /** In the past, because the summary decides by the real clock which reservations have expired. */
 const YEAR = 2020;
 
+/** From this level on, lives have tenants, queries and restores. */
+const TENANTS_LEVEL = 9;
+
 const QUERY_KINDS = Object.keys(QUERY_JUDGES) as Query["kind"][];
 
 /** Plays one life against the real state machine and the ledger. */
@@ -71,10 +74,11 @@ export class LifeRun {
   async #take(step: Step): Promise<void> {
     const { world } = this;
     const isNewest = world.level === NEWEST_LEVEL;
+    const isRecent = world.level >= TENANTS_LEVEL;
     if ("fields" in step) return this.#command(step, this.#usesRest && isNewest);
     this.#applyEntry();
-    if (step.does === "read") return isNewest ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
-    if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isNewest && this.#backup))) return;
+    if (step.does === "read") return isRecent ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
+    if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isRecent && this.#backup))) return;
     this.#transcript.push(() => Object.values(step).join(" ").trim());
     if ("ms" in step) world.time += step.ms;
     if (step.does === "runFast") world.aheadMs += step.ms;
@@ -89,7 +93,7 @@ export class LifeRun {
   async #command(step: CommandStep, usesRest: boolean): Promise<void> {
     const isJoined = step.isJoined && !usesRest;
     if (!isJoined) this.#applyEntry();
-    const tenants = this.world.level === NEWEST_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
+    const tenants = this.world.level >= TENANTS_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
     const prefixes = ["A", "B", "A1", ...tenants] as const;
     const scene: Scene = { books: this.books, sent: this.#sent, prefixes, year: YEAR, usesRest };
     const command = toCommand({ ...step, isJoined }, scene);

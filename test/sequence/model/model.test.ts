@@ -5,7 +5,7 @@ import { PROFILES } from "./ledger/formats.js";
 import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { LifeRun } from "./life.js";
 import { playLives } from "./run.js";
-import { CHANGES, FORMATS, PROFILED } from "./values.js";
+import { CHANGES, FORMATS, PROFILED, SHARING } from "./values.js";
 
 const LIVES = 40;
 
@@ -40,7 +40,7 @@ t.test("the generated histories cover every command and query, both directly and
 });
 
 t.test("the generator covers every setting and country profile", async (t) => {
-  const changes = [...FORMATS, ...CHANGES, ...PROFILED];
+  const changes = [...FORMATS, ...CHANGES, ...PROFILED, ...SHARING];
   const known = new Set(changes.flatMap((change) => [...Object.keys(change), change.profile]));
   const missing = [...SETTING_NAMES, ...PROFILE_NAMES].filter((name) => !known.has(name));
   t.same(missing, [], "add what is missing to values.ts");

@@ -105,6 +105,10 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
     }
     case "explain":
       return post(`/audit/${command.prefix}`, { reason: command.reason, document_ref: command.documentRef });
+    case "changeTenant": {
+      const { tenant, suspended, reason } = command;
+      return post(`/tenants/${tenant}/${suspended ? "suspend" : "resume"}`, { reason });
+    }
     default:
       return undefined;
   }
@@ -128,7 +132,7 @@ function importRequest(given: Extract<Command, { readonly kind: "takeOver" }>, b
     document_ref: documentRef,
     ...(!isDateAssumed && { document_date: date }),
   };
-  const command = { ...given, scope, documentDate, isDateAssumed, expectedVersion: version };
+  const command = { ...given, scope, documentDate, isDateAssumed, expectedVersion: version, sharedVersion: undefined };
   return { command, url: `/import/${prefix}`, fields: { reason, numbers: [number] } };
 }
 

@@ -86,6 +86,14 @@ export const PROFILED: readonly DefinitionChange[] = [
   { profile: "chained" },
 ];
 
+/** Whether tenants get copies, and whether they have to be added first. */
+export const SHARING: readonly DefinitionChange[] = [
+  { perTenant: true },
+  { perTenant: true, tenantRequired: false },
+  { perTenant: true, tenantRequired: true },
+  { tenantRequired: true },
+];
+
 const FAR_EAST = "Etc/GMT-14";
 export const FAR_EAST_ZONE = {
   timeZone: FAR_EAST,

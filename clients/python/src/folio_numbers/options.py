@@ -313,6 +313,8 @@ class ConfigChange(TypedDict, total=False):
     document_required: Optional[bool]
     #: Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
     per_tenant: Optional[bool]
+    #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+    tenant_required: Optional[bool]
 
 
 class UpdateOptions(CallOptions, total=False):

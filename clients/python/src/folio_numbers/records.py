@@ -141,6 +141,8 @@ class SequenceConfig:
     document_required: bool = False
     #: Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
     per_tenant: bool = False
+    #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+    tenant_required: bool = False
 
 
 def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
@@ -172,6 +174,7 @@ def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
         version=message.version,
         document_required=message.document_required,
         per_tenant=message.per_tenant,
+        tenant_required=message.tenant_required,
     )
 
 

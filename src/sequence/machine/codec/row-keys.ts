@@ -7,12 +7,13 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
 
 /**
  * The keys of the domain's rows, in printable ASCII. "/" separates the parts, and no escaped part contains it. Numbers
- * have a fixed width where their order matters. In m1/d, m1/v and m1/x, a prefix with a tenant starts with "~".
+ * have a fixed width where their order matters. In m1/b, m1/d, m1/v and m1/x, a prefix with a tenant starts with "~".
  *
  * | key | row |
  * |---|---|
  * | m1/settings, m1/keys, m1/clock | StoredSettings, StoredKeyUsage, StoredClock |
  * | m1/callers | StoredKeyRing |
+ * | m1/b/tenant: | the tenant is suspended; empty |
  * | m1/d/prefix | StoredDefinition in force |
  * | m1/v/prefix/version | StoredDefinition of an earlier version |
  * | m1/t/prefix | StoredLedger |
@@ -78,6 +79,19 @@ function tenantRange(table: string, pattern: string | undefined): RowRange {
   if (tenant === "") return { gte: `${table}/`, lt: `${table}/~` };
   if (tenant === ANY) return { gte: `${table}/~`, lt: `${table}0` };
   return { gte: `${table}/~${tenant}:`, lt: `${table}/~${tenant};` };
+}
+
+export function suspensionKey(tenant: string): string {
+  return `m1/b/~${tenant}:`;
+}
+
+/** The definitions and the suspensions of one tenant or of ANY, after the given tenant. */
+export function tenantRanges(tenant: string, after: string): readonly RowRange[] {
+  return ["m1/d", "m1/b"].map((table) => {
+    const { gte, lt } = tenantRange(table, withTenant(tenant, ANY));
+    const first = after === "" ? gte : ([gte, tenantRange(table, withTenant(after, ANY)).lt].sort()[1] ?? gte);
+    return { gte: first, lt: [first, lt].sort()[1] ?? lt };
+  });
 }
 
 export function versionKey(prefix: string, version: number): string {

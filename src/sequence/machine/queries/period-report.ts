@@ -66,7 +66,10 @@ export class PeriodQueries {
     return versions.filter((_, index) => texts[index] !== texts[index - 1]);
   }
 
-  #versions({ prefix, version }: Definition): readonly Definition[] {
+  #versions(definition: Definition): readonly Definition[] {
+    const { prefix, version } = definition;
+    // A tenant's copy that isn't stored yet.
+    if (version === 0) return [definition];
     return Array.from({ length: version }, (_, index) => this.#machine.tables.definitionVersion(prefix, index + 1));
   }
 

@@ -8,7 +8,7 @@ import { isHardClosed } from "../../definition/closed-periods.js";
 import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
-import { tenantCopy } from "../../definition-checks/validate.js";
+import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
 import { dateProblem, scopeProblem, seriesFloor, validityProblem } from "../../draws/select-series.js";
 import type { NumberRenderers } from "../../format/render.js";
 import type { Rules } from "../../levels.js";
@@ -37,7 +37,7 @@ import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
 import { sizeOf } from "../../state/slot-ranges.js";
-import { isOneSequence, isPattern, selects } from "../../tenants.js";
+import { isOneSequence, isPattern, localName, selects, tenantOf } from "../../tenants.js";
 import { chainHead } from "../audit/chain.js";
 import { EventCursors } from "../audit/event-cursors.js";
 import { EventNumbers } from "../audit/event-numbers.js";
@@ -54,6 +54,7 @@ import { NumberSearch } from "./number-search.js";
 import { OverlapSearch } from "./overlaps.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
+import { listTenants } from "./tenant-list.js";
 import { TextChecks } from "./text-checks.js";
 
 /** The current state of a series, for a status or a preview. */
@@ -73,7 +74,7 @@ interface SeriesStatus {
 type SequenceQuery = Exclude<
   Query,
   | { readonly kind: "definitions" | "dryRun" | "sharedNumbers" | "keyHolders" | "number" | "events" }
-  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" | "overlaps" }
+  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" | "overlaps" | "tenants" }
 >;
 
 /** A placeholder scope, for showing what numbers would look like. */
@@ -129,6 +130,10 @@ export class SequenceQueries {
   ): Promise<QueryAnswer> {
     const rules = rulesAt(level);
     if (query.kind === "definitions") return this.#definitions(query, pause);
+    if (query.kind === "tenants") {
+      this.#tables.flush();
+      return listTenants(this.#state, query, pause);
+    }
     if (query.kind === "dryRun") return this.#dryRun(query, now);
     if (query.kind === "sharedNumbers") return new OverlapSearch(this.#machine, this.#node.pause).check(query);
     if (query.kind === "overlaps") {
@@ -149,13 +154,14 @@ export class SequenceQueries {
     if (query.kind === "events") return this.#newEvents(query, rules, pause);
     if (query.kind === "audit") return this.#auditTrail(query, pause);
     if (query.kind === "export") return this.#exported(query, pause);
-    if (query.kind === "checkpoints") return this.#checkpoints(query);
+    if (query.kind === "checkpoints") return this.#checkpoints(query, now, rules);
     return this.#ofSequence(query, now, rules, pause);
   }
 
   async #ofSequence(query: SequenceQuery, now: number, rules: Rules, pause: Pause): Promise<QueryAnswer> {
     const { prefix } = query;
-    const sequence = prefix === undefined ? undefined : this.#tables.sequence(prefix);
+    const sequence =
+      prefix === undefined ? undefined : (this.#tables.sequence(prefix) ?? this.#copy(query, prefix, now, rules));
     if (query.kind === "validation" && (!isOneSequence(prefix) || sequence !== undefined)) {
       return this.#survey(pause).validate(query, this.#steadyTime(now));
     }
@@ -195,20 +201,33 @@ export class SequenceQueries {
     }
   }
 
+  /** What previews and dry runs read before a tenant has the sequence. Nothing is stored. */
+  #copy(query: Query, prefix: string, time: number, rules: Rules): Sequence | undefined {
+    const { kind } = query;
+    const isDryRun = kind === "preview" || kind === "importDryRun" || kind === "otherText";
+    if (!isDryRun && !("orShared" in query && query.orShared === true)) return undefined;
+    // A close doesn't bring back a deleted sequence.
+    if ((kind === "period" || kind === "periodReport") && this.#wasUsed(prefix)) return undefined;
+    const copy = unusedCopy(this.#tables, prefix, { index: 0, time, rules });
+    return copy && { ...copy, definition: { ...copy.definition, version: 0 } };
+  }
+
   #definition({ definition }: Sequence, version = definition.version): QueryAnswer {
     if (version > definition.version) return { kind: "absent" };
+    if (version === definition.version) return { kind: "definition", definition };
     return { kind: "definition", definition: this.#tables.definitionVersion(definition.prefix, version) };
   }
 
   #absent(prefix: string, now: number): QueryAnswer {
     const copy = tenantCopy(this.#tables, prefix, now);
-    const wasDeleted = this.#tables.formerSequence(prefix) !== undefined;
+    const former = this.#tables.formerSequence(prefix);
+    const sharedVersion = this.#tables.sequence(localName(prefix))?.definition.version ?? 0;
     const { autoCreate } = this.#tables.settings() ?? DEFAULT_SETTINGS;
     return {
       kind: "absent",
-      ...(wasDeleted ? { wasDeleted } : {}),
+      ...(former && { wasDeleted: true }),
       ...(autoCreate || copy !== undefined ? {} : { needsDefinition: true }),
-      ...(copy && { copy }),
+      ...(copy && { copy: { ...copy, version: (former?.version ?? 0) + 1 }, sharedVersion }),
     };
   }
 
@@ -273,9 +292,10 @@ export class SequenceQueries {
     return this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : { kind: "absent" };
   }
 
-  async #checkpoints({ prefix, after, limit }: CheckpointsQuery): Promise<QueryAnswer> {
+  async #checkpoints(query: CheckpointsQuery, now: number, rules: Rules): Promise<QueryAnswer> {
+    const { prefix, after, limit } = query;
     if (prefix !== undefined) {
-      if (!this.#wasUsed(prefix)) return { kind: "absent" };
+      if (!this.#wasUsed(prefix) && this.#copy(query, prefix, now, rules) === undefined) return { kind: "absent" };
       const head = this.#machine.chain.head(prefix);
       return this.#withEarlier(head === undefined ? [] : [chainHead(prefix, head)], { next: undefined });
     }
@@ -380,6 +400,7 @@ export class SequenceQueries {
     const { definition, template } = sequence;
     const rejection = dateProblem(definition, template, date) ?? scopeProblem(template, scope);
     if (rejection !== undefined || rejectsDraws(sequence, date)) return [];
+    if (tables.isSuspended(tenantOf(definition.prefix))) return [];
     const { step } = definition;
     const released = releasedNumbers(tables, standing, count, steadyTime);
     const left = count - released.length;

@@ -61,6 +61,7 @@ import {
   SETTINGS_KEY,
   segmentKey,
   slotKey,
+  suspensionKey,
   versionKey,
 } from "../codec/row-keys.js";
 import {
@@ -115,6 +116,8 @@ export class SequenceTables implements SequenceState {
   readonly #versions: Table<Definition>;
   readonly #marks: Table<SlotMark[]>;
   readonly #pools: Table<Pool>;
+  /** Also remembers the tenants that aren't suspended, since every draw asks. */
+  readonly #tenants: Table<{ readonly isSuspended: boolean }>;
   readonly #zones = new SharedZones();
   /** Reused for every row. */
   readonly #writer = new WireWriter();
@@ -145,6 +148,12 @@ export class SequenceTables implements SequenceState {
     this.#versions = storedUnderKey(state, VERSIONS_KEPT, (bytes) => this.#zones.decode(bytes), encodeDefinition);
     this.#marks = storedUnderKey(state, MARKS_KEPT, decodeMarks, (marks) => encodeMarks(marks, this.#writer));
     this.#pools = storedUnderKey(state, POOLS_KEPT, decodePool, (pool) => encodePool(pool, this.#writer));
+    this.#tenants = new Table({
+      capacity: sequencesKept,
+      load: (tenant) => ({ isSuspended: state.get(suspensionKey(tenant)) !== undefined }),
+      store: (tenant, { isSuspended }) =>
+        isSuspended ? state.put(suspensionKey(tenant), NOTHING) : state.delete(suspensionKey(tenant)),
+    });
     this.lanes = new LaneTable(state, this.#writer);
     this.#loadWhole();
   }
@@ -156,6 +165,7 @@ export class SequenceTables implements SequenceState {
     this.#versions.clear();
     this.#marks.clear();
     this.#pools.clear();
+    this.#tenants.clear();
     this.lanes.clear();
     this.fills.clear();
     this.dates.clear();
@@ -182,6 +192,7 @@ export class SequenceTables implements SequenceState {
     this.#series.flush();
     this.#marks.flush();
     this.#pools.flush();
+    this.#tenants.flush();
     this.lanes.flush();
     this.fills.flush();
     this.dates.flush();
@@ -210,6 +221,14 @@ export class SequenceTables implements SequenceState {
   putKeyRing(ring: KeyRing): void {
     this.#keyRing = ring;
     this.#state.put(KEY_RING_KEY, encodeKeyRing(ring));
+  }
+
+  isSuspended(tenant: string): boolean {
+    return this.#tenants.get(tenant)?.isSuspended === true;
+  }
+
+  putSuspended(tenant: string, isSuspended: boolean): void {
+    this.#tenants.put(tenant, { isSuspended });
   }
 
   sequence(prefix: string): Sequence | undefined {

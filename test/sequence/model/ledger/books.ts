@@ -30,6 +30,7 @@ const DEFAULTS: Settings = {
   validUntil: "",
   documentRequired: false,
   perTenant: false,
+  tenantRequired: false,
   suppressedSeconds: 1800,
   profile: "",
   seriesCode: "",
@@ -256,6 +257,8 @@ export class Books {
   readonly lostTexts = new Set<string>();
   /** What each restore has left for the counters that it didn't advance. */
   skips: NoteRestore["skip"][] = [];
+  /** The suspended tenants, each with its colon. */
+  readonly suspended = new Set<string>();
   /** The callers that have an API key. */
   readonly keyHolders = new Set<string>();
   cluster = { isSeeded: false, autoCreate: true, retentionMs: DAY_MS, keysMax: 5_000_000, timeZone: "" };
@@ -277,7 +280,7 @@ export class Books {
     const version = (former?.version ?? 0) + 1;
     const shared = this.sharedDefinition(prefix);
     const settings = shared
-      ? { ...shared.settings, perTenant: false }
+      ? { ...shared.settings, perTenant: false, tenantRequired: false }
       : { ...DEFAULTS, timeZone: this.cluster.timeZone || "UTC" };
     return {
       prefix,
@@ -309,6 +312,11 @@ export class Books {
   sharedDefinition(prefix: string): Sequence | undefined {
     const namesake = tenantPart(prefix) === "" ? undefined : this.sequence(localName(prefix));
     return namesake?.settings.perTenant ? namesake : undefined;
+  }
+
+  /** Whether the sequence exists, or an import, a reset or a close would copy it. */
+  existsOrIsCopied(prefix: string): boolean {
+    return this.sequence(prefix) !== undefined || (this.level >= 10 && this.sharedDefinition(prefix) !== undefined);
   }
 
   /** The sequences that exist now, ordered by prefix. The generator's tenants are in lower case, so they come last. */

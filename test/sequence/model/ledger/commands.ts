@@ -55,6 +55,13 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   seedSettings: judgeSeed,
   explain: (books, call) => books.wasAccepted(call, sequenceReasons(books, call.command)),
   changeKey: judgeKey,
+  changeTenant: (books, call) => {
+    const { tenant, suspended } = call.command;
+    books.wasAccepted(call, {});
+    const isChange = books.suspended.has(`${tenant}:`) !== suspended;
+    expectSame(call, "changed", "changed" in call.result && call.result.changed, isChange);
+    books.suspended[suspended ? "add" : "delete"](`${tenant}:`);
+  },
   setClockBack: alwaysSucceeds,
   noteMember: alwaysSucceeds,
   noteBackup: (books, call) =>
@@ -95,12 +102,19 @@ export function restoreBooks(books: Books, callCount: number, isArchived: boolea
   return Object.assign(restored, { verdicts, time, steadyTime, level });
 }
 
-function sequenceReasons(books: Books, command: { readonly prefix: string; readonly expectedVersion?: number }) {
+/** @param copies whether the command creates a tenant's sequence from the per-tenant definition */
+function sequenceReasons(
+  books: Books,
+  command: { readonly prefix: string; readonly expectedVersion?: number },
+  copies = false,
+) {
   const sequence = books.sequence(command.prefix);
-  const { expectedVersion = sequence?.version } = command;
+  const exists = copies ? books.existsOrIsCopied(command.prefix) : sequence !== undefined;
+  const { version = 0 } = sequence ?? {};
+  const { expectedVersion = version } = command;
   return {
-    "NOT_FOUND: there is no such sequence": sequence === undefined,
-    "PRECONDITION_FAILED: the version differs": sequence !== undefined && expectedVersion !== sequence.version,
+    "NOT_FOUND: there is no such sequence": !exists,
+    "PRECONDITION_FAILED: the version differs": exists && expectedVersion !== version,
   } satisfies Reasons;
 }
 
@@ -119,12 +133,11 @@ function judgeKey(books: Books, call: CallOf<"changeKey">): void {
 function judgeReset(books: Books, call: Call<Reset>): void {
   const { command, result } = call;
   const { prefix, scope, newValue, force, mayBeIssued = false } = command;
-  const sequence = books.sequenceOrNew(prefix);
-  const { settings } = sequence;
+  const { settings } = books.sequenceOrNew(prefix);
   const named = command.period.replace(/-FY\d+$/, "");
   const { first: firstDay } = daysOfPeriod(named, settings);
   const target = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
-  const { series: known, days, floor, guard } = target;
+  const { sequence, series: known, days, floor, guard } = target;
   const startsOver = newValue < guard;
   const isNewSeries =
     startsOver && !mayBeIssued && call.level >= NEW_SERIES_LEVEL && newValue >= floor && isFormUnused(known);
@@ -137,7 +150,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   const isProfiled = settings.profile !== "" && !mayBeIssued;
   const isHard = (date = "") => sequence.closedDays.get(date) === "hard";
   const must: Reasons = {
-    ...sequenceReasons(books, command),
+    ...sequenceReasons(books, command, !mayBeIssued),
     "VALIDATION_ERROR: the maximum is exceeded": newValue > settings.maximum,
     "VALIDATION_ERROR: the sequence has no such period": named !== "" && periodName(firstDay, settings) !== named,
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, target.date),
@@ -157,6 +170,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   };
   if (!books.wasAccepted(call, must, may)) return;
   insist(result.kind === "reset" && result.period === target.period, "another period was reset");
+  books.sequences.set(prefix, sequence);
   let series = useSeries(target);
   for (const epoch of sequence.epochs.filter(({ memory }) => memory === series.memory)) {
     epoch.isForgotten ||= repeats;
@@ -293,7 +307,7 @@ function judgeClosePeriod(books: Books, call: Call<ClosePeriod>): void {
   const days = lastHard === undefined ? named : { ...named, first: addDays(lastHard, 1) };
   const dates = datesOf(days);
   const must: Reasons = {
-    ...sequenceReasons(books, command),
+    ...sequenceReasons(books, command, !books.sequences.has(prefix)),
     "CONFLICT: it is hard-closed": lastHard !== undefined && !dates.some((date) => closedDays.has(date)),
   };
   if (!books.wasAccepted(call, must)) return;
@@ -311,5 +325,6 @@ function judgeClosePeriod(books: Books, call: Call<ClosePeriod>): void {
     [result.firstDay, result.lastDay, result.hardUntil, result.changed],
     [days.first, days.last, mode === "hard" && hardUntil < days.last ? hardUntil : undefined, isChanged],
   );
+  if (isChanged) books.sequences.set(prefix, sequence);
   if (isChanged && mode !== "open") sequence.closes.push({ period, days, call });
 }

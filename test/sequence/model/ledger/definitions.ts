@@ -101,7 +101,8 @@ export function patternsOf(sequence: Sequence): Pattern[] {
   return [intendedPattern(prefix, settings), ...usedForms(sequence).map((form) => writtenPattern(prefix, form))];
 }
 
-export function configureReasons(books: Books, { prefix, change, expectedVersion, ifAbsent }: Configure): Reasons {
+export function configureReasons(books: Books, command: Configure): Reasons {
+  const { prefix, change, expectedVersion, ifAbsent, onlyCopy = false } = command;
   const existing = books.sequence(prefix);
   if (ifAbsent && existing !== undefined) return {};
   const sequence = books.sequenceOrNew(prefix);
@@ -115,6 +116,8 @@ export function configureReasons(books: Books, { prefix, change, expectedVersion
     "VALIDATION_ERROR: it would never be valid": next.validUntil !== "" && next.validFrom > next.validUntil,
     "VALIDATION_ERROR: the format doesn't show the period or scope": !showsSeries(next),
     "VALIDATION_ERROR: a tenant's sequence has no tenants": next.perTenant && tenantPart(prefix) !== "",
+    "VALIDATION_ERROR: only a per-tenant definition can require tenants": next.tenantRequired && !next.perTenant,
+    "NOT_FOUND: there is nothing to copy": onlyCopy && !books.existsOrIsCopied(prefix),
     "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
     "CONFLICT: the maximum is below an issued number": next.maximum < sequence.highest,
     "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),

@@ -1,4 +1,5 @@
 /** Imports (docs/taking-over.md). */
+import { isDeepStrictEqual } from "node:util";
 import type { TakeOver } from "../../../../src/sequence/command.js";
 import {
   type Books,
@@ -40,7 +41,8 @@ export function planImport(books: Books, command: TakeOver) {
   const order = orderReasons(target, listed, added);
   const must: Reasons = {
     ...malformedReasons(command),
-    "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined,
+    "NOT_FOUND: there is no such sequence": !books.existsOrIsCopied(prefix),
+    "PRECONDITION_FAILED: it was parsed with other settings": isParsedOtherwise(books, command),
     "PRECONDITION_FAILED: the definition has changed": command.expectedVersion !== sequence.version,
     "VALIDATION_ERROR: the maximum is exceeded": listed.some((counter) => counter > settings.maximum),
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, command.scope),
@@ -69,6 +71,13 @@ export function planImport(books: Books, command: TakeOver) {
   return { target, added, known, otherText, must, may };
 }
 
+function isParsedOtherwise(books: Books, { prefix, sharedVersion }: TakeOver): boolean {
+  if (sharedVersion === undefined) return false;
+  const shared = books.sharedDefinition(prefix);
+  const copy = { ...shared?.settings, perTenant: false, tenantRequired: false };
+  return shared?.version !== sharedVersion || !isDeepStrictEqual(copy, books.sequenceOrNew(prefix).settings);
+}
+
 export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const { command, result } = call;
   const { target, added, known, otherText, must, may } = planImport(books, command);
@@ -86,6 +95,7 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
   expectSame(call, "new counters", counters, added);
   if (result.repeated) return;
+  books.sequences.set(command.prefix, target.sequence);
   const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });

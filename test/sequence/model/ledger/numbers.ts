@@ -116,6 +116,8 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     ...malformedReasons(wanted),
     ...dateReasons(books, call.command, target, wanted.documentDate),
     "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined && !isCreatedByDraw(books, prefix),
+    "CONFLICT: the tenant is suspended": books.suspended.has(tenantPart(prefix)),
+    "VALIDATION_ERROR: it has no tenant": settings.tenantRequired,
     "CONFLICT: the sequence is not active": !settings.isActive,
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, wanted.scope),
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, date),
@@ -129,6 +131,9 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     "EXHAUSTED: an older level may have lost released numbers":
       isOpen && exceedsMaximum(nextCounters(books, target, { ...wanted, contiguous: true })),
   };
+  const meant =
+    "detail" in call.result && call.level >= 10 ? /Did you mean (.*)\?/.exec(call.result.detail)?.[1] : undefined;
+  insist(meant === undefined || tenantPart(meant) === tenantPart(prefix), `${meant} was suggested for ${prefix}`);
   if (!books.wasAccepted(call, reasons, allowed)) return undefined;
   books.sequences.set(prefix, sequence);
   return target;
@@ -136,8 +141,9 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
 
 /** A tenant's sequence doesn't get the default format if a sequence without a tenant has its name. */
 function isCreatedByDraw(books: Books, prefix: string): boolean {
-  if (books.sharedDefinition(prefix) !== undefined) return true;
-  return books.cluster.autoCreate && books.sequence(localName(prefix)) === undefined;
+  const shared = books.sharedDefinition(prefix);
+  if (shared !== undefined) return !shared.settings.tenantRequired;
+  return books.cluster.autoCreate && books.sequence(localName(prefix).toUpperCase()) === undefined;
 }
 
 /** Whether the manual doesn't say which released numbers come next, because an older level lost track of them. */

@@ -1,6 +1,6 @@
 /** Every way of reading must agree with the ledger. Sequences and lookups are judged here; gaps and records in the files beside this one. */
 import type { Command } from "../../../../src/sequence/command.js";
-import type { DefinitionsAnswer, FoundNumber, Query } from "../../../../src/sequence/query.js";
+import type { DefinitionsAnswer, FoundNumber, Query, TenantsAnswer } from "../../../../src/sequence/query.js";
 import { type Books, type Holding, insist, isNewest, isValid, type Sequence, type Series, same } from "./books.js";
 import { addDays, dateAt, dayNumber } from "./calendar.js";
 import { closableDays } from "./commands.js";
@@ -26,8 +26,13 @@ const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
 export const QUERY_JUDGES: Readonly<Record<Query["kind"], QueryJudge>> = {
   definition: judgeDefinition,
   definitions: judgeDefinitions,
+  tenants: judgeTenants,
   status: each(judgeStatus),
-  preview: each(judgePreview),
+  preview: async (books, folio) => {
+    const copied = ["acme:A", "globex:B"].filter((prefix) => !books.sequence(prefix) && books.existsOrIsCopied(prefix));
+    const copies = copied.map((prefix) => books.sequenceOrNew(prefix));
+    for (const sequence of [...books.living, ...copies]) await judgePreview(books, folio, sequence);
+  },
   closings: each(judgeClosings),
   period: each(judgePeriod),
   dryRun: judgeDryRun,
@@ -90,6 +95,20 @@ async function judgeDefinitions(books: Books, folio: Folio): Promise<void> {
   same("definitions", listed, expected);
 }
 
+async function judgeTenants(books: Books, folio: Folio): Promise<void> {
+  const listed: string[] = [];
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: TenantsAnswer = await read(folio, { kind: "tenants", after, limit: 1, search: "", patterns: ["*:*"] });
+    listed.push(...page.tenants.map(({ tenant, suspended, sequences }) => `${tenant}: ${suspended} ${sequences}`));
+    after = page.next;
+  }
+  const owners = books.living.map(({ prefix }) => tenantPart(prefix)).filter((tenant) => tenant !== "");
+  const expected = [...new Set([...owners, ...books.suspended])]
+    .sort()
+    .map((tenant) => `${tenant} ${books.suspended.has(tenant)} ${owners.filter((one) => one === tenant).length}`);
+  same("tenants", listed, expected);
+}
+
 /** The next numbers of today, as single draws would get them. */
 function upcoming(books: Books, sequence: Sequence, scope: typeof HQ, count: number) {
   const { prefix, settings } = sequence;
@@ -98,6 +117,7 @@ function upcoming(books: Books, sequence: Sequence, scope: typeof HQ, count: num
   const counters = nextCounters(books, target, wanted).filter((counter) => counter <= settings.maximum);
   const isShut =
     !settings.isActive ||
+    books.suspended.has(tenantPart(prefix)) ||
     lacksScope(settings, scope) ||
     sequence.closedDays.get(target.date) === "hard" ||
     !isValidOn(sequence, target.date);
@@ -176,9 +196,8 @@ async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
   const { level } = books;
   for (const earlier of sample(commandsOf(books, "takeOver"), 2)) {
     const { prefix } = earlier;
-    const sequence = books.sequence(prefix);
-    if (sequence === undefined) continue;
-    const command = { ...earlier, expectedVersion: sequence.version };
+    if (!books.existsOrIsCopied(prefix)) continue;
+    const command = { ...earlier, expectedVersion: books.sequenceOrNew(prefix).version };
     const [result] = (await read(folio, { kind: "importDryRun", prefix, commands: [command], level })).results;
     insist(result !== undefined, "a dry run has no result");
     const { must, may, added } = planImport(books, command);

@@ -28,6 +28,7 @@ export interface Command {
     | { $case: "noteRestore"; value: NoteRestore }
     | { $case: "endSkipping"; value: EndSkipping }
     | { $case: "explain"; value: Explain }
+    | { $case: "changeTenant"; value: ChangeTenant }
     | undefined;
 }
 
@@ -147,7 +148,8 @@ export interface Configure {
   suppressedSeconds?: number | undefined;
   seriesCode?: string | undefined;
   documentRequired?: boolean | undefined;
-  perTenant?:
+  perTenant?: boolean | undefined;
+  tenantRequired?:
     | boolean
     | undefined;
   /** The caller accepts that existing sequences may produce the same numbers. Ignored below level 9. */
@@ -155,7 +157,11 @@ export interface Configure {
     | boolean
     | undefined;
   /** How many formats had been defined when the API checked for overlaps; absent: it didn't. Ignored below level 9. */
-  formatChanges?: number | undefined;
+  formatChanges?:
+    | number
+    | undefined;
+  /** A new sequence must be a copy of a per-tenant definition. */
+  onlyCopy?: boolean | undefined;
 }
 
 /** Initial values of replicated settings, from the environment. Only the first such command takes effect. */
@@ -331,6 +337,8 @@ export interface TakeOver {
     | undefined;
   /** The documents' dates are unknown, so the date is just one that matches the numbers. */
   isDateAssumed: boolean;
+  /** The sequence didn't exist yet, so the numbers were parsed with this version of the per-tenant definition. */
+  sharedVersion?: number | undefined;
 }
 
 /** Changes a caller's API keys. */
@@ -390,6 +398,7 @@ export interface Result {
     | { $case: "restoreNoted"; value: RestoreNoted }
     | { $case: "skippingEnded"; value: SkippingEnded }
     | { $case: "explained"; value: Explained }
+    | { $case: "tenantChanged"; value: TenantChanged }
     | undefined;
 }
 
@@ -641,6 +650,7 @@ export interface StoredDefinition {
   datedYears: number;
   documentRequired: boolean;
   perTenant: boolean;
+  tenantRequired: boolean;
 }
 
 /** The running state that all series of one sequence share. */
@@ -1009,6 +1019,19 @@ export interface SkippingEnded {
   wasSkipping: boolean;
 }
 
+/** Suspends or resumes a tenant. */
+export interface ChangeTenant {
+  /** Field 1 is reserved for a prefix in all commands. */
+  tenant: string;
+  suspended: boolean;
+  reason: string;
+}
+
+export interface TenantChanged {
+  /** False if the tenant was in that state already. */
+  changed: boolean;
+}
+
 export interface StoredRestore {
   /** Milliseconds since the epoch. */
   time: number;
@@ -1083,6 +1106,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "explain":
         Explain.encode(message.body.value, writer.uint32(1042).fork()).join();
+        break;
+      case "changeTenant":
+        ChangeTenant.encode(message.body.value, writer.uint32(1122).fork()).join();
         break;
     }
     return writer;
@@ -1259,6 +1285,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "explain", value: Explain.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.body = { $case: "changeTenant", value: ChangeTenant.decode(reader, reader.uint32()) };
             continue;
           }
         }
@@ -1965,8 +1999,10 @@ function createBaseConfigure(): Configure {
     seriesCode: undefined,
     documentRequired: undefined,
     perTenant: undefined,
+    tenantRequired: undefined,
     allowsOverlap: undefined,
     formatChanges: undefined,
+    onlyCopy: undefined,
   };
 }
 
@@ -2059,11 +2095,17 @@ export const Configure: MessageFns<Configure> = {
     if (message.perTenant !== undefined) {
       writer.uint32(504).bool(message.perTenant);
     }
+    if (message.tenantRequired !== undefined) {
+      writer.uint32(512).bool(message.tenantRequired);
+    }
     if (message.allowsOverlap !== undefined) {
       writer.uint32(400).bool(message.allowsOverlap);
     }
     if (message.formatChanges !== undefined) {
       writer.uint32(408).uint64(message.formatChanges);
+    }
+    if (message.onlyCopy !== undefined) {
+      writer.uint32(416).bool(message.onlyCopy);
     }
     return writer;
   },
@@ -2313,6 +2355,14 @@ export const Configure: MessageFns<Configure> = {
             message.perTenant = reader.bool();
             continue;
           }
+          case 64: {
+            if (tag !== 512) {
+              break;
+            }
+
+            message.tenantRequired = reader.bool();
+            continue;
+          }
           case 50: {
             if (tag !== 400) {
               break;
@@ -2327,6 +2377,14 @@ export const Configure: MessageFns<Configure> = {
             }
 
             message.formatChanges = longToNumber(reader.uint64());
+            continue;
+          }
+          case 52: {
+            if (tag !== 416) {
+              break;
+            }
+
+            message.onlyCopy = reader.bool();
             continue;
           }
         }
@@ -3703,6 +3761,7 @@ function createBaseTakeOver(): TakeOver {
     expectedVersion: 0,
     behind: undefined,
     isDateAssumed: false,
+    sharedVersion: undefined,
   };
 }
 
@@ -3743,6 +3802,9 @@ export const TakeOver: MessageFns<TakeOver> = {
     }
     if (message.isDateAssumed !== false) {
       writer.uint32(96).bool(message.isDateAssumed);
+    }
+    if (message.sharedVersion !== undefined) {
+      writer.uint32(104).uint64(message.sharedVersion);
     }
     return writer;
   },
@@ -3854,6 +3916,14 @@ export const TakeOver: MessageFns<TakeOver> = {
             }
 
             message.isDateAssumed = reader.bool();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.sharedVersion = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -4230,6 +4300,9 @@ export const Result: MessageFns<Result> = {
       case "explained":
         Explained.encode(message.body.value, writer.uint32(1042).fork()).join();
         break;
+      case "tenantChanged":
+        TenantChanged.encode(message.body.value, writer.uint32(1122).fork()).join();
+        break;
     }
     return writer;
   },
@@ -4405,6 +4478,14 @@ export const Result: MessageFns<Result> = {
             }
 
             message.body = { $case: "explained", value: Explained.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.body = { $case: "tenantChanged", value: TenantChanged.decode(reader, reader.uint32()) };
             continue;
           }
         }
@@ -6308,6 +6389,7 @@ function createBaseStoredDefinition(): StoredDefinition {
     datedYears: 0,
     documentRequired: false,
     perTenant: false,
+    tenantRequired: false,
   };
 }
 
@@ -6411,6 +6493,9 @@ export const StoredDefinition: MessageFns<StoredDefinition> = {
     }
     if (message.perTenant !== false) {
       writer.uint32(504).bool(message.perTenant);
+    }
+    if (message.tenantRequired !== false) {
+      writer.uint32(512).bool(message.tenantRequired);
     }
     return writer;
   },
@@ -6690,6 +6775,14 @@ export const StoredDefinition: MessageFns<StoredDefinition> = {
             }
 
             message.perTenant = reader.bool();
+            continue;
+          }
+          case 64: {
+            if (tag !== 512) {
+              break;
+            }
+
+            message.tenantRequired = reader.bool();
             continue;
           }
         }
@@ -9901,6 +9994,120 @@ export const SkippingEnded: MessageFns<SkippingEnded> = {
             }
 
             message.wasSkipping = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseChangeTenant(): ChangeTenant {
+  return { tenant: "", suspended: false, reason: "" };
+}
+
+export const ChangeTenant: MessageFns<ChangeTenant> = {
+  encode(message: ChangeTenant, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.tenant !== "") {
+      writer.uint32(18).string(message.tenant);
+    }
+    if (message.suspended !== false) {
+      writer.uint32(24).bool(message.suspended);
+    }
+    if (message.reason !== "") {
+      writer.uint32(34).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangeTenant {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangeTenant();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.tenant = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.suspended = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTenantChanged(): TenantChanged {
+  return { changed: false };
+}
+
+export const TenantChanged: MessageFns<TenantChanged> = {
+  encode(message: TenantChanged, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.changed !== false) {
+      writer.uint32(8).bool(message.changed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TenantChanged {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTenantChanged();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.changed = reader.bool();
             continue;
           }
         }

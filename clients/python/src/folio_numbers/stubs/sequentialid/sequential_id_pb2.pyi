@@ -103,7 +103,7 @@ class Closing(_message.Message):
     def __init__(self, first_day: _Optional[str] = ..., last_day: _Optional[str] = ..., mode: _Optional[str] = ...) -> None: ...
 
 class ConfigInfo(_message.Message):
-    __slots__ = ["any_date", "chronological", "days_ahead", "days_back", "description", "document_required", "fiscal_year_start", "fiscal_year_start_day", "format", "gap_policy", "initial_value", "is_active", "max_value", "padding", "per_tenant", "prefix", "profile", "reset_rule", "scope", "separator", "series_code", "step", "suppressed_seconds", "time_zone", "valid_from", "valid_until", "version"]
+    __slots__ = ["any_date", "chronological", "days_ahead", "days_back", "description", "document_required", "fiscal_year_start", "fiscal_year_start_day", "format", "gap_policy", "initial_value", "is_active", "max_value", "padding", "per_tenant", "prefix", "profile", "reset_rule", "scope", "separator", "series_code", "step", "suppressed_seconds", "tenant_required", "time_zone", "valid_from", "valid_until", "version"]
     ANY_DATE_FIELD_NUMBER: _ClassVar[int]
     CHRONOLOGICAL_FIELD_NUMBER: _ClassVar[int]
     DAYS_AHEAD_FIELD_NUMBER: _ClassVar[int]
@@ -127,6 +127,7 @@ class ConfigInfo(_message.Message):
     SERIES_CODE_FIELD_NUMBER: _ClassVar[int]
     STEP_FIELD_NUMBER: _ClassVar[int]
     SUPPRESSED_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    TENANT_REQUIRED_FIELD_NUMBER: _ClassVar[int]
     TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     VALID_FROM_FIELD_NUMBER: _ClassVar[int]
     VALID_UNTIL_FIELD_NUMBER: _ClassVar[int]
@@ -154,11 +155,12 @@ class ConfigInfo(_message.Message):
     series_code: str
     step: int
     suppressed_seconds: int
+    tenant_required: bool
     time_zone: str
     valid_from: str
     valid_until: str
     version: int
-    def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ..., tenant_required: bool = ...) -> None: ...
 
 class ConfirmRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "counter", "document_ref", "document_type", "full_number", "generated_by", "message_id", "partition", "period", "prefix", "reservation_id", "site"]

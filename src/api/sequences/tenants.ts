@@ -1,0 +1,127 @@
+import { Type } from "typebox";
+import type { DefinitionsQuery } from "../../sequence/query.js";
+import { ANY, withTenant } from "../../sequence/tenants.js";
+import type { EndpointContext } from "../endpoint/context.js";
+import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
+import { expectAnswer } from "../endpoint/results.js";
+import {
+  PAGE_LIMIT_DEFAULT,
+  PAGE_LIMIT_MAX,
+  pageLimitField,
+  reasonField,
+  tenantField,
+  textField,
+} from "../schema/fields.js";
+import { Problem } from "../schema/problem.js";
+import { authorProperties } from "../schema/requests.js";
+import { nullableText } from "../schema/responses.js";
+
+const LIST_TENANTS = defineEndpoint({
+  name: "listTenants",
+  route: "GET /tenants",
+  access: "reader",
+  allowsRestrictedKeys: true,
+  tag: "sequences",
+  summary: "List the tenants that have sequences or are suspended",
+  description: "A page can be short or empty before the end: continue until `next` is null.",
+  request: {
+    search: Type.Optional(textField),
+    after: Type.Optional(tenantField),
+    limit: Type.Optional(pageLimitField),
+  },
+  response: Type.Object({
+    tenants: Type.Array(
+      Type.Object({
+        tenant: Type.String(),
+        suspended: Type.Boolean(),
+        sequences: Type.Integer({ description: "How many of its sequences the caller can read, counted up to 1000" }),
+      }),
+    ),
+    next: nullableText,
+  }),
+  example: { response: { tenants: [{ tenant: "acme", suspended: false, sequences: 2 }], next: null } },
+  handler: async ({ search = "", after = "", limit = PAGE_LIMIT_DEFAULT }, { backend, caller, readOptions }) => {
+    const patterns = caller.readablePrefixes ?? [withTenant(ANY, ANY)];
+    const query = { kind: "tenants", search, after, limit, patterns } as const;
+    const { answer } = await backend.query(query, "linearizable", readOptions);
+    const { tenants, next = null } = expectAnswer(answer, "tenants", "");
+    return { tenants, next };
+  },
+});
+
+const ADD_TENANT = defineEndpoint({
+  name: "addTenant",
+  route: "POST /tenants/:tenant",
+  access: "administrator",
+  tag: "administration",
+  summary: "Give a tenant its copy of every per-tenant definition that it doesn't have yet",
+  request: { tenant: tenantField, ...authorProperties },
+  response: Type.Object({
+    tenant: Type.String(),
+    created: Type.Array(Type.String()),
+    existing: Type.Array(Type.String()),
+    restarted: Type.Array(Type.String(), {
+      description: "The created sequences that had been deleted. They count from their start again",
+    }),
+  }),
+  example: { request: {}, response: { tenant: "acme", created: ["acme:INV"], existing: [], restarted: [] } },
+  handler: async ({ tenant }, context) => {
+    const [created, existing, restarted]: [string[], string[], string[]] = [[], [], []];
+    for await (const name of sharedNames(context)) {
+      const prefix = withTenant(tenant, name);
+      // As in a first draw, there is no overlap check: the per-tenant format was checked when it was defined.
+      const command = { kind: "configure", prefix, change: {}, ifAbsent: true, onlyCopy: true } as const;
+      const done = await context.propose(command, "configured", () => "tenant");
+      (done.created ? created : existing).push(prefix);
+      if (done.created && done.definition.version > 1) restarted.push(prefix);
+    }
+    if (created.length + existing.length > 0) return { tenant, created, existing, restarted };
+    throw new Problem("NOT_FOUND", "there is no per-tenant definition to copy: set per_tenant on a sequence first");
+  },
+});
+
+async function* sharedNames({ backend, readOptions }: EndpointContext): AsyncGenerator<string> {
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const query: DefinitionsQuery = { kind: "definitions", after, limit: PAGE_LIMIT_MAX, pattern: ANY };
+    const page = expectAnswer((await backend.query(query, "linearizable", readOptions)).answer, "definitions", "");
+    yield* page.definitions.filter(({ perTenant }) => perTenant).map(({ prefix }) => prefix);
+    after = page.next;
+  }
+}
+
+const changeRequest = { tenant: tenantField, reason: reasonField, ...authorProperties };
+
+function changing(suspended: boolean, reason: string) {
+  return {
+    access: "administrator",
+    tag: "administration",
+    request: changeRequest,
+    response: Type.Object({
+      tenant: Type.String(),
+      suspended: Type.Boolean(),
+      changed: Type.Boolean({ description: "False if the tenant was in that state already" }),
+    }),
+    example: { request: { reason }, response: { tenant: "acme", suspended, changed: true } },
+    handler: async ({ tenant, reason }: Fields<typeof changeRequest>, { propose }: EndpointContext) => {
+      const { changed } = await propose({ kind: "changeTenant", tenant, suspended, reason }, "tenantChanged");
+      return { tenant, suspended, changed };
+    },
+  } as const;
+}
+
+export const TENANT_ENDPOINTS = [
+  LIST_TENANTS,
+  ADD_TENANT,
+  defineEndpoint({
+    ...changing(true, "the contract has ended"),
+    name: "suspendTenant",
+    route: "POST /tenants/:tenant/suspend",
+    summary: "Stop a tenant from getting new numbers; retries and reads still work",
+  }),
+  defineEndpoint({
+    ...changing(false, "the contract was renewed"),
+    name: "resumeTenant",
+    route: "POST /tenants/:tenant/resume",
+    summary: "Let a suspended tenant get numbers again",
+  }),
+];

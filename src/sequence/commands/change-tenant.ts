@@ -1,0 +1,42 @@
+import type { CommandKind } from "../command-kind.js";
+import { invalid } from "../rejection.js";
+import type { Provenance } from "../state/provenance.js";
+import { CLUSTER, isTenant } from "../text.js";
+
+/** Suspends or resumes a tenant, whether or not it has sequences. A suspended tenant gets no new numbers. */
+export interface ChangeTenant {
+  readonly kind: "changeTenant";
+  readonly provenance: Provenance;
+  readonly tenant: string;
+  readonly suspended: boolean;
+  readonly reason: string;
+}
+
+export interface TenantChanged {
+  readonly kind: "tenantChanged";
+  /** false: the tenant was in that state already. */
+  readonly changed: boolean;
+}
+
+const AUDIT_FIELDS = { action: "text", name: "text", reason: "text" } as const;
+
+export const CHANGE_TENANT: CommandKind<ChangeTenant, TenantChanged, typeof AUDIT_FIELDS> = {
+  result: "tenantChanged",
+  needs: "suspensions",
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "changeTenant", provenance, ...message }),
+  apply: (state, { tenant, suspended }, { index }) => {
+    if (!isTenant(tenant)) return invalid("tenant", "invalidTenant");
+    if (state.isSuspended(tenant) === suspended) return { kind: "tenantChanged", changed: false };
+    state.putSuspended(tenant, suspended);
+    state.indexAudit(CLUSTER, index);
+    return { kind: "tenantChanged", changed: true };
+  },
+  toRecord: (result) => result,
+  fromRecord: (record) => ({ kind: "tenantChanged", ...record }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ changed }, { tenant, suspended, reason }) =>
+      changed ? { action: suspended ? "suspend" : "resume", name: tenant, reason } : undefined,
+  },
+};

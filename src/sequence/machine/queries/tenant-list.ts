@@ -1,0 +1,69 @@
+import { scanRows } from "../../../raft/state-machine/row-scan.js";
+import type { RowRange } from "../../../raft/state-machine/state-machine.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { TenantsAnswer, TenantsQuery } from "../../query.js";
+import { ANY, selects, tenantOf } from "../../tenants.js";
+import type { Pause } from "../audit/reader.js";
+import { prefixOfKey, tenantRanges } from "../codec/row-keys.js";
+
+/** Also the most sequences that are counted for one tenant. */
+const ROWS_PER_SLICE = 1000;
+const SLICES_PER_PAGE = 20;
+
+/** Tenants have no rows of their own: they are read from the keys of definitions and suspensions. Flush first. */
+export async function listTenants(state: StateStore, query: TenantsQuery, pause: Pause): Promise<TenantsAnswer> {
+  const { limit, patterns } = query;
+  const owners = new Set(patterns.map(tenantOf).filter((tenant) => tenant !== ""));
+  const tenants: TenantsAnswer["tenants"] = [];
+  let slices = 0;
+  for (const owner of owners.has(ANY) ? [ANY] : [...owners].sort(compareTenants)) {
+    for (let after: string | undefined = query.after; after !== undefined; await pause()) {
+      if (++slices > SLICES_PER_PAGE && owner === ANY) return { kind: "tenants", tenants, next: after };
+      const { found, last } = await readTenants(state, tenantRanges(owner, after), query);
+      if (tenants.push(...found) > limit) {
+        return { kind: "tenants", tenants: tenants.slice(0, limit), next: tenants[limit - 1]?.tenant };
+      }
+      after = last;
+    }
+  }
+  return { kind: "tenants", tenants, next: undefined };
+}
+
+/** Joins one slice of definitions with one of suspensions, as far as both reach. */
+async function readTenants(state: StateStore, ranges: readonly RowRange[], { patterns, search }: TenantsQuery) {
+  const slices = await Promise.all(ranges.map((range) => readSlice(state, range)));
+  const [definitions, suspensions] = slices.map(({ prefixes }) => prefixes);
+  const last: string | undefined = slices.flatMap((slice) => slice.last ?? []).sort(compareTenants)[0];
+  const isVisible = (prefix: string) => patterns.some((pattern) => selects(pattern, prefix));
+  const found = [...new Set(slices.flatMap(({ prefixes }) => [...prefixes.keys()]))]
+    .filter((tenant) => tenant.toLowerCase().includes(search.toLowerCase()))
+    .filter((tenant) => last === undefined || compareTenants(tenant, last) <= 0)
+    .sort(compareTenants)
+    .map((tenant) => ({
+      tenant,
+      suspended: suspensions?.has(tenant) === true,
+      sequences: definitions?.get(tenant)?.filter(isVisible).length ?? 0,
+    }));
+  return { found: found.filter(({ suspended, sequences }) => suspended || sequences > 0), last };
+}
+
+interface Slice {
+  readonly prefixes: ReadonlyMap<string, readonly string[]>;
+  /** The last tenant that the slice covers; undefined if it covers the whole range. */
+  readonly last: string | undefined;
+}
+
+async function readSlice(state: StateStore, range: RowRange): Promise<Slice> {
+  const rows = await scanRows(state, { ...range, limit: ROWS_PER_SLICE });
+  const prefixes = new Map<string, string[]>();
+  for (const prefix of rows.map(({ key }) => prefixOfKey(key))) {
+    if (prefixes.get(tenantOf(prefix))?.push(prefix) === undefined) prefixes.set(tenantOf(prefix), [prefix]);
+  }
+  // The last tenant's rows may continue, so it is left to the next slice, unless it fills this one.
+  const ids = [...prefixes.keys()];
+  return { prefixes, last: rows.length < ROWS_PER_SLICE ? undefined : (ids.at(-2) ?? ids[0]) };
+}
+
+function compareTenants(a: string, b: string): number {
+  return a === b ? 0 : `${a}:` < `${b}:` ? -1 : 1;
+}

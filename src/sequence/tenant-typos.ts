@@ -1,0 +1,32 @@
+export interface TenantFinding {
+  readonly kind: "letterCase" | "placeholder";
+  readonly tenant: string;
+  /** The id that differs from it only in letter case. */
+  readonly other?: string;
+  /** A whole sentence, with the remedy. */
+  readonly message: string;
+}
+
+/** What programming languages print for a missing id, alone or at the end of a template such as org_${id}. */
+const PLACEHOLDER = /(^|[._-])(undefined|null|NULL|None|NaN|nil)$/;
+const REMEDY = "if that is a mistake, fix the caller, suspend the wrong tenant, and set tenant_required";
+
+/**
+ * The tenant ids that were probably created by mistake. Each pair that differs in letter case is reported once.
+ * @param suspects the ids to check against `tenants`
+ */
+export function tenantFindings(tenants: readonly string[], suspects = tenants): readonly TenantFinding[] {
+  const suspected = new Set(suspects);
+  const spellings = new Map<string, string>();
+  for (const tenant of [...tenants.filter((id) => !suspected.has(id)), ...suspected]) {
+    if (!spellings.has(tenant.toLowerCase())) spellings.set(tenant.toLowerCase(), tenant);
+  }
+  return [...suspected].flatMap((tenant): TenantFinding[] => {
+    if (PLACEHOLDER.test(tenant)) {
+      return [{ kind: "placeholder", tenant, message: `the tenant ${tenant} looks like a missing id: ${REMEDY}` }];
+    }
+    const other = spellings.get(tenant.toLowerCase()) ?? tenant;
+    const message = `the tenants ${other} and ${tenant} differ only in letter case, and count separately: ${REMEDY}`;
+    return other === tenant ? [] : [{ kind: "letterCase", tenant, other, message }];
+  });
+}

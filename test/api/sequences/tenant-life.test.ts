@@ -1,0 +1,255 @@
+import { pino } from "pino";
+import t, { type Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
+import { watchTenants } from "../../../src/node/tasks/warnings.js";
+import { levelOf } from "../../../src/sequence/command.js";
+import { tenantFindings } from "../../../src/sequence/tenant-typos.js";
+import { until } from "../../cluster/harness/wait.js";
+import { configure, draw, NOBODY, reset, takeOver, World } from "../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
+
+const SHARED = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
+const WHY = { reason: "the old system" };
+
+/** INV and CN are copied for tenants, of which there are none yet. */
+async function withShared(t: Test, more: object = {}) {
+  const node = await startServerWithKeys(t);
+  const { asked, world } = node;
+  for (const prefix of ["INV", "CN"]) world.configured(prefix, { ...SHARED, ...more });
+  const get = async (url: string, key?: string) => (await asked("GET", url, undefined, key)).body;
+  const post = async (url: string, body: object = {}, key?: string) => (await asked("POST", url, body, key)).body;
+  return {
+    ...node,
+    get,
+    post,
+    next: (prefix: string, more: object = {}) => post("/next", { prefix, ...more }),
+    tenants: async (query = "", key?: string) =>
+      ((await get(`/tenants?${query}`, key))["tenants"] as { tenant: string }[]).map(({ tenant }) => tenant),
+  };
+}
+
+function suspend(tenant: string) {
+  return { kind: "changeTenant", provenance: NOBODY, tenant, suspended: true, reason: "unpaid" } as const;
+}
+
+t.test("a tenant can import, reset and close before its first draw", async (t) => {
+  const { post, next, make } = await withShared(t);
+  const key = await make("portal", "operator", { prefixes: ["a:*"] });
+  const numbers = [{ full_number: "INV2026-0001", count: 2 }, { full_number: "INV2026-0005" }];
+  t.match(await post("/import/a:INV", { numbers, ...WHY }, key), { taken_over: 3 });
+  t.match(await post("/import/a:INV", { numbers, ...WHY }, key), { taken_over: 0, repeated: 3 });
+  t.match(await post("/import/b:INV", { numbers, ...WHY }, key), { code: "FORBIDDEN" });
+  t.match(await next("a:INV"), { full_number: "INV2026-0006" });
+  t.match(await post("/reset/b:INV", { new_value: 40, ...WHY }), { old_value: 0 });
+  t.match(await next("b:INV"), { full_number: "INV2026-0041" });
+  t.match(await post("/periods/c:INV/close", { period: "2025", mode: "hard", ...WHY }), { mode: "hard" });
+  t.match(await next("c:INV", { document_date: "2025-12-31" }), { detail: /permanently closed/ });
+});
+
+t.test("previews, dry runs and rejected commands don't create a tenant's sequence", async (t) => {
+  const { get, post, tenants } = await withShared(t, { maximum: 100 });
+  const list = (count: number) => ({ numbers: [{ full_number: "INV2026-0001", count }], ...WHY });
+  t.match(await get("/preview/new:INV?count=1"), { full_numbers: ["INV2026-0001"] });
+  t.match(await post("/import/new:INV", { ...list(3), dry_run: true }), { taken_over: 3 });
+  t.match(await get("/sequences/new:INV?or_shared=true"), { prefix: "new:INV", version: 0, per_tenant: false });
+  t.match(await get("/status/new:INV?or_shared=true"), { next_full_number: "INV2026-0001", version: 0 });
+  t.match(await get("/periods/new:INV/report?period=2026-10&or_shared=true"), { series: [], mode: "open" });
+  for (const url of ["/sequences/new:INV", "/status/new:INV", "/periods/new:INV/report?period=2026-10"]) {
+    t.match(await get(url), { code: "NOT_FOUND" }, url);
+  }
+  t.match(await get("/status/new:OTHER?or_shared=true"), { code: "NOT_FOUND" });
+  t.match(await post("/import/new:INV", list(101)), { code: "VALIDATION_ERROR" });
+  t.match(await post("/reset/new:INV", { new_value: 101, ...WHY }), { code: "VALIDATION_ERROR" });
+  t.match(await post("/reset/new:INV", { new_value: 1, expected_version: 1, ...WHY }), { status: 412 });
+  t.match(await post("/periods/new:INV/close", { period: "2026-13", mode: "soft", ...WHY }), { status: 400 });
+  t.same(await tenants(), []);
+});
+
+t.test("an import is rejected if its tenant's sequence doesn't get the settings that it was parsed with", async (t) => {
+  const { world } = await withShared(t);
+  const parsed = (prefix: string) => takeOver(prefix, 1, { expectedVersion: 1, sharedVersion: 1 });
+  t.match(world.apply(parsed("same:INV")), { kind: "takenOver" });
+  world.configured("own:INV", { template: "OWN{YYYY}-{SEQ:4}" });
+  t.match(world.refused(parsed("own:INV")), { code: "PRECONDITION_FAILED" });
+  world.configured("INV", { template: "NEW{YYYY}-{SEQ:4}" });
+  t.match(world.refused(parsed("late:INV")), { code: "PRECONDITION_FAILED" });
+});
+
+t.test("a sequence that an import or a reset created after a restore still skips the safety distance", async (t) => {
+  const { world, post, next } = await withShared(t);
+  const skip = { since: world.index + 1, distance: 1000, lost: [] };
+  world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "restored" });
+  await post("/import/a:INV", { numbers: [{ full_number: "INV2026-0007" }], ...WHY });
+  await post("/reset/b:INV", { new_value: 7, ...WHY });
+  for (const prefix of ["a:INV", "b:INV"]) t.match(await next(prefix), { full_number: "INV2026-1008" }, prefix);
+  t.match(world.refused(reset("c:INV", 7, { mayBeIssued: true })), { code: "NOT_FOUND" });
+});
+
+t.test("adding a tenant copies every shared definition, and is safe to rerun", async (t) => {
+  const { post, next, world, asked } = await withShared(t);
+  world.configured("PLAIN", {});
+  world.configured("TWIN", { ...SHARED, template: "INV{YYYY}-{SEQ:4}" });
+  await next("acme:INV");
+  t.match(await post("/tenants/acme"), { created: ["acme:CN", "acme:TWIN"], existing: ["acme:INV"], restarted: [] });
+  t.match(await post("/tenants/acme"), { created: [] });
+  t.match(await next("acme:INV"), { full_number: "INV2026-0002" });
+  await asked("DELETE", "/sequences/acme:INV?force=true&reason=left");
+  t.match(await post("/tenants/acme"), { created: ["acme:INV"], restarted: ["acme:INV"] });
+  t.match(await post("/tenants/a:b"), { errors: [{ field: "tenant" }] });
+  t.match(world.refused(configure("acme:PLAIN", {}, { onlyCopy: true })), { code: "NOT_FOUND" });
+  const { asked: empty } = await startServerWithKeys(t);
+  t.match((await empty("POST", "/tenants/acme", {})).body, { code: "NOT_FOUND", detail: /set per_tenant/ });
+});
+
+t.test("a suspended tenant gets no new number, but its retries and reads work", async (t) => {
+  const { get, post, next, world } = await withShared(t, { gapPolicy: "reuse" });
+  await next("acme:INV", { document_ref: "first" });
+  await next("acme:INV");
+  await post("/release", { prefix: "acme:INV", full_number: "INV2026-0002", ...WHY });
+  const late = await post("/reservations", { prefix: "acme:INV", ttl_seconds: 60, binding: "late" });
+  t.match(await post("/tenants/acme/suspend", { reason: "unpaid" }), { suspended: true, changed: true });
+  t.match(await post("/tenants/acme/suspend", { reason: "unpaid" }), { changed: false });
+
+  const suspended = { code: "CONFLICT", detail: /the tenant acme is suspended/ };
+  for (const prefix of ["acme:INV", "acme:CN", "acme:OWN"]) {
+    t.match(await next(prefix), suspended, prefix);
+    t.match(await post("/batch", { prefix, count: 2 }), suspended, prefix);
+    t.match(await post("/reservations", { prefix, ttl_seconds: 60 }), suspended, prefix);
+  }
+  t.match(await post(`/reservations/${late["reservation_id"]}/confirm`), suspended);
+  t.match(await next("acme:INV", { document_ref: "first" }), { full_number: "INV2026-0001" });
+  t.match(await get("/status/acme:INV"), { total_generated: 2, next_full_number: null });
+  t.match(await next("Acme:INV"), { full_number: "INV2026-0001" });
+
+  await world.restart();
+  const restored = new World();
+  t.teardown(() => restored.state.close());
+  await restored.install(world);
+  for (const one of [world, restored]) t.match(one.refused(draw("acme:INV")), suspended);
+
+  await post("/tenants/acme/resume", { reason: "paid" });
+  t.match(await next("acme:INV"), { full_number: "INV2026-0002" });
+  t.match((await get("/audit?kind=tenantChanged"))["records"], [
+    { action: "suspend", name: "acme", reason: "unpaid" },
+    { action: "resume", name: "acme", reason: "paid" },
+  ]);
+});
+
+t.test("with tenant_required, only tenants that were added can draw", async (t) => {
+  const { post, next, asked, get } = await withShared(t, { tenantRequired: true });
+  t.match(await next("acme:INV"), { code: "NOT_FOUND", detail: /folio tenants add acme/ });
+  t.match(await next("INV"), { code: "VALIDATION_ERROR", detail: /INV requires a tenant/ });
+  t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /Did you mean acme:INV\?/ });
+  await post("/tenants/acme");
+  t.match(await next("acme:INV"), { full_number: "INV2026-0001" });
+  t.match(await get("/sequences/acme:INV"), { tenant_required: false });
+  await asked("DELETE", "/sequences/acme:INV?force=true&reason=left");
+  t.match(await post("/periods/acme:INV/close", { period: "2026-10", mode: "soft", ...WHY }), { code: "NOT_FOUND" });
+  t.match(await next("acme:INV"), { code: "NOT_FOUND", detail: /was deleted/ });
+  t.match(await post("/import/acme:INV", { numbers: [{ full_number: "INV2026-0001" }], ...WHY }), { taken_over: 1 });
+  t.match(await next("acme:INV"), { full_number: "INV2026-0002" });
+  t.match(await post("/sequences/INV", { per_tenant: false }), { errors: [{ field: "per_tenant" }] });
+  t.match(await post("/sequences/acme:INV", { tenant_required: true }), { errors: [{ field: "tenant_required" }] });
+});
+
+t.test("the new rules for tenants need level 10", async (t) => {
+  const { world, post, get } = await withShared(t);
+  const commands = [
+    suspend("acme"),
+    configure("INV", { tenantRequired: true }),
+    configure("acme:INV", {}, { onlyCopy: true }),
+    takeOver("acme:INV", 1, { sharedVersion: 1 }),
+  ];
+  t.same(commands.map(levelOf), [10, 10, 10, 10]);
+  world.level = 9;
+  t.match(await post("/tenants/acme/suspend", WHY), { code: "NOT_EXECUTED", detail: /upgrade all members/ });
+  t.match(await post("/reset/acme:INV", { new_value: 5, ...WHY }), { code: "NOT_FOUND" });
+  t.match(await get("/preview/acme:INV"), { code: "NOT_FOUND" });
+});
+
+t.test("tenants are listed in pages, and a restricted key sees only its own", async (t) => {
+  const { world, get, tenants, make } = await withShared(t);
+  for (const prefix of ["a:INV", "a:CN", "a2:INV", "B:INV", "c:CN"]) world.apply(draw(prefix));
+  for (const tenant of ["a", "b"]) world.apply(suspend(tenant));
+  t.same(await tenants(), ["B", "a2", "a", "b", "c"]);
+  t.same(await get("/tenants?after=a2&limit=2"), {
+    tenants: [
+      { tenant: "a", suspended: true, sequences: 2 },
+      { tenant: "b", suspended: true, sequences: 0 },
+    ],
+    next: "b",
+  });
+  t.same(await tenants("search=b"), ["B", "b"]);
+  const some = await make("some", "reader", { prefixes: ["c:*", "a:CN", "a2:CN", "INV"] });
+  t.match((await get("/tenants", some))["tenants"], [{ tenant: "a", sequences: 1 }, { tenant: "c" }]);
+  t.same(await tenants("after=a", some), ["c"]);
+  t.same(await tenants("", await make("plain", "reader", { prefixes: ["*"] })), []);
+  t.same(await tenants("search=2", await make("invoices", "reader", { prefixes: ["*:INV"] })), ["a2"]);
+});
+
+t.test("the list counts tenants whose sequences span several reads", async (t) => {
+  const { world, get } = await withShared(t);
+  const sizes = { a: 700, b: 700, c: 1200, d: 1 };
+  for (const [tenant, length] of Object.entries(sizes)) {
+    world.entry(Array.from({ length }, (_, index) => draw(`${tenant}:S${index}`)));
+  }
+  world.apply(suspend("bb"));
+  const { tenants, next } = await get("/tenants");
+  const counts = (tenants as Record<string, unknown>[]).map(({ tenant, sequences }) => `${tenant} ${sequences}`);
+  t.same([counts, next], [["a 700", "b 700", "bb 0", "c 1000", "d 1"], null]);
+  t.match(await get("/numbers?document_ref=x&prefix=c:*"), { detail: /at most 1000 sequences/ });
+});
+
+t.test(
+  "a document is found in all of a tenant's sequences, and other calls say that they take no pattern",
+  async (t) => {
+    const { get, next, make } = await withShared(t);
+    for (const prefix of ["acme:INV", "acme:CN", "rival:INV"]) await next(prefix, { document_ref: "d" });
+    const key = await make("portal", "reader", { prefixes: ["acme:*"] });
+    t.match((await get("/numbers?document_ref=d&prefix=acme:*", key))["sequences"], [
+      { prefix: "acme:CN", full_numbers: ["CN2026-0001"] },
+      { prefix: "acme:INV", full_numbers: ["INV2026-0001"] },
+    ]);
+    t.match(await get("/numbers?document_ref=other&prefix=acme:*", key), { code: "NOT_FOUND" });
+    for (const url of ["/summary/acme:*", "/gaps/acme:*", "/checkpoints?prefix=acme:*"]) {
+      t.match(
+        await get(url, key),
+        { code: "VALIDATION_ERROR", detail: /a single sequence.*doesn't take a pattern/ },
+        url,
+      );
+    }
+  },
+);
+
+t.test("tokens of two tenants have separate rate limits, even with the same subject", async (t) => {
+  const access = new ApiKeys({ clients: [], admins: [] });
+  const budget = (...tenants: string[]) =>
+    budgetKey(access.authorise(undefined, "drawer", { principal: "token:app", role: "drawer", tenants }), "127.0.0.1");
+  t.not(budget("acme"), budget("globex"));
+  t.equal(budget("acme", "globex"), budget("globex", "acme"));
+});
+
+t.test("ids that differ only in case and placeholders are reported once each", async (t) => {
+  const ids = ["ORG_AB", "org_ab", "undefined", "org_null", "annull", "nan", "other"];
+  t.match(tenantFindings(ids), [
+    { kind: "letterCase", tenant: "org_ab", other: "ORG_AB" },
+    { kind: "placeholder", tenant: "undefined" },
+    { kind: "placeholder", tenant: "org_null" },
+  ]);
+  t.match(tenantFindings(ids, ["ORG_AB"]), [{ tenant: "ORG_AB", other: "org_ab" }]);
+});
+
+t.test("the log warns when a draw creates a sequence for a doubtful or deleted tenant", async (t) => {
+  const { world, backend, asked } = await withShared(t);
+  const lines: string[] = [];
+  const onDrawn = watchTenants(backend, pino({}, { write: (line) => void lines.push(JSON.parse(line).msg) }));
+  for (const prefix of ["org_ab:INV", "gone:INV"]) world.apply(draw(prefix));
+  await asked("DELETE", "/sequences/gone:INV?force=true&reason=left");
+  for (const prefix of ["fine:INV", "org_ab:CN", "gone:INV", "gone:INV", "undefined:INV", "FINE:INV"]) {
+    const drawn = world.apply(draw(prefix));
+    if (drawn.kind === "drawn") onDrawn(drawn);
+  }
+  await until(() => lines.length >= 3);
+  t.match(lines, [/deleted sequence gone:INV again/, /undefined looks like a missing id/, /fine and FINE differ/]);
+});
