@@ -11,6 +11,7 @@ Usage: cluster/compose.sh COMMAND
   restore [SOURCE] --dry-run             only verify and describe the backup
                                          SOURCE: a file on this machine or in the backup volume, /archive, or s3://...
                                          Default: the archive if there is one, otherwise the newest file in that volume
+                                         --cluster ID chooses one of the archive's histories
                                          Other options, such as --until and --keep-keys, go to `folio restore`
   certs [HOSTS]                          create or renew certificates in ./certs
                                          HOSTS: extra host names that clients use, comma-separated
@@ -82,15 +83,18 @@ upgrade() {
 in_restore() { compose run --rm -T --entrypoint sh restore -ec "$@"; }
 
 # Prefers the archive, unless it doesn't know the backups' cluster: then a new cluster has started since they were made.
+# The archive still knows a replaced cluster whose folder was deleted. Options that only fit an archive always choose it.
 default_source() {
   in_restore '
     archive=${FOLIO_BACKUP_TO:-$BACKUP_TO}
-    case $archive in s3://*) exec echo "$archive" ;; esac
-    [ -n "$archive" ] && [ -n "$(ls "$archive")" ] || exec echo /backups
+    [ -n "$archive" ] || exec echo /backups
+    case "$archive $1" in s3://* | *" --cluster"* | *" --until"*) exec echo "$archive" ;; esac
+    [ -n "$(ls "$archive")" ] || exec echo /backups
     cluster=$(folio restore /backups --dry-run -o json 2>/dev/null | grep -oE "[0-9a-f]{32}" | head -n 1)
-    [ ! -d "$archive/$cluster" ] || exec echo "$archive"
+    histories=$(folio archive "$archive" -o json)
+    case $histories in *"$cluster"*) exec echo "$archive" ;; esac
     echo "The archive and the backups are from different clusters. To restore the archive instead, pass $archive." >&2
-    echo /backups' </dev/null
+    echo /backups' sh "$*" </dev/null
 }
 
 # Runs `folio restore` on $source. A file on this machine arrives on stdin.
@@ -126,7 +130,7 @@ restore() {
     if [ -f "$path" ]; then local_file=$path; fi
   done
   case $source in
-    '') source=$(default_source) ;;
+    '') source=$(default_source "$@") ;;
     /* | s3://*) ;;
     *) source=/backups/$source ;;
   esac

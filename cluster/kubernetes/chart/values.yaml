@@ -36,6 +36,8 @@ restore:
   file: ""
   # The time up to which the archive is replayed; "": its end.
   until: ""
+  # The id of the history to restore, from `folio archive`; "": the only current one.
+  cluster: ""
   # false: the backup's API keys are revoked.
   keepKeys: false
 # The ingress's host name, with its certificate in the secret RELEASE-ingress; "": no ingress.

@@ -1,14 +1,15 @@
 import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
-import { byName, type Container, type Resource, render, resourcesIn } from "./render.js";
+import { byName, CHART, type Container, type Resource, render, resourcesIn } from "./render.js";
 
 const manifests = join(root, "cluster/kubernetes");
 const RESTORE_OPTIONS = ["--data-dir=/data", "--node-id=1", "--address=folio-1.folio-peers:7070", "--output=table"];
+const CLUSTER = "770748d119547baf727671a1187b9109";
 const hasHelm = spawnSync("helm", ["version"], { timeout: WAIT_MS }).status === 0;
 const skip = hasHelm || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no Helm here";
 
@@ -31,6 +32,10 @@ t.test("the chart rejects invalid values and names them", { skip }, async (t) =>
   t.throws(() => render({ restore: { file: "folio.backup" } }), /restore.safetyDistance is missing/);
   t.throws(() => render({ restore: { safetyDistance: "many" } }), /safetyDistance/);
   t.throws(() => render({ restore: { safetyDistance: 1, file: "a", until: "2026-01-01T00:00Z" } }), /only one of them/);
+  t.throws(() => render({ restore: { cluster: CLUSTER } }), /restore.safetyDistance is missing/);
+  t.throws(() => render({ restore: { safetyDistance: 1, cluster: "770748d1" } }), /restore.cluster/);
+  t.throws(() => render({ restore: { safetyDistance: 1, cluster: CLUSTER, file: "a" } }), /cluster.*only one of them/);
+  t.throws(() => render({ restore: { safetyDistance: 1, cluster: CLUSTER } }), /cluster.*backups.to is empty/);
   t.throws(() => render({ backups: { to: "/archive" } }), /backups.to/);
   t.throws(() => render({ settings: { BACKUP_TO: "s3://bucket" } }), /expected backups.to/);
 });
@@ -120,6 +125,29 @@ t.test("node pods and restores are configured with both the archive location and
   const job = found["Job folio-restore"]?.spec?.template?.spec;
   t.match(job?.containers, [{ args: ["restore", backups.to, "--safety-distance=auto", ...RESTORE_OPTIONS] }]);
   t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
+});
+
+t.test("restore.cluster chooses the history in the preview and in the restore, and applies once", { skip }, async (t) => {
+  const backups = { to: "s3://bucket/folio" };
+  const restore = { safetyDistance: 1000, cluster: CLUSTER };
+  const args = ["restore", backups.to, "--safety-distance=1000", ...RESTORE_OPTIONS, `--cluster=${CLUSTER}`];
+  const jobOf = (resources: readonly Resource[]) =>
+    resources.find(({ metadata }) => ["folio-restore", undefined].includes(metadata.name))?.spec?.template?.spec;
+  const installed = render({ backups, restore });
+  t.match(jobOf(installed)?.containers, [{ args }]);
+  const preview = render({ backups, restore: { ...restore, preview: true } });
+  t.match(jobOf(preview)?.containers, [{ args: [...args, "--dry-run"] }]);
+
+  // Without a cluster, `lookup` finds nothing, so a copy of the chart gets the record that this installation leaves.
+  const later = t.testdir();
+  cpSync(CHART, later, { recursive: true });
+  const record = JSON.stringify(byName(installed)["ConfigMap folio-restored"]?.data?.["values"]);
+  const helpers = read(later, "templates/_helpers.tpl").replace('dig "data" "values" "{}"', `dig "data" "values" ${record}`);
+  writeFileSync(join(later, "templates/_helpers.tpl"), helpers);
+  const again = (values: object) => render({ backups, restore: { ...restore, ...values } }, "folio", later);
+  t.throws(() => again({}), /they apply once/);
+  t.throws(() => again({ safetyDistance: 2000 }), /restore.cluster is left from the last restore/);
+  t.match(jobOf(again({ cluster: null }))?.containers, [{ args: args.slice(0, -1) }]);
 });
 
 t.test("health probes use the same protocol as the port they check", { skip }, (t) => {

@@ -4,7 +4,7 @@ import { parseAllDocuments } from "yaml";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 
-const chart = join(root, "cluster/kubernetes/chart");
+export const CHART = join(root, "cluster/kubernetes/chart");
 
 export interface Resource {
   readonly kind: string;
@@ -51,7 +51,7 @@ export function resourcesIn(text: string): readonly Resource[] {
   });
 }
 
-export function render(values: object, release = "folio"): readonly Resource[] {
+export function render(values: object, release = "folio", chart = CHART): readonly Resource[] {
   const { status, stdout, stderr } = spawnSync("helm", ["template", release, chart, "--values", "-"], {
     input: JSON.stringify(values),
     encoding: "utf8",

@@ -142,7 +142,7 @@ env:
 {{- if not (kindIs "invalid" $restore.safetyDistance) }}
 {{- $_ := set $set "safetyDistance" (toJson $restore.safetyDistance | trimAll "\"") }}
 {{- end }}
-{{- range $name := list "file" "until" "keepKeys" }}
+{{- range $name := list "file" "until" "cluster" "keepKeys" }}
 {{- with get $restore $name }}{{ $_ := set $set $name (toString . | trimPrefix "/backups/") }}{{ end }}
 {{- end }}
 {{- toJson $set }}

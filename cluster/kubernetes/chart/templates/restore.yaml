@@ -17,13 +17,17 @@
 {{- if $isApplied }}
 {{- fail (printf "The last restore used the same restore values, and they apply once. Choose a new restore.safetyDistance, or add --set restore=null to restore nothing. %s" $again) }}
 {{- end }}
-{{- range $value := list "file" "until" "keepKeys" }}
+{{- range $value := list "file" "until" "cluster" "keepKeys" }}
 {{- if and (get $restore $value) (eq (get $restore $value) (get $restored $value)) }}
 {{- fail (printf "restore.%s is left from the last restore, and restore values apply once. Add --set restore.%[1]s=null. %s" $value $again) }}
 {{- end }}
 {{- end }}
-{{- if and $restore.file $restore.until }}
-{{- fail "restore.until needs the archive, but restore.file names a file; expected only one of them" }}
+{{- range $value := list "until" "cluster" }}
+{{- if and (get $restore $value) $restore.file }}
+{{- fail (printf "restore.%s needs the archive, but restore.file names a file; expected only one of them" $value) }}
+{{- else if and (get $restore $value) (not $.Values.backups.to) }}
+{{- fail (printf "restore.%s needs the archive, but backups.to is empty; expected s3://bucket/path" $value) }}
+{{- end }}
 {{- end }}
 {{- if not $isPreview }}
 {{- with without $volumes 1 }}
@@ -85,6 +89,9 @@ spec:
             - --output=table
             {{- with $restore.until }}
             - {{ printf "--until=%s" . | quote }}
+            {{- end }}
+            {{- with $restore.cluster }}
+            - --cluster={{ . }}
             {{- end }}
             {{- if $restore.keepKeys }}
             - --keep-keys
