@@ -54,7 +54,7 @@ function findMissing(quote: string, strings: string): string[] {
   ];
 }
 
-t.test("every message that the troubleshooting page quotes exists in the source", async (t) => {
+t.test("every message that the pages on troubleshooting and disasters quote exists in the source", async (t) => {
   // compat/ has the frozen wording of older levels, which a current cluster doesn't print.
   const strings = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".ts") && !/\b(compat|generated)\b/.test(path))
@@ -62,7 +62,12 @@ t.test("every message that the troubleshooting page quotes exists in the source"
     .join(VALUE);
   const quotes = findQuotes(readFileSync(join(root, "docs/troubleshooting.md"), "utf8"));
   t.ok(quotes.length > 30, `${quotes.length} quotes`);
-  const outdated = quotes.flatMap((quote) => findMissing(quote, strings).map((part) => `"${part}" in: ${quote}`));
+  const disasters = readFileSync(join(root, "docs/operations/disasters.md"), "utf8");
+  const reasons = findQuotes(disasters);
+  t.ok(reasons.length > 5, `${reasons.length} reasons to wait`);
+  const outdated = [...quotes, ...reasons].flatMap((quote) =>
+    findMissing(quote, strings).map((part) => `"${part}" in: ${quote}`),
+  );
   t.same(outdated, []);
 });
 

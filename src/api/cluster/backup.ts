@@ -83,7 +83,7 @@ export const END_SKIPPING = defineEndpoint({
   request: { reason: reasonField, ...authorProperties },
   response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
   example: {
-    request: { reason: "every site has drawn since the restore" },
+    request: { reason: "all lists are imported" },
     response: { message: "new sequences, sites and periods no longer skip the safety distance", was_skipping: true },
   },
   handler: async ({ reason }, { propose }) => {

@@ -59,7 +59,7 @@ export function endSkippingCommand(): Command {
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
-    "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'every site has drawn since the restore'",
+    "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
   ]).action(async ({ reason, clientId, ...options }: EndSkippingOptions) => {
     const body = (await connect(options).call({
       method: "POST",

@@ -175,9 +175,27 @@ async function loseAllVolumes(cluster: Cluster): Promise<void> {
   await terminal.type("docker compose --profile '*' down --timeout 1");
   await terminal.type("docker volume rm folio_folio-1 folio_folio-2 folio_folio-3 && docker compose up -d");
   const reason = () => fetch(`${rest(1)}/ready`).then((response) => response.text(), String);
-  await eventually("the nodes wait for a restore", async () => /folio restore/.test(await reason()));
+  await eventually("the nodes wait for a restore", async () => /would issue them again/.test(await reason()));
   t.match(await draw(1), "node 1: 503");
   await cluster.type(RESTORE, "yes\n");
+  await cluster.hasVoters(THREE);
+}
+
+/** After a restore, the archive has two histories. */
+async function chooseHistory(cluster: Cluster): Promise<void> {
+  const { t, terminal } = cluster;
+  const list = page.find(/ archive$/);
+  const histories = async (): Promise<readonly { cluster_id: string; state: string }[]> =>
+    JSON.parse(await terminal.read(`${list} -o json 2>/dev/null`)).histories;
+  await eventually("the restored cluster is archived", async () => (await histories()).length === 2);
+  const [old, current] = (await histories()).map(({ cluster_id }) => cluster_id);
+  const preview = (options = "") => terminal.type(`${page.find(/--dry-run/)} ${options}`);
+  t.match(await preview(`--cluster ${old}`), `/archive/${old}/`);
+  const afresh = await terminal.attempt(list.replace(/archive$/, `start-afresh --keep ${old}`));
+  t.match(afresh, { code: 2, output: `confirm with --yes to abandon cluster ${current}` });
+  await terminal.read(`docker compose exec folio-1 rm -r /archive/${old}`);
+  t.match(await preview(), `/archive/${current}/`, "a deleted history doesn't make its backup files the default");
+  await terminal.type(`${page.find(RESTORE)} --cluster ${current} --yes`);
   await cluster.hasVoters(THREE);
 }
 
@@ -206,6 +224,8 @@ async function startAfresh(cluster: Cluster): Promise<void> {
     "-v folio_backups:/to -v $PWD/backups:/from --entrypoint sh folio:local -c 'install -o 1000 /from/* /to'";
   await terminal.read(`docker run --rm --user 0 ${copy}`);
   t.match(await cluster.type(/--dry-run/), /different clusters.*\/backups\/folio-/s, "the new archive hides no backup");
+  const until = await terminal.type(`${page.find(/--dry-run/)} --until 2999-01-01T00:00:00Z`);
+  t.match(until, "/archive/", "an option that needs the archive chooses it");
 }
 
 async function continueWithSurvivor(cluster: Cluster): Promise<void> {
@@ -224,7 +244,7 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
   const cluster = new Cluster(t);
   try {
     const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
-    const disasters = [loseAllVolumes, restoreOnNewMachine, continueWithSurvivor, startAfresh];
+    const disasters = [loseAllVolumes, chooseHistory, restoreOnNewMachine, continueWithSurvivor, startAfresh];
     for (const step of [...routine, ...disasters]) await step(cluster);
   } catch (error) {
     t.comment((await cluster.terminal.attempt("docker compose --profile '*' logs --tail 10 | cut -c -300")).output);

@@ -127,28 +127,35 @@ t.test("node pods and restores are configured with both the archive location and
   t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
 });
 
-t.test("restore.cluster chooses the history in the preview and in the restore, and applies once", { skip }, async (t) => {
-  const backups = { to: "s3://bucket/folio" };
-  const restore = { safetyDistance: 1000, cluster: CLUSTER };
-  const args = ["restore", backups.to, "--safety-distance=1000", ...RESTORE_OPTIONS, `--cluster=${CLUSTER}`];
-  const jobOf = (resources: readonly Resource[]) =>
-    resources.find(({ metadata }) => ["folio-restore", undefined].includes(metadata.name))?.spec?.template?.spec;
-  const installed = render({ backups, restore });
-  t.match(jobOf(installed)?.containers, [{ args }]);
-  const preview = render({ backups, restore: { ...restore, preview: true } });
-  t.match(jobOf(preview)?.containers, [{ args: [...args, "--dry-run"] }]);
+t.test(
+  "restore.cluster chooses the history in the preview and in the restore, and applies once",
+  { skip },
+  async (t) => {
+    const backups = { to: "s3://bucket/folio" };
+    const restore = { safetyDistance: 1000, cluster: CLUSTER };
+    const args = ["restore", backups.to, "--safety-distance=1000", ...RESTORE_OPTIONS, `--cluster=${CLUSTER}`];
+    const jobOf = (resources: readonly Resource[]) =>
+      resources.find(({ metadata }) => ["folio-restore", undefined].includes(metadata.name))?.spec?.template?.spec;
+    const installed = render({ backups, restore });
+    t.match(jobOf(installed)?.containers, [{ args }]);
+    const preview = render({ backups, restore: { ...restore, preview: true } });
+    t.match(jobOf(preview)?.containers, [{ args: [...args, "--dry-run"] }]);
 
-  // Without a cluster, `lookup` finds nothing, so a copy of the chart gets the record that this installation leaves.
-  const later = t.testdir();
-  cpSync(CHART, later, { recursive: true });
-  const record = JSON.stringify(byName(installed)["ConfigMap folio-restored"]?.data?.["values"]);
-  const helpers = read(later, "templates/_helpers.tpl").replace('dig "data" "values" "{}"', `dig "data" "values" ${record}`);
-  writeFileSync(join(later, "templates/_helpers.tpl"), helpers);
-  const again = (values: object) => render({ backups, restore: { ...restore, ...values } }, "folio", later);
-  t.throws(() => again({}), /they apply once/);
-  t.throws(() => again({ safetyDistance: 2000 }), /restore.cluster is left from the last restore/);
-  t.match(jobOf(again({ cluster: null }))?.containers, [{ args: args.slice(0, -1) }]);
-});
+    // Without a cluster, `lookup` finds nothing, so a copy of the chart gets the record that this installation leaves.
+    const later = t.testdir();
+    cpSync(CHART, later, { recursive: true });
+    const record = JSON.stringify(byName(installed)["ConfigMap folio-restored"]?.data?.["values"]);
+    const helpers = read(later, "templates/_helpers.tpl").replace(
+      'dig "data" "values" "{}"',
+      `dig "data" "values" ${record}`,
+    );
+    writeFileSync(join(later, "templates/_helpers.tpl"), helpers);
+    const again = (values: object) => render({ backups, restore: { ...restore, ...values } }, "folio", later);
+    t.throws(() => again({}), /they apply once/);
+    t.throws(() => again({ safetyDistance: 2000 }), /restore.cluster is left from the last restore/);
+    t.match(jobOf(again({ cluster: null }))?.containers, [{ args: args.slice(0, -1) }]);
+  },
+);
 
 t.test("health probes use the same protocol as the port they check", { skip }, (t) => {
   const schemes = (settings: object) =>

@@ -242,6 +242,7 @@ async function restoreFromArchive(release: Release): Promise<void> {
   await release.underLoad(SERVICE, () => release.type(/backups.to/, "--timeout 10m"));
   await release.type(/get values/);
   t.match(await release.type(/show-backup/), /s3:\/\/backups\/folio.*proposed_safety_distance/s);
+  t.match(await release.type(/folio archive$/), "current");
   await release.type(/uninstall/);
   const plan = (options = "") => terminal.attempt(`${REINSTALL} --dry-run=server ${options}`);
   const { code, output } = await plan();

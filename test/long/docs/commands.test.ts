@@ -71,7 +71,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   },
   { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/backup/repair.test.ts", word: "--rejoin" },
   {
-    page: "docs/operations.md",
+    page: "docs/operations/disasters.md",
     line: /^folio recover /,
     test: "test/cli/backup/recover.test.ts",
     word: "--new-cluster",
@@ -109,6 +109,9 @@ const BEFORE: Readonly<Record<string, string>> = {
 /** The pages share the cluster's folder, and one shows the response to a retry. */
 const BEFORE_ON_CLUSTER = `rm -f folio.backup
   curl localhost:8080/api/v1/next -H 'Content-Type: application/json' -d '{"prefix":"INV","document_ref":"0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10"}'`;
+const BEFORE_ON_CLUSTER_PAGE: Readonly<Record<string, string>> = {
+  "docs/operations/disasters.md": "FOLIO_API_KEY=admin-demo folio backup folio.backup",
+};
 /** Replays one order of the pages. */
 const SEED = Number(process.env["FOLIO_PAGES_SEED"] ?? randomInt(2 ** 31));
 /** Pages that need their own node. */
@@ -189,7 +192,9 @@ t.test("the commands on each docs page work regardless of which other pages were
   };
   const onCluster = async () => {
     const desk = await clusterEnvironment(t, folder);
-    await onPages(here.filter(isOfCluster).flat(), (_, commands) => follow(t, desk, commands, BEFORE_ON_CLUSTER));
+    await onPages(here.filter(isOfCluster).flat(), (page, commands) =>
+      follow(t, desk, commands, `${BEFORE_ON_CLUSTER}\n${BEFORE_ON_CLUSTER_PAGE[page] ?? ""}`),
+    );
     await followTutorial(t, desk);
   };
   const onQuietDesks = onPages(here.filter((block) => !isOfCluster(block)).flat(), async (page, commands) => {

@@ -1,0 +1,87 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { root } from "../../docs/page.js";
+import { archiveWorld } from "../archive/archived-node.js";
+
+// Runs the last commands of docs/operations/disasters.md.
+
+const DAY_MS = 86_400_000;
+const TODAY = new Date().toISOString().slice(0, 10);
+const LONG_AGO = new Date(Date.now() - 40 * DAY_MS).toISOString().slice(0, 10);
+const FORMAT = ["--template", "INV-{SEQ:5}", "--reset-rule", "never"];
+
+/** The page's commands as words, for this list and this month. */
+async function finalSteps(file: string): Promise<readonly string[][]> {
+  const page = await readFile(join(root, "docs/operations/disasters.md"), "utf8");
+  const lines = page.split("## After a restore")[1]?.match(/(?<=^folio ).+/gm) ?? [];
+  const own: Readonly<Record<string, string>> = { "invoices.csv": file, "2026-12": TODAY.slice(0, 7) };
+  return lines.map((line) => [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? own[word] ?? word));
+}
+
+/** A node, and an application that remembers its invoices. */
+async function office(t: Test) {
+  const world = await archiveWorld(t);
+  const env = { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
+  const invoices: { prefix: string; counter: number; date: string; order: string }[] = [];
+  let node = await world.start("old", env);
+  return {
+    invoices,
+    folio: (...words: string[]) => node.folio(...words),
+    draw: (prefix: string, documentRef = "") => node.draw(prefix, { documentRef, documentDate: TODAY }),
+    async bill(prefix: string, date = TODAY) {
+      const order = `order-${invoices.length}`;
+      const counter = await node.draw(prefix, { documentRef: order, documentDate: date });
+      invoices.push({ prefix, counter, date, order });
+      return counter;
+    },
+    async stopArchiving() {
+      await node.stop();
+      node = await world.start("old", { ...env, BACKUP_TO: "" });
+    },
+    async restore() {
+      await node.stop();
+      t.match(await world.restore(world.archive, "new", "--safety-distance", "1000"), { code: 0 });
+      node = await world.start("new", env);
+    },
+    /** Exports today's invoices. @returns the page's commands for that file */
+    async exportList() {
+      const rows = invoices
+        .filter(({ date }) => date === TODAY)
+        .map(({ prefix, counter, date, order }) =>
+          [prefix.split(":")[0], `INV-${String(counter).padStart(5, "0")}`, date, order].join(),
+        );
+      await writeFile(world.path("invoices.csv"), ["Company,Invoice no.,Date,Order", ...rows].join("\n"));
+      return finalSteps(world.path("invoices.csv"));
+    },
+  };
+}
+
+t.test(
+  "after a restore, one import returns the lost numbers to their documents, and the skipping can end",
+  async (t) => {
+    const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
+    t.match(await folio("config", "set", "INV", ...FORMAT), { code: 0 });
+    await bill("INV", LONG_AGO);
+    await bill("INV");
+    await stopArchiving();
+    await bill("INV");
+    await bill("INV");
+    await restore();
+    t.equal(await bill("INV"), 1003);
+
+    const steps = await exportList();
+    t.same(
+      steps.map(([command]) => command),
+      ["import", "reconcile", "end-skipping"],
+    );
+    for (const words of steps) {
+      const plain = words.filter((word) => !["--tenant-column", "Company"].includes(word));
+      t.match(await folio(...plain.map((word) => word.replace("*:", ""))), { code: 0 }, `${words[0]}`);
+    }
+    for (const { prefix, order, counter } of invoices.slice(1)) t.equal(await draw(prefix, order), counter, order);
+    t.equal(await bill("INV"), 1004);
+    t.equal(await draw("NEW"), 1, "a new sequence");
+  },
+);
