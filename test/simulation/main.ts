@@ -5,6 +5,7 @@ import { runModel } from "./model-runs.js";
 import { MUTANTS } from "./mutants/catalogue.js";
 import { type RunModule, withMutant } from "./mutants/mirror.js";
 import { printMutants } from "./mutants/table.js";
+import { runOperators } from "./operator-runs.js";
 import { type Options, simulateCommand } from "./options.js";
 import type { RunOutcome } from "./run.js";
 import { runnerHere, runnerInThread, runSeeds } from "./seed-runs.js";
@@ -30,6 +31,7 @@ function print(line: string): void {
 /** Returns the exit code. */
 async function simulate(options: Options): Promise<number> {
   if (options.model) return runModel(options, print);
+  if (options.operators) return runOperators(options, print);
   if (options.mutants) return (await printMutants(print)) ? 0 : 1;
   // Loaded here, so that what is said about options is said at once.
   if (options.mutant === undefined) return run(options, await import("./run.js"));

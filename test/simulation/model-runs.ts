@@ -1,6 +1,6 @@
 import { RULE_MUTANTS } from "../sequence/model/mutants.js";
 import { withMutatedModule } from "./mutants/mirror.js";
-import type { Options } from "./options.js";
+import { type Options, seedsOf } from "./options.js";
 
 type ModelModule = typeof import("../sequence/model/run.js");
 
@@ -20,13 +20,11 @@ export async function runModel(options: Options, print: (line: string) => void):
 }
 
 async function playSeeds(options: Options, print: (line: string) => void, { playLives }: ModelModule): Promise<number> {
-  const { seed: only, from, seeds, minutes, keepGoing } = options;
-  const first = only ?? from;
-  const end = first + (only !== undefined ? 1 : minutes === undefined ? seeds : Number.POSITIVE_INFINITY);
-  const endsAt = performance.now() + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+  const first = options.seed ?? options.from;
   const total = { lives: 0, commands: 0, verdicts: 0, open: 0, failures: 0 };
-  let seed = first;
-  for (; seed < end && performance.now() < endsAt && (keepGoing || total.failures === 0); seed++) {
+  let last = first;
+  for (const seed of seedsOf(options)) {
+    last = seed;
     const failure = await playLives({
       seed,
       count: LIVES_PER_SEED,
@@ -41,8 +39,9 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
     if (failure === undefined) continue;
     total.failures++;
     print(`seed ${seed}: FAILED\n${failure}`);
+    if (!options.keepGoing) break;
   }
-  print(`seeds ${first} to ${seed - 1}: ${total.lives} lives, ${total.commands} commands, ${total.failures} failed`);
+  print(`seeds ${first} to ${last}: ${total.lives} lives, ${total.commands} commands, ${total.failures} failed`);
   print(`${total.open} of ${total.verdicts} verdicts accepted either outcome`);
   return total.failures === 0 ? 0 : 1;
 }

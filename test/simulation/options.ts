@@ -12,6 +12,7 @@ export interface Options {
   readonly shrink: boolean;
   readonly trace?: string | true;
   readonly model: boolean;
+  readonly operators: boolean;
   readonly mutants: boolean;
   readonly mutant?: string;
   readonly keepGoing: boolean;
@@ -41,8 +42,20 @@ export function simulateCommand(simulate: (options: Options) => Promise<void>): 
         .default(false)
         .conflicts(["jobs", "nodes", "trace", "mutants"]),
     )
+    .addOption(
+      new Option("--operators", "check random histories of backups, drills, rollbacks and restores")
+        .default(false)
+        .conflicts(["jobs", "nodes", "trace", "mutants", "model"]),
+    )
     .option("--keep-going", "do not stop at the first failing seed", false)
     .action(simulate);
+}
+
+/** The seeds that were asked for, while there is time left. */
+export function* seedsOf({ seed: only, from, seeds, minutes }: Options): Generator<number> {
+  if (only !== undefined) return yield only;
+  const endsAt = performance.now() + (minutes ?? 0) * 60_000;
+  for (let seed = from; minutes === undefined ? seed < from + seeds : performance.now() < endsAt; seed++) yield seed;
 }
 
 function wholeNumber(text: string): number {

@@ -31,8 +31,20 @@ export class Directory {
     this.storeId = storeId;
   }
 
-  open(): OpenStores {
-    return this.#open(setImmediate);
+  open(defer: (callback: () => void) => void = setImmediate): OpenStores {
+    return this.#open(defer);
+  }
+
+  /** A snapshot of the disks, which may be in use. */
+  copy(): Directory {
+    const copy = new Directory(this.storeId);
+    const copyRows = (from: MemoryDisk | undefined, to: MemoryDisk) =>
+      to.apply((from?.rows({ gte: "", lt: "\xff" }) ?? []).map(([key, value]) => ({ type: "put", key, value })));
+    copyRows(this.logDisk, copy.logDisk);
+    for (const generation of this.stateDisks.generations) {
+      copyRows(this.stateDisks.disk(generation), copy.stateDisks.replace(generation));
+    }
+    return copy;
   }
 
   /** Opens the stores for a process that dies after this many disk operations. */

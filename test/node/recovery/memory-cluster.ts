@@ -1,21 +1,26 @@
+import { markLineage } from "../../../src/node/archive/histories.js";
+import { markUpTo, nameFull, readCatalog } from "../../../src/node/archive/layout.js";
 import { recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
 import {
   type LaterHistory,
-  mergeReaches,
   type ReplacedData,
   type RestorePoint,
   readReaches,
   readSkipping,
 } from "../../../src/node/recovery/issued.js";
+import { readLater } from "../../../src/node/recovery/later-history.js";
 import { OfflineNode } from "../../../src/node/recovery/offline-node.js";
 import { loadState, restore } from "../../../src/node/recovery/restore.js";
 import { rowsOf, writeLog } from "../../../src/node/recovery/stores.js";
 import type { Configuration, Position } from "../../../src/raft/core/types.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import type { SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
+import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
+import { SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow } from "../../../src/raft/storage/state-store.js";
 import type { Command } from "../../../src/sequence/command.js";
+import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { memoryTarget } from "../../simulation/engine/memory-target.js";
 import { close, Directory, leave, type OpenStores } from "./directory.js";
 
 // Clusters of one node in memory, and what `folio restore` and `folio recover` do with their backups.
@@ -74,16 +79,25 @@ function configurationOf(clusterId: string): Configuration {
   return { clusterId, members: [{ id: 1, kind: "voter", storeId: new Directory().storeId, address: ADDRESS }] };
 }
 
-async function* partsOf({ cluster: { id }, position, time, rows }: Backup): AsyncGenerator<SnapshotPart> {
+function fileOf({ cluster: { id }, position, time, rows }: Backup): AsyncGenerator<Uint8Array> {
   const source = { clusterId: id, configuration: configurationOf(id), nodeId: 1, version: "test", level: NEWEST_LEVEL };
-  yield { kind: "header", header: { ...source, position, currentTerm: position.term, time } };
-  yield { kind: "rows", rows };
-  yield { kind: "end", rows: rows.length, bytes: 0 };
+  const encoder = new SnapshotEncoder();
+  const header = encoder.header({ ...source, position, currentTerm: position.term, time });
+  return snapshotFile([header, encoder.rows(rows), encoder.end()]);
+}
+
+function partsOf(backup: Backup): AsyncGenerator<SnapshotPart> {
+  return readSnapshotFile(fileOf(backup));
+}
+
+async function load(backup: Backup): Promise<OpenStores> {
+  const stores = new Directory().open();
+  await loadState(stores.state, { parts: partsOf(backup) });
+  return stores;
 }
 
 async function readBackup(backup: Backup, after: RestorePoint) {
-  const { state } = new Directory().open();
-  await loadState(state, { parts: partsOf(backup) });
+  const { state } = await load(backup);
   return {
     reaches: await readReaches(state),
     issued: await readReaches(state, { after, last: backup.position.index }),
@@ -91,27 +105,32 @@ async function readBackup(backup: Backup, after: RestorePoint) {
   };
 }
 
-function pointOf({ time, position }: Backup): RestorePoint {
+function pointOf({ time, position }: Backup): { readonly time: number; readonly index: number } {
   return { time, index: position.index };
 }
 
 /**
- * What an archive knows after a backup, as `readLater` in cli/backup/restore-source.ts reads it from real objects.
+ * What BACKUP_TO knows after a backup.
  * @param ends where each of the archive's clusters ends, oldest first
  */
 export async function readArchive(ends: readonly Backup[], backup: Backup): Promise<LaterHistory | undefined> {
-  const newest = ends.at(-1);
-  if (newest === undefined || !newest.cluster.descendsFrom(backup.cluster)) return undefined;
-  const line = ends.filter(({ cluster }) => newest.cluster.descendsFrom(cluster));
-  const later = line.filter(({ cluster }) => cluster.descendsFrom(backup.cluster));
-  const all = await Promise.all(later.map((end) => readBackup(end, pointOf(backup))));
-  return {
-    clusters: line.map(({ cluster }) => cluster.id),
-    reaches: mergeReaches(all.flatMap(({ issued }) => issued)),
-    skippings: all.slice(-1).flatMap(({ skipping }) => skipping ?? []),
-    time: newest.time,
-    rate: 0,
-  };
+  const target = memoryTarget(new Map(), async (call) => call());
+  for (const end of ends) {
+    const { state } = await load(end);
+    const { cluster, position, time } = end;
+    const mark = markUpTo(state, position.index);
+    if (mark === undefined) throw new Error("an archive needs a journal");
+    const restore = new SequenceMachine(state).tables.restore();
+    const { clusters } = await readCatalog(target);
+    await markLineage(target, { clusterId: cluster.id, restore, appliedIndex: position.index, state }, clusters);
+    await target.write(nameFull(cluster.id, 1, { index: position.index, takenAt: time, mark }).key, fileOf(end));
+  }
+  const loaded = { ...(await load(backup)), clusterIds: [backup.cluster.id], point: pointOf(backup) };
+  return readLater(loaded, {
+    backupTo: { target, catalog: await readCatalog(target) },
+    inScratch: (run) => run(new Directory().open().state),
+    notice: () => undefined,
+  });
 }
 
 export async function readReplaced(data: Backup, backup: Backup): Promise<ReplacedData> {

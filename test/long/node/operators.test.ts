@@ -1,0 +1,34 @@
+import t from "tap";
+import { OPERATOR_MUTANTS } from "../../node/archive/operators/mutants.js";
+import { playHistory } from "../../node/archive/operators/run.js";
+import { withMutatedModule } from "../../simulation/mutants/mirror.js";
+
+type OperatorsModule = typeof import("../../node/archive/operators/run.js");
+
+const HISTORIES_MAX = 300;
+/** Where the search for each fault starts: at a seed that shows it. After a change to the steps, it goes on from there. */
+const FROM: Readonly<Record<string, number>> = {
+  "drill-wins": 15,
+  "wrong-place": 9,
+  "drill-prunes": 18,
+  "both-given-up": 7,
+};
+
+for (const mutant of OPERATOR_MUTANTS) {
+  t.test(`the operator's histories fail when ${mutant.name}`, async (t) => {
+    const from = FROM[mutant.bug] ?? 1;
+    const found = await withMutatedModule(mutant, "test/node/archive/operators/run.js", (mutated: OperatorsModule) =>
+      findFailure(mutated, from),
+    );
+    t.ok(found !== undefined, found ?? "no history fails");
+  });
+}
+
+/** Finds a history that only fails with the fault. */
+async function findFailure(mutated: OperatorsModule, from: number): Promise<string | undefined> {
+  for (let seed = from; seed < from + HISTORIES_MAX; seed++) {
+    const { failure } = await mutated.playHistory(seed);
+    if (failure !== undefined && (await playHistory(seed)).failure === undefined) return `seed ${seed}: ${failure}`;
+  }
+  return undefined;
+}

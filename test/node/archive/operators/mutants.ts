@@ -1,0 +1,37 @@
+import type { Mutant } from "../../../simulation/mutants/mutant.js";
+
+function mutant(bug: string, name: string, file: string, find: string, replace: string): Mutant {
+  return { bug, name, patches: [{ file: `src/node/${file}.js`, find, replace }] };
+}
+
+/** Faults that the archive once had. The histories must find each. */
+export const OPERATOR_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "drill-wins",
+    "a drill replaces production although that kept running",
+    "archive/histories",
+    "seen.some((end) => endsWithin(other, end))",
+    "true",
+  ),
+  mutant(
+    "wrong-place",
+    "a restored node compares times with its archive",
+    "archive/witness",
+    "!hasRecorded(history, other)",
+    "!(restore.predecessors.includes(other.id) && other.end.time <= restore.time)",
+  ),
+  mutant(
+    "drill-prunes",
+    "a drill deletes production's backups",
+    "archive/archiver",
+    "prune(target, own,",
+    "prune(target, this.#seen.catalog.clusters.find(({ id }) => own.predecessors.includes(id)) ?? own,",
+  ),
+  mutant(
+    "both-given-up",
+    "keeping a history doesn't undo its retirement",
+    "archive/histories",
+    "kept?.isRetired === true ? kept : undefined",
+    "undefined",
+  ),
+];

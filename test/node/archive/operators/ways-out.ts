@@ -1,0 +1,81 @@
+import type { Random } from "../../../simulation/engine/random.js";
+import { contains, lineOf } from "./blocks.js";
+import { rebuild, startAfresh } from "./commands.js";
+import type { Company } from "./company.js";
+import type { Location } from "./location.js";
+import { Violation } from "./oracle.js";
+
+/** The leader checks its archive every ten minutes. */
+export const CHECK_MS = 11 * 60_000;
+
+/**
+ * Follows the manual until production serves. Every way out that applies must work, so the seed picks one.
+ * @throws Violation
+ */
+export async function followManual(company: Company, random: Random): Promise<void> {
+  if (company.production === undefined) await company.startProduction(false);
+  if ((await company.serving()) !== undefined) return;
+  const { backupTo: location, time } = company;
+  if (location === undefined) throw new Violation("production waits without BACKUP_TO");
+  company.note("  the operator follows the manual");
+  await company.stopOthers();
+  location.isMounted = true;
+  await company.endOutages();
+  await time.pass(5000);
+  if ((await company.serving()) !== undefined) return company.count("way out: repair the store");
+  const way = random.pick(waysFor(company, location));
+  company.count(`way out: ${way}`);
+  if (way === "start-afresh --keep") {
+    company.note(`  start-afresh ${location.name} --keep ${company.production?.clusterId}`);
+    await startAfresh(location, company.production?.clusterId);
+    await time.pass(5000);
+  } else {
+    await company.stopProduction("SIGTERM");
+    if (way === "a new BACKUP_TO") company.backupTo = company.newLocation();
+    else await restoreOver(company, location, random);
+    await company.startProduction(false);
+  }
+  if ((await company.serving()) !== undefined) return;
+  throw new Violation(`production still waits after "${way}": ${await company.production?.obstacle()}`);
+}
+
+function waysFor({ disk: { tip } }: Company, { folder }: Location) {
+  const news = folder.stored.filter((object) => !contains(tip, object.tip));
+  const own = news.filter(({ clusterId }) => clusterId === tip?.clusterId);
+  const isTest = news.every((object) => lineOf(object.tip).every((block) => !block.counts || contains(tip, block)));
+  if (tip === undefined || !isTest) return ["restore --replace"] as const;
+  return ["restore --replace", own.length > 0 ? "a new BACKUP_TO" : "start-afresh --keep"] as const;
+}
+
+async function restoreOver(company: Company, location: Location, random: Random): Promise<void> {
+  const plan = { shell: location, backupTo: location, replace: company.disk, counts: true };
+  const care = random.pick(["just enough", "just enough", "auto"] as const);
+  const disk = await company.rebuild({ ...plan, care, source: { kind: "archive", location } }, random);
+  if (disk === undefined) throw new Violation("production waits for an archive that can't be restored");
+  company.disk = disk;
+}
+
+/** A leader whose archive a copy has run ahead of may serve, but must say so. It waits after a restart. @throws Violation */
+export async function answerAlert(company: Company): Promise<void> {
+  const node = await company.serving();
+  const isOvertaken = node?.settings.backupTo?.folder.stored.some(
+    ({ clusterId, tip }) => clusterId === node.clusterId && tip.index > (node.disk.tip?.index ?? 0),
+  );
+  if (isOvertaken !== true) return;
+  await company.time.pass(5000);
+  if (node?.problem === "") throw new Violation("a copy has taken over production's archive, and nothing reports it");
+  await company.stopProduction("SIGTERM");
+}
+
+/** Once the trouble is over and the leader has looked, the archive must have all of production's data. @throws Violation */
+export async function requireRestorable(company: Company): Promise<void> {
+  const node = await company.serving();
+  const location = node?.settings.backupTo;
+  if (node === undefined || location === undefined) return;
+  const source = { kind: "archive", location, cluster: node.clusterId } as const;
+  const order = { source, shell: undefined, replace: undefined, distance: () => 0, counts: false };
+  const outcome = await rebuild(company, order);
+  if (outcome.kind !== "done") throw new Violation(`the archive didn't heal: ${outcome.message}`);
+  if (outcome.base !== node.disk.tip)
+    throw new Violation("the archive didn't heal: it doesn't end with production's data");
+}
