@@ -9,6 +9,8 @@
 # until the behaviour ends. `firewalls: forget` silences the connections that exist; `firewalls: { refuse_ms }` cuts them and
 # refuses new ones for that long. `http_proxy: nobody` sets that variable in the client's process.
 #
+# `tokens` gives the client a token function that returns each of them in turn, and fails for null.
+#
 # `not_in` names the clients that leave it to other means, and `only_in` the only one that it concerns. `fetch` is the TypeScript
 # client for REST: its `nodes` are the REST ports, and it has no streams.
 #
@@ -319,6 +321,18 @@
     - reset: { prefix: "${prefix}", new_value: 100, reason: none }
       fails: { code: FORBIDDEN }
 
+- name: a call without a usable token sends nothing, and its error doesn't quote the token
+  steps:
+    - client: { at: [loses-all], tokens: [null, "", "Bearer abc"] }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, field: token, message: /^the token function failed or timed out$/ }
+    - next: { prefix: "${prefix}" }
+      fails: &unusable
+        { code: VALIDATION_ERROR, field: token, message: /^token must be printable ASCII characters without spaces$/ }
+    - next: { prefix: "${prefix}" }
+      fails: *unusable
+      asked: 0
+
 - name: concurrent calls get distinct numbers
   steps:
     - client: {}
@@ -532,7 +546,7 @@
 - name: over REST, the error names a wrong port or scheme
   only_in: fetch
   steps:
-    - client: { at: ["http://127.0.0.1:8080/api"] }
+    - client: { at: ["http://127.0.0.1:8080/api/v1"] }
       fails: { code: VALIDATION_ERROR, field: addresses }
     - client: { at: [grpc], attempts_max: 1 }
     - next: { prefix: "${prefix}" }

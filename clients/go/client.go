@@ -2,6 +2,7 @@
 package folio
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
 	"strings"
@@ -28,6 +29,10 @@ type Options struct {
 	// DialOptions override the other options. With any of them each draw stays a unary call,
 	// for interceptors to see.
 	DialOptions []grpc.DialOption
+	// Token is an access token, such as a tenant's.
+	Token string
+	// TokenFunc overrides Token. It runs once for each call, with that call's context, so it should cache.
+	TokenFunc func(context.Context) (string, error)
 }
 
 const (
@@ -48,6 +53,8 @@ type Client struct {
 	retry          RetryLimits
 	deadline       time.Duration
 	apiKey         string
+	token          string
+	tokenFunc      func(context.Context) (string, error)
 	hasReachedNode atomic.Bool
 }
 
@@ -61,6 +68,7 @@ func New(options Options) (*Client, error) {
 	if len(options.Addresses) == 0 {
 		return nil, invalid("addresses", "at least one host:port")
 	}
+	options.Addresses = each(options.Addresses, strings.TrimSpace)
 	for _, address := range options.Addresses {
 		// A REST URL would otherwise fail with a confusing name resolution error.
 		if address == "" || strings.HasPrefix(address, "http:") || strings.HasPrefix(address, "https:") {
@@ -83,6 +91,8 @@ func New(options Options) (*Client, error) {
 		retry:       options.Retry.withDefaults(),
 		deadline:    options.Deadline,
 		apiKey:      options.APIKey,
+		token:       options.Token,
+		tokenFunc:   options.TokenFunc,
 	}, nil
 }
 

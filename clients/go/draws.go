@@ -69,6 +69,8 @@ type drawAttempt struct {
 	deadline  time.Time
 	// isIdempotent is true if a key or a document makes it safe to send the request twice.
 	isIdempotent bool
+	// authorization is the header with the call's token.
+	authorization string
 }
 
 func (d *drawRouter) draw(ctx context.Context, attempt drawAttempt, unary unaryDraw) (result drawResult) {
@@ -77,7 +79,7 @@ func (d *drawRouter) draw(ctx context.Context, attempt drawAttempt, unary unaryD
 	// A stream can't carry the caller's metadata for a single draw.
 	headers, _ := metadata.FromOutgoingContext(ctx)
 	if len(headers) == 0 && ctx.Err() == nil && proto.Size(attempt.request) <= drawBytesMax {
-		if stream := d.chooseStream(began, isBusy, attempt.isIdempotent); stream != nil {
+		if stream := d.chooseStream(began, isBusy, attempt); stream != nil {
 			if pending := stream.add(attempt, isBusy); pending != nil {
 				result = d.await(ctx, pending, attempt.deadline, unary)
 			}
@@ -124,20 +126,24 @@ func (d *drawRouter) await(ctx context.Context, pending *pendingDraw, deadline t
 }
 
 // chooseStream returns nil if the draw should be a unary call.
-func (d *drawRouter) chooseStream(now time.Time, isBusy, isIdempotent bool) *drawStream {
+func (d *drawRouter) chooseStream(now time.Time, isBusy bool, attempt drawAttempt) *drawStream {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	isSteady := d.recentDraws >= drawsBeforeStream && now.Sub(d.lastSuccessAt) <= longPause && now.After(d.backoff.sparse)
-	if !(isBusy || (isSteady && isIdempotent)) || now.Before(d.backoff.all) {
+	if !(isBusy || (isSteady && attempt.isIdempotent)) || now.Before(d.backoff.all) {
 		return nil
 	}
-	if d.stream != nil && !isIdempotent && d.stream.isIdle(now) {
+	if d.stream != nil && !attempt.isIdempotent && d.stream.isIdle(now) {
 		// This draw couldn't be resent if a proxy has dropped the stream.
 		d.stream.expiry.Reset(0)
 		d.stream = nil
 	}
 	if d.stream == nil || now.After(d.stream.endsAt) {
-		d.stream = openDrawStream(d, now.Add(streamLifetime))
+		d.stream = openDrawStream(d, now.Add(streamLifetime), attempt.authorization)
+	}
+	if d.stream.authorization != attempt.authorization {
+		// A stream carries only the draws of its own token. Replacing it for each other token would cost more than it saves.
+		return nil
 	}
 	return d.stream
 }

@@ -63,7 +63,7 @@ func startDraw(ctx context.Context, draws *drawRouter, requestID string) <-chan 
 func startDrawWith(ctx context.Context, draws *drawRouter, requestID string, unary unaryDraw) <-chan string {
 	drawn := make(chan string, 1)
 	go func() {
-		result := draws.draw(ctx, drawAttempt{requestID, &sequentialid.GetNextRequest{Prefix: "SG"}, time.Now().Add(time.Minute), true}, unary)
+		result := draws.draw(ctx, drawAttempt{requestID, &sequentialid.GetNextRequest{Prefix: "SG"}, time.Now().Add(time.Minute), true, ""}, unary)
 		if result.failure != nil {
 			drawn <- string(result.failure.Code)
 			return
@@ -120,7 +120,7 @@ func TestSparseDrawsUseAStreamUntilALongPause(t *testing.T) {
 	now := time.Now()
 	for round := 0; round < 2; round++ {
 		for count := 1; count <= 10; count++ {
-			if streamed := draws.chooseStream(now, false, true) != nil; streamed != (count > drawsBeforeStream) {
+			if streamed := draws.chooseStream(now, false, drawAttempt{isIdempotent: true}) != nil; streamed != (count > drawsBeforeStream) {
 				t.Fatalf("draw %d: streamed is %v", count, streamed)
 			}
 			draws.recordSuccess(now, now)

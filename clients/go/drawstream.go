@@ -18,6 +18,8 @@ import (
 type drawStream struct {
 	router *drawRouter
 	endsAt time.Time
+	// authorization is the header with the token of all its draws.
+	authorization string
 	// expiry tells the sender to end the stream.
 	expiry *time.Timer
 	// wake signals the sender that there are unsent draws.
@@ -46,8 +48,9 @@ type pendingDraw struct {
 	response *sequentialid.StreamedAnswer
 }
 
-func openDrawStream(router *drawRouter, endsAt time.Time) *drawStream {
+func openDrawStream(router *drawRouter, endsAt time.Time, authorization string) *drawStream {
 	stream := &drawStream{router: router, endsAt: endsAt, wake: make(chan struct{}, 1), waiting: map[string]*pendingDraw{}}
+	stream.authorization = authorization
 	stream.expiry = time.NewTimer(time.Until(endsAt))
 	go stream.run()
 	return stream
@@ -196,7 +199,7 @@ func (s *drawStream) hasRespondedSince(moment time.Time) bool {
 
 // run opens the stream and delivers its responses until it ends.
 func (s *drawStream) run() {
-	ctx := metadata.NewOutgoingContext(context.Background(), s.router.headers)
+	ctx := withAuthorization(metadata.NewOutgoingContext(context.Background(), s.router.headers), s.authorization)
 	// By then all its draws have timed out.
 	ctx, cancel := context.WithDeadline(ctx, s.endsAt.Add(s.router.timeoutMax))
 	defer cancel()

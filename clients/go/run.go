@@ -18,6 +18,8 @@ type call struct {
 	key *string
 	// inLane: the client generates that key.
 	inLane bool
+	// began is when the call asked for its token, which counts towards its deadline.
+	began time.Time
 }
 
 // rpc is a unary method of the generated client.
@@ -38,16 +40,22 @@ func run[Request proto.Message, Response, Record any](
 	if fault != nil {
 		return nothing, fault
 	}
+	call.began = time.Now()
+	authorization, fault := c.authorization(ctx)
+	if fault != nil {
+		return nothing, fault
+	}
 	single, _ := any(request).(*sequentialid.GetNextRequest)
 	response, err := withFailover(ctx, c, call, func(node *connection, timeout time.Duration) (Response, *Error) {
 		deadline := time.Now().Add(timeout)
 		unary := func(node *connection) (Response, *Error) {
-			return attempt(metadata.AppendToOutgoingContext(ctx, headers...), node, deadline, request, rpc, requestID)
+			ctx := withAuthorization(metadata.AppendToOutgoingContext(ctx, headers...), authorization)
+			return attempt(ctx, node, deadline, request, rpc, requestID)
 		}
 		if single == nil || node.draws == nil || c.balancer.isClosed() {
 			return unary(node)
 		}
-		draw := drawAttempt{requestID, single, deadline, call.repeatability == keyed}
+		draw := drawAttempt{requestID, single, deadline, call.repeatability == keyed, authorization}
 		result := node.draws.draw(ctx, draw, func(reconnect bool) drawResult {
 			used := node
 			if reconnect {
@@ -69,7 +77,7 @@ func run[Request proto.Message, Response, Record any](
 func withFailover[Response any](
 	ctx context.Context, c *Client, call call, attempt func(*connection, time.Duration) (Response, *Error),
 ) (Response, error) {
-	attempts := newAttempts(c.retry, c.timeFor(ctx), call.repeatability, len(c.balancer.nodes))
+	attempts := newAttempts(c.retry, c.timeFor(ctx, call.began), call.repeatability, len(c.balancer.nodes))
 	var used lane
 	if call.inLane {
 		used = c.lanes.take()
@@ -124,12 +132,13 @@ func tryNodes[Response any](
 	}
 }
 
-// timeFor returns the client's timeout, or the context's if that is shorter.
-func (c *Client) timeFor(ctx context.Context) time.Duration {
+// timeFor returns what is left of the client's timeout, or the context's if that is shorter.
+func (c *Client) timeFor(ctx context.Context, began time.Time) time.Duration {
+	left := c.deadline - time.Since(began)
 	if end, limited := ctx.Deadline(); limited {
-		return shorter(c.deadline, time.Until(end))
+		return shorter(left, time.Until(end))
 	}
-	return c.deadline
+	return left
 }
 
 func attempt[Request, Response any](

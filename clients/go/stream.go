@@ -83,7 +83,15 @@ func (s *stream[Response, Item]) Close() {
 }
 
 func (s *stream[Response, Item]) open() {
-	first, err := withFailover(s.ctx, s.client, call{repeatability: read}, s.openAt)
+	opening := call{repeatability: read, began: time.Now()}
+	authorization, fault := s.client.authorization(s.ctx)
+	if fault != nil {
+		s.err = fault
+		return
+	}
+	first, err := withFailover(s.ctx, s.client, opening, func(node *connection, timeout time.Duration) (Response, *Error) {
+		return s.openAt(withAuthorization(s.ctx, authorization), node, timeout)
+	})
 	if err != nil {
 		s.err = err
 		return
@@ -95,8 +103,8 @@ func (s *stream[Response, Item]) open() {
 }
 
 // openAt returns the first response, which a healthy node sends immediately.
-func (s *stream[Response, Item]) openAt(node *connection, timeout time.Duration) (Response, *Error) {
-	ctx, cancel := context.WithCancel(s.ctx)
+func (s *stream[Response, Item]) openAt(ctx context.Context, node *connection, timeout time.Duration) (Response, *Error) {
+	ctx, cancel := context.WithCancel(ctx)
 	ctx, noted := withDeparture(ctx)
 	// gRPC's deadline would limit the whole stream, not its first response.
 	silence := time.AfterFunc(timeout, cancel)

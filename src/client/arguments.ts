@@ -75,7 +75,7 @@ export function checkClientOptions(options: object, names: readonly string[], us
     if (known.includes(name) || value === undefined) continue;
     if (/^(ssl|tls)$/i.test(name) && value && !usesTls) {
       const message = `${name} is not a known option, so calls would not be encrypted: ${advice}`;
-      throw new FolioError("VALIDATION_ERROR", message, { field: name });
+      throw rejection(name, message);
     }
     const meant = findMeant(name, known);
     warnOnce(`${name} is not a known option, and is ignored.${meant === undefined ? "" : ` Did you mean ${meant}?`}`);
@@ -100,7 +100,11 @@ export function placeholderIn(id: string): string | undefined {
 
 export function invalid(name: string, problem: string): FolioError {
   const field = snakeCase(name);
-  return new FolioError("VALIDATION_ERROR", `${field} ${problem}`, { field });
+  return rejection(field, `${field} ${problem}`);
+}
+
+export function rejection(field: string, message: string): FolioError {
+  return new FolioError("VALIDATION_ERROR", message, { field });
 }
 
 export function snakeCase(name: string): string {
@@ -122,10 +126,8 @@ function checkUnknown(field: string, values: Readonly<Record<string, unknown>>, 
   if (isOptionOfAnotherCall) return;
   const missing = Object.keys(shape).filter((name) => shape[name] !== "ignored" && values[name] === undefined);
   const meant = findMeant(field, missing);
-  if (meant !== undefined) {
-    const message = `${path}${field} is not a known option. Did you mean ${meant}?`;
-    throw new FolioError("VALIDATION_ERROR", message, { field: path + field });
-  }
+  if (meant !== undefined)
+    throw rejection(path + field, `${path}${field} is not a known option. Did you mean ${meant}?`);
   const isRow = shape === shapes.NumberName || shape === shapes.OldNumber;
   if (!isRow) warnOnce(`${field} is not a known option, and is ignored.`);
 }

@@ -1,5 +1,4 @@
-import { checkIdentifier, invalid } from "./arguments.js";
-import { FolioError } from "./error.js";
+import { checkIdentifier, invalid, rejection } from "./arguments.js";
 import type { ConfirmOptions, DrawOptions, NumberName } from "./generated/options.js";
 import type { Call, CallOptions } from "./transport.js";
 
@@ -16,9 +15,7 @@ export function namedNumber(
 ): NamedNumber {
   if (typeof number !== "string") {
     if (counter === undefined && fullNumber === "") return number;
-    throw new FolioError("VALIDATION_ERROR", "counter and full_number need a reservation id", {
-      field: "full_number",
-    });
+    throw rejection("full_number", "counter and full_number need a reservation id");
   }
   // The node would read an empty id as "no reservation", and could settle a different number.
   if (number === "") throw invalid("reservationId", "must not be empty");

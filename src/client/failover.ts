@@ -69,7 +69,7 @@ export function retryLimits(options: {
 }
 
 /** Infinity is allowed. */
-function requireDeadline(deadlineMs: number): void {
+export function requireDeadline(deadlineMs: number): void {
   if (!(deadlineMs > 0)) throw invalid("deadlineMs", `must be more than 0, not ${deadlineMs}`);
 }
 

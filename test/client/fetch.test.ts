@@ -8,6 +8,7 @@ import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/fetch.js";
 import { FolioClient as GrpcClient } from "../../src/client/folio-client.js";
 import { PlainCalls } from "../../src/client/generated/calls.js";
+import { FolioOrders } from "../../src/shop/client/folio-orders.js";
 import { folio as command } from "../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 
@@ -80,7 +81,9 @@ t.test("every call returns the same result over REST as over gRPC", async (t) =>
   const clusters = await Promise.all([inProcessCluster(t, { nodes: 1 }), inProcessCluster(t, { nodes: 1 })]);
   const grpc = new GrpcClient({ addresses: [clusters[0].grpc(1)], apiKey: ADMIN_KEY });
   t.teardown(() => grpc.close());
-  const rest = new FolioClient({ addresses: [clusters[1].rest(1)], apiKey: ADMIN_KEY });
+  // As published, because the build renames some properties.
+  const published: { FolioClient: typeof FolioClient } = await import(import.meta.resolve("folio-numbers/fetch"));
+  const rest = new published.FolioClient({ addresses: [clusters[1].rest(1)], apiKey: ADMIN_KEY });
   const steps = script("INV");
   const calls = Object.getOwnPropertyNames(PlainCalls.prototype).filter((name) => name !== "constructor");
   t.same(
@@ -125,11 +128,13 @@ t.test(
 );
 
 /** A server that gives every request the same response. */
-async function serverOf(t: Test, status: number, body: object) {
+async function serverOf(t: Test, status: number, body: object | string, type = "application/json") {
   const requests: string[] = [];
   const server = createServer((request, response) => {
     requests.push(String(request.url));
-    response.writeHead(status, { connection: "close" }).end(JSON.stringify(body));
+    response
+      .writeHead(status, { connection: "close", "content-type": type })
+      .end(typeof body === "string" ? body : JSON.stringify(body));
   });
   t.teardown(() => void server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -139,6 +144,73 @@ async function serverOf(t: Test, status: number, body: object) {
 t.test("a 404 from a proxy isn't interpreted as the document having no number", async (t) => {
   const { url } = await serverOf(t, 404, { message: "no such route" });
   await t.rejects(new FolioClient({ addresses: [url] }).find("INV", "a"), { code: "NOT_FOUND" });
+});
+
+const GATEWAY_REPLIES = [
+  ['{"message":"ok"}', "application/json"],
+  ['{"success":true,"status":"ok"}', "application/json"],
+  ["[]", "application/json"],
+  ["null", "application/json"],
+  ["<html>Sign in</html>", "text/html; charset=utf-8"],
+  ["", ""],
+] as const;
+
+t.test("no call takes a gateway's own 200 for Folio's response", async (t) => {
+  const writes =
+    /folio\.(next|nextBatch|reserve|void|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|deleteSequence)\(|folio\.release\(\{/;
+  const wrong: string[] = [];
+  for (const [body, type] of [...GATEWAY_REPLIES, ['{"accepted":true,"id":7}', "application/json"]]) {
+    const fetch = async () => new Response(body, { headers: { "content-type": type } });
+    const folio = new FolioClient({ addresses: ["https://gateway/folio"], fetch, retry: { attemptsMax: 1 } });
+    // This key can't be sent at all.
+    for (const step of script("INV").filter((one) => !/a\\nb|status\(""/.test(String(one)))) {
+      const { code, message } = Object(await step(folio, [{ reservationId: "r" }] as never[]).catch((error) => error));
+      const expected = writes.test(String(step)) ? "OUTCOME_UNKNOWN" : "NOT_EXECUTED";
+      if (code !== expected || !/not Folio's/.test(message)) wrong.push(`${step} with ${body}: ${code} ${message}`);
+    }
+  }
+  t.same(wrong, []);
+});
+
+t.test("the command line and FolioOrders don't take a gateway's own 200 for success", async (t) => {
+  for (const [body, type] of GATEWAY_REPLIES) {
+    const { url } = await serverOf(t, 200, body, type);
+    const commands = { "next INV": 7, "stock allot s1 A 5": 7, "keys revoke erp": 7, "status INV": 6, "export INV": 6 };
+    for (const [line, code] of Object.entries(commands)) {
+      const limit = line.startsWith("stock") ? [] : ["--deadline", "100"];
+      t.match(
+        await command([...line.split(" "), "--server", url, ...limit]),
+        { code, stdout: /^$/ },
+        `${line}: ${body}`,
+      );
+    }
+    const orders = new FolioOrders({ servers: [url], retry: { attemptsMax: 1 } });
+    await t.rejects(orders.addUser({ email: "a@example.com", name: "A", age: 30 }), { code: "OUTCOME_UNKNOWN" });
+  }
+});
+
+t.test("an address may have a path and surrounding spaces", async (t) => {
+  const urls: string[] = [];
+  const fetch = async (url: unknown) => Response.json({ full_number: urls.push(String(url)), ready: true });
+  for (const address of ["https://gateway/numbers", " https://gateway/numbers/ "]) {
+    const folio = new FolioClient({ addresses: [address], fetch });
+    await folio.next("INV");
+    await folio.health();
+    t.same(urls.splice(0), ["https://gateway/numbers/api/v1/next", "https://gateway/numbers/health"]);
+  }
+  for (const address of [" ", "https://gateway/folio?a=1", "https://gateway/api/v1/", "grpc://node:9090"]) {
+    t.throws(
+      () => new FolioClient({ addresses: [address] }),
+      { code: "VALIDATION_ERROR", field: "addresses" },
+      address,
+    );
+  }
+});
+
+t.test("a wrong path isn't interpreted as the document having no number", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const folio = new FolioClient({ addresses: [`${cluster.rest(1)}/api`] });
+  await t.rejects(folio.find("INV", "a"), { code: "NOT_FOUND", message: /no route/ });
 });
 
 t.test("a 503 that didn't come from Folio is reported as an unknown outcome", async (t) => {

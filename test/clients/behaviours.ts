@@ -16,6 +16,7 @@ import { type Driver, folderFor, outputOf, type Workbench } from "./language.js"
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
 import { testSparseDraws } from "./sparse-draws.js";
+import { testTokens } from "./tokens.js";
 import { overRest, typescriptDriver } from "./typescript.js";
 
 /** An environment that was made ready for all languages must not leave one out quietly. */
@@ -25,7 +26,10 @@ const source = new URL("../../../clients/behaviours.yaml", import.meta.url);
 const behaviours = parse(readFileSync(source, "utf8")) as Behaviour[];
 
 /** Released behaviours that may fail today, by name. List only those that assert a rejection or a message's wording. */
-const OUTDATED: readonly string[] = ["periods are closed, softly and for good"];
+const OUTDATED: readonly string[] = [
+  "periods are closed, softly and for good",
+  "over REST, the error names a wrong port or scheme",
+];
 
 // Callers rely on what a release promised, so a behaviour that was edited or removed since then also runs in its released form.
 for (const commit of ["682ae825", "bbc889a5", "65fb1376"].filter(hasCommit)) {
@@ -60,6 +64,7 @@ t.test("all clients behave the same", async (t) => {
     const usesRest = language === "fetch";
     if (!usesRest) await drawsInLanes(t, driver);
     if (!usesRest) await testSparseDraws(t, driver, language !== python.name);
+    await t.test("tokens", (t) => testTokens(t, driver, usesRest));
     for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
       if (not_in.split(" ").includes(language) || only_in !== language) continue;
       await t.test(name, async (t) => {

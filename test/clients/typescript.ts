@@ -44,6 +44,12 @@ function setEnvironment(original: NodeJS.ProcessEnv, variables: Fields): void {
     if (value) process.env[name] = String(value);
 }
 
+/** Returns each token in turn. null stands for a failure. */
+function tokenFunction(tokens: readonly (string | null)[]): () => Promise<string> {
+  let calls = 0;
+  return async () => tokens[calls++ % tokens.length] ?? Promise.reject(new Error("a secret"));
+}
+
 const SETTLING = ["confirm", "release", "void"];
 
 /** Whose numbers are meant is one argument here: the id of a reservation, or what names a number by itself. */
@@ -69,7 +75,8 @@ export function typescriptDriver(t: Test, open = overGrpc): Driver {
     const period = call === "close_period" ? others["period"] : undefined;
     const options = renamed(period === undefined ? others : { ...others, period: undefined }, camelCase) as Fields;
     if (call === "client") {
-      const { attemptsMax, ...settings } = options;
+      const { attemptsMax, tokens, ...settings } = options as Record<string, unknown>;
+      if (Array.isArray(tokens)) settings["token"] = tokenFunction(tokens);
       client = open(attemptsMax === undefined ? settings : { ...settings, retry: { attemptsMax } });
       return null;
     }

@@ -9,7 +9,7 @@ import type { OwnProject } from "./own-project.js";
 
 /** Not pinned, because users' tools aren't either. esbuild comes with the guide's tsx. */
 export const TOOLS =
-  "typescript@latest typescript-5@npm:typescript@5.9 vite@latest jest@30 publint @arethetypeswrong/cli";
+  "typescript@latest typescript-5@npm:typescript@5.9 vite@latest jest@30 jest-environment-jsdom@30 publint @arethetypeswrong/cli";
 
 /** A program that compiles only if the package's types are known. */
 const typed = `import { FolioClient, FolioError, type DrawnNumber } from "folio-numbers";
@@ -84,6 +84,16 @@ test("both clients skip an unreachable address and draw from an embedded node", 
 }, 60000);
 `;
 
+const inJsdom = `/** @jest-environment jsdom */
+const { TestFolio } = require("folio-numbers/testing");
+
+test("TestFolio draws in jsdom", async () => {
+  const folio = new TestFolio();
+  await folio.next("INV", { documentRef: "Räder" });
+  expect((await folio.find("INV", "Räder")).fullNumbers).toEqual(["INV000001"]);
+});
+`;
+
 const bothForms = `import { createRequire } from "node:module";
 const require = createRequire(import.meta.url);
 const load = async (name) => [await import(name), require(name)];
@@ -96,8 +106,13 @@ console.log(classes.every((Class) => errors.every((error) => error instanceof Cl
 export async function requires(t: Test, own: OwnProject, modules: string): Promise<void> {
   const ports = await freePorts(2, "127.0.0.1");
   await writeFile(join(own.folder, "common.test.js"), inJest);
+  await writeFile(join(own.folder, "jsdom.test.js"), inJsdom);
   const env = `PORT=${ports(1).rest} GRPC_PORT=${ports(1).grpc} CLOSED_PORT=${ports(2).rest}`;
-  t.match(await own.output(`${env} "${join(modules, ".bin/jest")}" common.test.js`), "2 passed, 2 total", "Jest");
+  t.match(
+    await own.output(`${env} "${join(modules, ".bin/jest")}" common.test.js jsdom.test.js`),
+    "3 passed, 3 total",
+    "Jest",
+  );
   await writeFile(join(own.folder, "both.mjs"), bothForms);
   t.equal(await own.output("node both.mjs"), "true\n", "instanceof works between import and require");
 }

@@ -10,7 +10,7 @@ import sys
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, is_dataclass
-from itertools import islice
+from itertools import cycle, islice
 from typing import Any
 
 from folio_numbers import AsyncFolioClient, FolioClient, FolioError, RetryLimits, TlsOptions
@@ -19,7 +19,24 @@ environment = dict(os.environ)
 with_asyncio = sys.argv[1:] == ["asyncio"]
 
 
+def token_function(tokens: list[Any]) -> Any:
+    """Returns each token in turn. None stands for a failure."""
+    turns = cycle(tokens)
+
+    def fresh() -> str:
+        if (token := next(turns)) is None:
+            raise RuntimeError("a secret")
+        return token
+
+    async def fresh_async() -> str:
+        return fresh()
+
+    return fresh_async if with_asyncio else fresh
+
+
 def opened(options: dict[str, Any]) -> Any:
+    if "tokens" in options:
+        options["token"] = token_function(options.pop("tokens"))
     if "attempts_max" in options:
         options["retry"] = RetryLimits(attempts_max=options.pop("attempts_max"))
     if isinstance(options.get("tls"), dict):

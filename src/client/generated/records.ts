@@ -31,9 +31,7 @@ export interface DrawnRange {
   readonly lastFullNumber: string;
 }
 
-export function drawnRangeOf(message: wire.NumberRange): DrawnRange {
-  return toNumbers(message);
-}
+export const drawnRangeOf: (message: wire.NumberRange) => DrawnRange = toNumbers;
 
 export interface DrawnBatch {
   /** Every number for batches of up to 10 000, otherwise empty. `ranges` is always complete. */
@@ -201,9 +199,7 @@ export interface Reservation {
   readonly created: boolean | undefined;
 }
 
-export function reservationOf(message: wire.ReserveResponse): Reservation {
-  return toNumbers(message);
-}
+export const reservationOf: (message: wire.ReserveResponse) => Reservation = toNumbers;
 
 export interface SettledNumbers {
   /** confirmed, released or void. */
@@ -221,9 +217,7 @@ export interface SettledNumbers {
   readonly note: string | undefined;
 }
 
-export function settledNumbersOf(message: wire.SettledResponse): SettledNumbers {
-  return toNumbers(message);
-}
+export const settledNumbersOf: (message: wire.SettledResponse) => SettledNumbers = toNumbers;
 
 /** Consecutive numbers with the same state and reason. */
 export interface Gap {
@@ -252,9 +246,7 @@ export interface Gap {
   readonly epoch: number;
 }
 
-export function gapOf(message: wire.Gap): Gap {
-  return toNumbers(message);
-}
+export const gapOf: (message: wire.Gap) => Gap = toNumbers;
 
 export interface GapPage {
   readonly gaps: readonly Gap[];
@@ -289,9 +281,7 @@ export interface UnconfirmedNumbers {
   readonly generatedBy: string;
 }
 
-export function unconfirmedNumbersOf(message: wire.UnconfirmedNumbers): UnconfirmedNumbers {
-  return toNumbers(message);
-}
+export const unconfirmedNumbersOf: (message: wire.UnconfirmedNumbers) => UnconfirmedNumbers = toNumbers;
 
 export interface UnconfirmedPage {
   readonly numbers: readonly UnconfirmedNumbers[];
@@ -323,9 +313,7 @@ export interface SeriesCount {
   readonly problems: readonly string[];
 }
 
-export function seriesCountOf(message: wire.SeriesCount): SeriesCount {
-  return toNumbers(message);
-}
+export const seriesCountOf: (message: wire.SeriesCount) => SeriesCount = toNumbers;
 
 export interface Validation {
   /** Whether all series on this page are valid. */
@@ -361,9 +349,7 @@ export interface DeletedSequence {
   readonly issued: number;
 }
 
-export function deletedSequenceOf(message: wire.DeleteSequenceResponse): DeletedSequence {
-  return toNumbers(message);
-}
+export const deletedSequenceOf: (message: wire.DeleteSequenceResponse) => DeletedSequence = toNumbers;
 
 export interface Closing {
   /** YYYY-MM-DD. */
@@ -373,27 +359,21 @@ export interface Closing {
   readonly mode: string;
 }
 
-export function closingOf(message: wire.Closing): Closing {
-  return toNumbers(message);
-}
+export const closingOf: (message: wire.Closing) => Closing = toNumbers;
 
 export interface ClosedPeriod extends Closing {
   readonly message: string;
   readonly period: string;
 }
 
-export function closedPeriodOf(message: wire.ClosePeriodResponse): ClosedPeriod {
-  return toNumbers(message);
-}
+export const closedPeriodOf: (message: wire.ClosePeriodResponse) => ClosedPeriod = toNumbers;
 
 export interface ExplainedRecords {
   /** The id of the new record. */
   readonly messageId: string;
 }
 
-export function explainedRecordsOf(message: wire.ExplainResponse): ExplainedRecords {
-  return toNumbers(message);
-}
+export const explainedRecordsOf: (message: wire.ExplainResponse) => ExplainedRecords = toNumbers;
 
 export interface CorrectedDate {
   readonly fullNumber: string;
@@ -406,9 +386,7 @@ export interface CorrectedDate {
   readonly warnings: readonly string[];
 }
 
-export function correctedDateOf(message: wire.CorrectDateResponse): CorrectedDate {
-  return toNumbers(message);
-}
+export const correctedDateOf: (message: wire.CorrectDateResponse) => CorrectedDate = toNumbers;
 
 export interface ImportedSeries {
   readonly period: string;
@@ -420,9 +398,7 @@ export interface ImportedSeries {
   readonly missing: number;
 }
 
-export function importedSeriesOf(message: wire.ImportedSeries): ImportedSeries {
-  return toNumbers(message);
-}
+export const importedSeriesOf: (message: wire.ImportedSeries) => ImportedSeries = toNumbers;
 
 export interface ImportedNumbers {
   /** How many numbers were imported, and how many the sequence already had. */
@@ -454,9 +430,7 @@ export interface Checkpoint {
   readonly signature: string;
 }
 
-export function checkpointOf(message: wire.Checkpoint): Checkpoint {
-  return toNumbers(message);
-}
+export const checkpointOf: (message: wire.Checkpoint) => Checkpoint = toNumbers;
 
 export interface CheckpointPage {
   readonly checkpoints: readonly Checkpoint[];
@@ -486,18 +460,14 @@ export interface CounterRange {
   readonly lastCounter: number;
 }
 
-export function counterRangeOf(message: wire.CounterRange): CounterRange {
-  return toNumbers(message);
-}
+export const counterRangeOf: (message: wire.CounterRange) => CounterRange = toNumbers;
 
 export interface EventNumber {
   readonly counter: number;
   readonly fullNumber: string;
 }
 
-export function eventNumberOf(message: wire.Number): EventNumber {
-  return toNumbers(message);
-}
+export const eventNumberOf: (message: wire.Number) => EventNumber = toNumbers;
 
 /** An audit record of a draw, a reset or another change. */
 export interface FolioEvent {

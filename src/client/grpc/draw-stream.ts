@@ -46,6 +46,8 @@ export interface DrawAttempt {
   readonly timeoutMs: number;
   /** Whether a key or a document makes it safe to send the request twice. */
   readonly isIdempotent: boolean;
+  /** The header with the call's token. */
+  readonly authorization?: string | undefined;
 }
 
 type UnaryDraw = (timeoutMs: number) => Promise<GetNextResponse>;
@@ -61,7 +63,7 @@ interface DrawResult {
 export interface DrawRouterOptions {
   readonly address: string;
   /** Creates the headers of a stream. */
-  readonly metadata: () => Metadata;
+  readonly metadata: (authorization?: string) => Metadata;
   /** Each call may get its own metadata, such as a fresh token, so only a busy client uses streams. */
   readonly hasCustomCredentials?: boolean;
 }
@@ -81,6 +83,7 @@ export class DrawRouter {
   #countedAt = Number.NEGATIVE_INFINITY;
   #lastSuccessAt = Number.NEGATIVE_INFINITY;
   #stream: DrawStream | undefined;
+  #streamAuthorization: string | undefined;
   /** Until when draws avoid streams: all draws, and those of a client that isn't busy. */
   readonly #backoff = { all: Number.NEGATIVE_INFINITY, sparse: Number.NEGATIVE_INFINITY };
 
@@ -116,7 +119,11 @@ export class DrawRouter {
   }
 
   /** @returns undefined if the draw should be a unary call */
-  #chooseStream(now: number, isBusy: boolean, { request, isIdempotent }: DrawAttempt): DrawStream | undefined {
+  #chooseStream(
+    now: number,
+    isBusy: boolean,
+    { request, isIdempotent, authorization }: DrawAttempt,
+  ): DrawStream | undefined {
     if (now < this.#backoff.all || !(isBusy || (isIdempotent && this.#isSteady(now)))) return undefined;
     // A stream has one set of headers, so its draws would all land in the trace of the request that opened it.
     if (isInstrumented(this.#connection.channel)) return undefined;
@@ -124,7 +131,8 @@ export class DrawRouter {
     if (textLength(request) > TEXTS_LENGTH_MAX) return undefined;
     // This draw couldn't be resent if a proxy has dropped the stream.
     if (!isIdempotent && this.#stream?.isIdle === true) this.endStream();
-    if (this.#stream?.isOpen === true) return this.#stream;
+    // A stream carries only the draws of its own token. Replacing it for each other token would cost more than it saves.
+    if (this.#stream?.isOpen === true) return authorization === this.#streamAuthorization ? this.#stream : undefined;
     const { path, requestSerialize, responseDeserialize } = SequentialIDServiceService.streamNext;
     const { address, metadata } = this.#options;
     try {
@@ -132,8 +140,9 @@ export class DrawRouter {
         path,
         requestSerialize,
         responseDeserialize,
-        metadata(),
+        metadata(authorization),
       );
+      this.#streamAuthorization = authorization;
       this.#stream = new DrawStream(call, address, () => {
         this.#backoff.all = performance.now() + BACKOFF_MS;
       });

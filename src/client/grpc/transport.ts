@@ -17,8 +17,10 @@ import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { Lanes } from "../idempotency-lanes.js";
+import { type Token, withToken } from "../token.js";
 import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
 import { NodeConnection } from "./connection.js";
+import type { DrawAttempt } from "./draw-stream.js";
 import { explainUnreached, folioErrorOf } from "./errors.js";
 import { credentialsOf, type TlsOptions } from "./tls.js";
 
@@ -26,6 +28,8 @@ export interface FolioClientOptions {
   /** gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all fail over. */
   readonly addresses: readonly string[];
   readonly apiKey?: string;
+  /** An access token, such as a tenant's, or a function that returns a valid one for each call. */
+  readonly token?: Token | undefined;
   /** The timeout for a call, including retries. Default: 15 000. */
   readonly deadlineMs?: number;
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
@@ -40,7 +44,7 @@ type Attempt<Request, Response> = (
   rpc: Rpc<Request, Response>,
   request: Request,
   metadata: Metadata,
-  at: { readonly timeoutMs: number; readonly requestId: string; readonly isIdempotent: boolean },
+  at: Omit<DrawAttempt, "request">,
 ) => Promise<Response>;
 
 /** Decodes as a message with the defaults of all its fields. */
@@ -53,25 +57,32 @@ export class GrpcTransport implements Transport {
   readonly #lanes = new Lanes();
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
+  readonly #token: Token | undefined;
 
   constructor(options: FolioClientOptions) {
     this.#limits = retryLimits(options);
     if (!Array.isArray(options.addresses)) throw invalid("addresses", 'must be an array of "host:port"');
-    for (const address of options.addresses) requireAddress(address);
+    const addresses = options.addresses.map(checkAddress);
+    this.#token = options.token;
     this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
     const credentials = options.channelCredentials ?? credentialsOf(options.tls ?? false);
-    checkClientOptions(options, ["addresses", "tls", "channelCredentials"], credentials._isSecure(), "set tls");
-    const metadata = () => this.#metadata();
+    checkClientOptions(
+      options,
+      ["addresses", "token", "tls", "channelCredentials"],
+      credentials._isSecure(),
+      "set tls",
+    );
+    const metadata = (authorization?: string) => this.#metadata(authorization);
     // A firewall that forgot one connection has usually forgotten all, and a deadline is too short to find out one by one.
     const onSilence = (since: number) => {
       for (const node of this.#nodes) node.reconnectIfSilent(since);
     };
     const hasCustomCredentials = options.channelCredentials !== undefined;
-    this.#nodes = options.addresses.map(
+    this.#nodes = addresses.map(
       (address) => new NodeConnection({ address, credentials, hasCustomCredentials, metadata, onSilence }),
     );
     this.#balancer = new LoadBalancer(this.#nodes, (message) =>
-      explainUnreached(options.addresses, credentials._isSecure(), message),
+      explainUnreached(addresses, credentials._isSecure(), message),
     );
   }
 
@@ -86,11 +97,14 @@ export class GrpcTransport implements Transport {
     // Single draws can share a stream.
     const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
-    const { metadata, requestId, deadlineMs } = this.#prepare(call.options);
     const isIdempotent = call.repeatability !== "once";
-    return this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
-      withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
-        node.attempt(() => attempt(node, rpc, keyed, metadata, { timeoutMs, requestId, isIdempotent })),
+    return this.#prepare(call.options, ({ metadata, requestId, deadlineMs, authorization }) =>
+      this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+        withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
+          node.attempt(() =>
+            attempt(node, rpc, keyed, metadata, { timeoutMs, requestId, isIdempotent, authorization }),
+          ),
+        ),
       ),
     );
   }
@@ -103,24 +117,36 @@ export class GrpcTransport implements Transport {
   ): Promise<Responses<ResponseOf<Name>>> {
     const rpc = rpcNamed(name);
     requireUnicode(request);
-    const { metadata, requestId, deadlineMs } = this.#prepare(options);
-    return withFailover(this.#balancer, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
-      node.attempt(() =>
-        ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal: options.signal }),
+    return this.#prepare(options, ({ metadata, requestId, deadlineMs }) =>
+      withFailover(this.#balancer, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
+        node.attempt(() =>
+          ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal: options.signal }),
+        ),
       ),
     );
   }
 
-  #metadata(): Metadata {
+  #metadata(authorization: string | undefined): Metadata {
     const metadata = new Metadata();
     if (this.#apiKey !== undefined) setText(metadata, "x-api-key", this.#apiKey);
+    if (authorization !== undefined) metadata.set("authorization", authorization);
     return metadata;
   }
 
-  #prepare({ requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs }: CallOptions) {
-    const metadata = this.#metadata();
-    setText(metadata, "x-request-id", requestId);
-    return { metadata, requestId, deadlineMs };
+  #prepare<Result>(
+    { requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs }: CallOptions,
+    send: (call: {
+      metadata: Metadata;
+      requestId: string;
+      deadlineMs: number;
+      authorization: string | undefined;
+    }) => Promise<Result>,
+  ): Promise<Result> {
+    return withToken(this.#token, deadlineMs, (authorization, leftMs) => {
+      const metadata = this.#metadata(authorization);
+      setText(metadata, "x-request-id", requestId);
+      return send({ metadata, requestId, deadlineMs: leftMs, authorization });
+    });
   }
 
   #limitsFor(deadlineMs: number): RetryLimits {
@@ -129,8 +155,8 @@ export class GrpcTransport implements Transport {
 }
 
 /** A REST URL would otherwise fail with a confusing name resolution error. */
-function requireAddress(address: string): void {
-  if (!/^(https?:|$)/i.test(address)) return;
+function checkAddress(address: string): string {
+  if (typeof address === "string" && !/^\s*(https?:|$)/i.test(address)) return address.trim();
   throw invalid(
     "addresses",
     `must be gRPC addresses, as host:port, not "${address}"; for REST, import folio-numbers/fetch`,

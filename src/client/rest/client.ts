@@ -11,6 +11,7 @@ import {
   originOf,
   type QueryValue,
   type RestAnswer,
+  requireFile,
   send,
   sendJson,
   withReplayed,
@@ -98,9 +99,13 @@ export class FolioRestClient {
     return withFailover(this.#balancer, this.#limits, { repeatability: "read" }, (origin, timeoutMs) => {
       const controller = new AbortController();
       const request = { query, headers, timeoutMs, signal: controller.signal, fetch: this.#fetch };
-      const started = send(new URL(`/api/v1${path}`, origin), request, (response) => ({
+      const url = new URL(`/api/v1${path}`, origin);
+      const started = send(url, request, (response) => ({
         server: origin.host,
-        chunks: readChunks(response, controller, { server: origin.host, requestId: headers["x-request-id"] }),
+        chunks: readChunks(requireFile(response, url, request), controller, {
+          server: origin.host,
+          requestId: headers["x-request-id"],
+        }),
       }));
       return abortUnless(started, timeoutMs, controller);
     });

@@ -1,3 +1,4 @@
+import { invalid, rejection } from "../arguments.js";
 import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
 
 // One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
@@ -100,10 +101,40 @@ export async function send<Result>(
 export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
   return send(url, request, async (response) => {
     const body = parseJson(await response.text());
-    if (body !== undefined) return { body, headers: response.headers };
-    const requestId = request.headers?.["x-request-id"] ?? "";
-    throw new FolioError("OUTCOME_UNKNOWN", `${url.host} sent a response that is not JSON`, { requestId });
+    if (isFromFolio(url, body)) return { body, headers: response.headers };
+    throw foreignResponse(url, request);
   });
+}
+
+/** Routes by their first segment, and fields of which each of their responses has one. */
+const PROOFS: readonly (readonly [routes: RegExp, fields: RegExp])[] = [
+  [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges)$/],
+  [/^(gaps|unconfirmed|validate|checkpoints|audit)$/, /^(next|message_id)$/],
+  [/^(config|sequences|status|import|periods)$/, /^(prefix|period|issued|sequences)$/],
+  [/^(reset|health)$/, /^(new_value|ready)$/],
+  [/^(orders|users|products|stock)$/, /^data$/],
+];
+/** For other routes, any field counts except those of a gateway's usual replies. */
+const NOT_GENERIC = /^(?!(\d+|message|msg|status.*|ok|success|code|errors?|result|body)$)/;
+
+/** Judges by the body, because gateways add and remove headers. */
+function isFromFolio({ pathname }: URL, body: unknown): boolean {
+  const route = /(?:.*\/api\/v1|.*(?=\/health$))\/([\w-]+)/.exec(pathname)?.[1] ?? "";
+  const proof = PROOFS.find(([routes]) => routes.test(route))?.[1] ?? NOT_GENERIC;
+  return Object.keys(Object(body)).some((field) => proof.test(field));
+}
+
+/** Passes on a download, unless it is a gateway's page or message. */
+export function requireFile(response: Response, url: URL, request: RestRequest): Response {
+  if (!/^(text\/(html|plain)|application\/json|$)/.test(response.headers.get("content-type") ?? "")) return response;
+  response.body?.cancel().catch(() => undefined);
+  throw foreignResponse(url, request);
+}
+
+/** A gateway may have passed the request on before it replied by itself. */
+function foreignResponse({ host }: URL, { headers }: RestRequest): FolioError {
+  const message = `${host} sent a response that is not Folio's: check the address and any gateway`;
+  return new FolioError("OUTCOME_UNKNOWN", message, { requestId: headers?.["x-request-id"] ?? "" });
 }
 
 /** The body, with `replayed` if it repeats an earlier response. */
@@ -111,15 +142,20 @@ export function withReplayed({ body, headers }: RestAnswer): unknown {
   return headers.get("idempotency-replayed") === "true" ? { ...Object(body), replayed: true } : body;
 }
 
-/** @throws FolioError VALIDATION_ERROR for a server that is no URL */
-export function originOf(server: string, field = "server"): URL {
+/**
+ * @param allowsPath whether a gateway's path may precede /api/v1. The result then ends in a slash.
+ * @throws FolioError VALIDATION_ERROR for a server that is no URL
+ */
+export function originOf(server: string, field = "server", allowsPath = false): URL {
   try {
-    const url = new URL(/^https?:\/\//.test(server) ? server : `http://${server}`);
-    if (url.pathname === "/" && url.search === "" && url.username === "") return url;
+    const url = new URL(server.trim().replace(/^(?!\w+:\/\/)/, "http://"));
+    url.pathname = url.pathname.replace(/\/*$/, "/");
+    const isBase = allowsPath ? !url.pathname.endsWith("/api/v1/") : url.pathname === "/";
+    if (isBase && /^https?:/.test(url.href) && url.search + url.username === "") return url;
   } catch {
     // Older browsers have no URL.canParse.
   }
-  throw new FolioError("VALIDATION_ERROR", `"${server}" is not a valid address: use http://host:port`, { field });
+  throw rejection(field, `"${server}" is not a valid address: use http://host:port`);
 }
 
 function setHeader(headers: Headers, name: string, value: string): void {
@@ -127,7 +163,7 @@ function setHeader(headers: Headers, name: string, value: string): void {
     headers.set(name, value);
   } catch {
     // The cause would quote the value, which may be a key.
-    throw new FolioError("VALIDATION_ERROR", `${name} must be printable ASCII characters`, { field: name });
+    throw invalid(name, "must be printable ASCII characters");
   }
 }
 

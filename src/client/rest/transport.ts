@@ -4,13 +4,16 @@ import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { Lanes, randomUuid } from "../idempotency-lanes.js";
+import { type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
 import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
 
 export interface FolioClientOptions {
-  /** The nodes' REST addresses, such as https://folio-1:8080. Calls go to each in turn, and fail over. */
+  /** The nodes' REST addresses, such as https://folio-1:8080 or https://gateway/folio. Calls go to each in turn, and fail over. */
   readonly addresses: readonly string[];
   readonly apiKey?: string | undefined;
+  /** An access token, such as a tenant's, or a function that returns a valid one for each call. */
+  readonly token?: Token | undefined;
   /** The timeout for a call, including retries. Default: 15 000. */
   readonly deadlineMs?: number;
   readonly retry?: Partial<Omit<RetryLimits, "deadlineMs">>;
@@ -31,15 +34,17 @@ export class RestTransport {
   readonly #lanes: Lanes;
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
+  readonly #token: Token | undefined;
   readonly #fetch: Fetch | undefined;
 
   constructor(options: FolioClientOptions) {
     this.#limits = retryLimits(options);
     if (!Array.isArray(options.addresses)) throw invalid("addresses", 'must be an array of "http://host:port"');
-    const origins = options.addresses.map((address) => originOf(address, "addresses"));
+    const origins = options.addresses.map((address) => originOf(address, "addresses", true));
     const isSecure = origins.every(({ protocol }) => protocol === "https:");
-    checkClientOptions(options, ["addresses", "fetch"], isSecure, "write the addresses with https://");
+    checkClientOptions(options, ["addresses", "token", "fetch"], isSecure, "write the addresses with https://");
     this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
+    this.#token = options.token;
     this.#fetch = options.fetch as Fetch | undefined;
     this.#balancer = new LoadBalancer(origins, (message) => explainUnreached(origins, message));
     const caller = `${origins} ${this.#apiKey}`;
@@ -56,27 +61,30 @@ export class RestTransport {
     request: Partial<RequestOf<Name>>,
     call: Call,
   ): Promise<ResponseOf<Name>> {
-    if (this.#balancer.closed) throw new FolioError("NOT_EXECUTED", "this client was closed");
     requireUnicode(request);
     const { requestId = randomUuid(), deadlineMs = this.#limits.deadlineMs } = call.options;
     // fetch can't drop connections that a firewall has forgotten, so there must be time to lose one for each node.
     const rules = { ...call, attemptsInDeadline: this.#balancer.size + 2 };
-    const response = await this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
-      withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
-        const ask = this.#asker(origin, requestId, performance.now() + timeoutMs);
-        return (CALLS[name] as RestCall)(toJson(keyed), ask);
-      }),
-    );
+    const response = await withToken(this.#token, deadlineMs, (authorization, callMs) => {
+      if (this.#balancer.closed) throw new FolioError("NOT_EXECUTED", "this client was closed");
+      const headers = { authorization, "x-api-key": this.#apiKey, "x-request-id": requestId };
+      return this.#lanes.run(call.draw, request, callMs, (keyed, leftMs) =>
+        withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
+          const ask = this.#asker(origin, headers, performance.now() + timeoutMs);
+          return (CALLS[name] as RestCall)(toJson(keyed), ask);
+        }),
+      );
+    });
     return response as ResponseOf<Name>;
   }
 
-  #asker(origin: URL, requestId: string, endsAt: number): Ask {
+  #asker(origin: URL, callHeaders: Json, endsAt: number): Ask {
     return async (route, given, extraHeaders) => {
       const { idempotency_key: key, deadline_ms: _deadline, request_id: _id, ...fields } = given;
       const [method = "", template = ""] = route.split(" ");
       const path = template.replace(/:(\w+)/, (_, field: string) => takeSegment(fields, field));
-      const headers = { "x-api-key": this.#apiKey, "x-request-id": requestId, "idempotency-key": key, ...extraHeaders };
-      const answer = await sendJson(new URL(path.startsWith("/") ? path : `/api/v1/${path}`, origin), {
+      const headers = { ...callHeaders, "idempotency-key": key, ...extraHeaders };
+      const answer = await sendJson(new URL(path.startsWith("/") ? `.${path}` : `api/v1/${path}`, origin), {
         method,
         headers,
         [method === "POST" ? "body" : "query"]: fields,
@@ -220,9 +228,10 @@ function renameField(error: unknown, rename: (field: string) => string): unknown
   return error instanceof FolioError ? Object.assign(error, { field: rename(error.field) }) : error;
 }
 
-/** A proxy's 404 says nothing about the document or the sequence. */
+/** A proxy's 404, or a node's for a wrong path, says nothing about the document or the sequence. */
 function notFound(error: unknown): Json {
-  if (error instanceof RestError && error.isProblem && error.code === "NOT_FOUND") return { found: false };
+  const isAbsent = error instanceof RestError && error.isProblem && error.code === "NOT_FOUND";
+  if (isAbsent && !error.message.startsWith("there is no route")) return { found: false };
   throw error;
 }
 

@@ -1,6 +1,14 @@
 import type { Cluster } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
-import { type Fetch, RestError, type RestRequest, send, sendJson, withReplayed } from "../../client/rest/core.js";
+import {
+  type Fetch,
+  RestError,
+  type RestRequest,
+  requireFile,
+  send,
+  sendJson,
+  withReplayed,
+} from "../../client/rest/core.js";
 import { isLoopback, isSameServer } from "../../lib/net/loopback.js";
 
 /** How long to wait for one node before trying the next. */
@@ -117,7 +125,9 @@ export class Connection {
   /** Downloads a file of any size. */
   file(path: string, query: Readonly<Record<string, string>>, accept = "*/*"): Promise<Blob> {
     const options = { query, headers: { accept }, timeoutMs: FILE_TIMEOUT_MS };
-    return this.#call("GET", path, options, (url, request) => send(url, request, (response) => response.blob()));
+    return this.#call("GET", path, options, (url, request) =>
+      send(url, request, (response) => requireFile(response, url, request).blob()),
+    );
   }
 
   async delete<Body>(path: string): Promise<Body> {

@@ -1,8 +1,9 @@
+import { isRole, mayActAs, type Role } from "../../api/auth/roles.js";
 import type { Backend, CheckpointSigner } from "../../api/backend.js";
 import type { Rpc, StreamingRpc } from "../../api/endpoint/rpc.js";
 import { EventFeed } from "../../api/events/feed.js";
 import { sequenceRpcs } from "../../api/grpc-service.js";
-import { toProblem } from "../../api/schema/problem.js";
+import { Problem, toProblem } from "../../api/schema/problem.js";
 import type { FolioErrorCode } from "../../client/error.js";
 
 /** The principal that the audit trail records for calls from the host program. */
@@ -20,6 +21,7 @@ export interface Failure {
 export interface Attempt {
   readonly requestId: string;
   readonly timeoutMs: number;
+  readonly role: Role;
 }
 
 export interface InProcessRpcsOptions {
@@ -45,9 +47,12 @@ export class InProcessRpcs {
   }
 
   /** Rejects with a Failure. */
-  async run(rpc: string, request: unknown, { requestId, timeoutMs }: Attempt): Promise<unknown> {
-    const caller = { principal: PROGRAM, requestId, isAdministrator: true };
+  async run(rpc: string, request: unknown, { requestId, timeoutMs, role }: Attempt): Promise<unknown> {
+    const caller = { principal: PROGRAM, requestId, isAdministrator: role === "administrator" };
     try {
+      const needed = this.#rpcs[rpc]?.access ?? "open";
+      if (isRole(needed) && !mayActAs(role, needed))
+        throw new Problem("FORBIDDEN", `this call requires the role ${needed}, not ${role}`);
       const context = { caller, proposeOptions: { deadlineMs: Math.max(1, Math.floor(timeoutMs)) } };
       return await this.#rpcs[rpc]?.run?.(request, context);
     } catch (error) {

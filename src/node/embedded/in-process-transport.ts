@@ -1,8 +1,11 @@
 import { randomUUID } from "node:crypto";
+import { isRole, ROLES, type Role } from "../../api/auth/roles.js";
+import { invalid } from "../../client/arguments.js";
 import { LoadBalancer } from "../../client/balancer.js";
 import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits, withFailover } from "../../client/failover.js";
 import { requireUnicode } from "../../client/fields.js";
+import { FolioCalls } from "../../client/folio-calls.js";
 import { Lanes } from "../../client/idempotency-lanes.js";
 import type {
   Call,
@@ -36,13 +39,18 @@ export class InProcessTransport implements Transport {
     this.#balancer = new LoadBalancer([channel]);
   }
 
-  async run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>> {
+  async run<Name extends RpcName>(
+    rpc: Name,
+    request: Partial<RequestOf<Name>>,
+    call: Call,
+    role: Role = "administrator",
+  ): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
     const answered = this.#idempotencyLanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
       withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, call, (channel, timeoutMs) =>
         channel
-          .run(rpc, keyed, { requestId, timeoutMs })
+          .run(rpc, keyed, { requestId, timeoutMs, role })
           .catch((error: unknown) => Promise.reject(callerError(error, requestId))),
       ),
     );
@@ -84,6 +92,21 @@ export class InProcessTransport implements Transport {
   close(): void {
     this.#balancer.close();
     this.#channel.close();
+  }
+}
+
+/** The calls of an embedded node or TestFolio. They have an administrator's role, so a soft close doesn't stop them. */
+export class InProcessCalls extends FolioCalls {
+  /** Returns a client that calls this node in another role, such as "drawer". Closing it does nothing. */
+  withRole(role: Role): FolioCalls {
+    if (!isRole(role)) throw invalid("role", `must be one of ${ROLES.join(", ")}`);
+    const transport = this.caller as InProcessTransport;
+    return new FolioCalls({
+      run: (rpc, request, call) => transport.run(rpc, request, call, role),
+      // Every role may read streams.
+      open: (...stream) => transport.open(...stream),
+      close: () => undefined,
+    });
   }
 }
 

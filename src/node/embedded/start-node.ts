@@ -2,9 +2,8 @@ import { createRequire } from "node:module";
 import { isAbsolute, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
 import { FolioError } from "../../client/error.js";
-import { FolioCalls } from "../../client/folio-calls.js";
 import type { Attempt } from "./in-process-rpcs.js";
-import { type Channel, InProcessTransport } from "./in-process-transport.js";
+import { type Channel, InProcessCalls, InProcessTransport } from "./in-process-transport.js";
 import type { FromNode, NodeStart, ToNode } from "./messages.js";
 
 // The entry point "folio-numbers/node".
@@ -47,7 +46,7 @@ function requireAbsolute(dataDir: unknown): void {
 }
 
 /** A node that runs in this program. */
-export class FolioNode extends FolioCalls {
+export class FolioNode extends InProcessCalls {
   readonly #thread: NodeThread;
 
   private constructor(thread: NodeThread) {

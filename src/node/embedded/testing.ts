@@ -1,8 +1,8 @@
+import "./jsdom-globals.js";
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import type { CheckpointSigner } from "../../api/backend.js";
-import { FolioCalls } from "../../client/folio-calls.js";
 import { InProcessRpcs } from "./in-process-rpcs.js";
-import { InProcessTransport } from "./in-process-transport.js";
+import { InProcessCalls, InProcessTransport } from "./in-process-transport.js";
 import { MemoryNode } from "./memory-node.js";
 
 // The entry point "folio-numbers/testing".
@@ -16,7 +16,7 @@ export interface TestFolioOptions {
  * Folio in memory, for tests: every call of `FolioClient`, handled at once by a cluster's own rules. Nothing is stored, no port is
  * open, and nothing has to be closed. Its clock is frozen until the test sets it.
  */
-export class TestFolio extends FolioCalls {
+export class TestFolio extends InProcessCalls {
   readonly #clock: { now: number };
 
   constructor({ now = new Date() }: TestFolioOptions = {}) {

@@ -46,3 +46,18 @@ t.test("draws work in tests that use fake timers", async (t) => {
   t.equal((await folio.next("INV")).counter, 1);
   t.match(await folio.gaps("INV"), { gaps: [] });
 });
+
+t.test("a soft close stops a drawer, but not the instance itself", async (t) => {
+  const folio = new TestFolio({ now: "2026-11-20T08:00:00Z" });
+  const drawer = folio.withRole("drawer");
+  await folio.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  await folio.closePeriod("INV", "2026-10", { mode: "soft", reason: "month end" });
+  const late = { documentDate: "2026-10-31" };
+  await t.rejects(drawer.next("INV", late), { code: "CONFLICT", message: /closed/ });
+  await t.rejects(drawer.reset("INV", 9, { reason: "a test" }), { code: "FORBIDDEN" });
+  t.match(await drawer.next("INV"), { counter: 1 });
+  t.match(await drawer.health(), { serving: true });
+  drawer.close();
+  t.match(await folio.next("INV", late), { counter: 2 });
+  t.throws(() => folio.withRole("client" as never), { code: "VALIDATION_ERROR", field: "role" });
+});

@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"folio-numbers/folio"
@@ -52,6 +53,17 @@ func open(given arguments) (*folio.Client, error) {
 		TLS:      security(take[map[string]string](given, "tls")),
 	}
 	options.APIKey = take[string](given, "api_key")
+	options.Token = take[string](given, "token")
+	if tokens := take[[]*string](given, "tokens"); tokens != nil {
+		var calls atomic.Int32
+		// Returns each token in turn. null stands for a failure.
+		options.TokenFunc = func(context.Context) (string, error) {
+			if token := tokens[int(calls.Add(1)-1)%len(tokens)]; token != nil {
+				return *token, nil
+			}
+			return "", errors.New("a secret")
+		}
+	}
 	options.Addresses = take[[]string](given, "addresses")
 	return folio.New(options)
 }

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Optional, Sequen
 import grpc
 import grpc.aio
 
-from . import calls, options, records
+from . import calls, options, records, tokens
 from .base import BaseClient, Invocation
 from .draws import AsyncDrawRouter
 from .errors import FolioError
@@ -102,7 +102,8 @@ class AsyncFolioClient(AsyncPlainCalls, BaseClient):
     async def _run(
         self, call: calls.Call[calls.Result], ask: Callable[[Invocation[calls.Result], Any], Any] = Invocation.send
     ) -> calls.Result:
-        invocation = self._begin(call)
+        attempts = self._attempts(call)
+        invocation = self._begin(call, attempts, await tokens.authorization_async(self._token, attempts.seconds_left()))
         while (connection := self._connections.acquire(invocation.address)) is not None:
             began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:

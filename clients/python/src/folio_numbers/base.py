@@ -9,13 +9,14 @@ import grpc
 
 from .calls import Call, Result
 from .connections import Connection, Connections, require_usable_grpc
-from .draws import Attempt, BaseDrawRouter
+from .draws import Attempt, BaseDrawRouter, Metadata
 from .errors import FolioError, FolioErrorCode
 from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
 from .grpc_failure import explain_unreached, folio_error_of
 from .lanes import Lane, Lanes
 from .balancer import Balancer
 from .tls import TlsOptions, credentials_of
+from .tokens import Token
 
 
 class BaseClient:
@@ -32,6 +33,7 @@ class BaseClient:
         retry: RetryLimits = RetryLimits(),
         tls: Union[bool, TlsOptions] = False,
         channel_credentials: Optional[grpc.ChannelCredentials] = None,
+        token: Optional[Token] = None,
     ) -> None:
         """
         Args:
@@ -41,35 +43,41 @@ class BaseClient:
             tls: True enables TLS with gRPC's default certificate authorities. Default: plaintext.
             channel_credentials: credentials that `tls` can't express; they override it, and each draw stays a unary
                 call unless the client is busy
+            token: an access token, such as a tenant's, or a function that returns a valid one for each call
         """
         if isinstance(addresses, str):
             raise TypeError('addresses must be a list of "host:port"')
         if len(addresses) == 0:
             raise ValueError("at least one address is needed")
-        for address in addresses:
-            _require_address(address)
+        addresses = [_checked_address(address) for address in addresses]
         require_deadline(deadline_ms)
         self._balancer = Balancer(addresses)
         self._lanes = Lanes()
         self._api_key = api_key
+        self._token = token
         self._deadline_ms = deadline_ms
         self._retry = retry
         credentials = channel_credentials or credentials_of(tls)
         self._uses_tls = credentials is not None
         self._connections = Connections(self._transport, self._router, credentials)
 
-    def _begin(self, call: Call[Result]) -> Invocation[Result]:
+    def _attempts(self, call: Call[Result]) -> Attempts:
+        """Starts the call's deadline, which includes getting its token."""
         require_usable_grpc()
         deadline_ms = self._deadline_ms if call.deadline_ms is None else call.deadline_ms
-        attempts = Attempts(self._retry, deadline_ms, call.repeatability, len(self._balancer.addresses))
-        return Invocation(call, self._api_key, attempts, self._balancer, self._lanes, self._uses_tls)
+        return Attempts(self._retry, deadline_ms, call.repeatability, len(self._balancer.addresses))
+
+    def _begin(self, call: Call[Result], attempts: Attempts, authorization: Optional[str]) -> Invocation[Result]:
+        metadata = call.metadata(self._api_key, authorization)
+        return Invocation(call, metadata, attempts, self._balancer, self._lanes, self._uses_tls)
 
 
-def _require_address(address: str) -> None:
+def _checked_address(address: str) -> str:
     """A REST URL would otherwise fail with a confusing name resolution error."""
-    if not isinstance(address, str) or re.match(r"https?:|$", address, re.IGNORECASE):
+    if not isinstance(address, str) or re.match(r"\s*(https?:|$)", address, re.IGNORECASE):
         message = f"addresses must be gRPC addresses, as host:port, not {address!r}"
         raise FolioError("VALIDATION_ERROR", message, field="addresses")
+    return address.strip()
 
 
 class Invocation(Generic[Result]):
@@ -78,7 +86,7 @@ class Invocation(Generic[Result]):
     def __init__(
         self,
         call: Call[Result],
-        api_key: Optional[str],
+        metadata: Metadata,
         attempts: Attempts,
         balancer: Balancer,
         lanes: Lanes,
@@ -86,7 +94,7 @@ class Invocation(Generic[Result]):
     ) -> None:
         self._call = call
         self._uses_tls = uses_tls
-        self._metadata = call.metadata(api_key)
+        self._metadata = metadata
         self._attempts = attempts
         self._balancer = balancer
         self._lanes = lanes

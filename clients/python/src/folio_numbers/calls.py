@@ -35,8 +35,8 @@ class Call(Generic[Result]):
     deadline_ms: Optional[float]
     is_draw: bool = False
 
-    def metadata(self, api_key: Optional[str]) -> tuple[tuple[str, str], ...]:
-        texts = [("x-request-id", self.request_id), ("x-api-key", api_key)]
+    def metadata(self, api_key: Optional[str], authorization: Optional[str] = None) -> tuple[tuple[str, str], ...]:
+        texts = [("x-request-id", self.request_id), ("x-api-key", api_key), ("authorization", authorization)]
         return tuple((name, _printable(name, text)) for name, text in texts if text is not None)
 
     def needs_lane(self) -> bool:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterator, Optional, Sequence, T
 
 import grpc
 
-from . import calls, options, records
+from . import calls, options, records, tokens
 from .base import BaseClient, Invocation
 from .draws import DrawRouter
 from .errors import FolioError
@@ -95,7 +95,8 @@ class FolioClient(PlainCalls, BaseClient):
     def _run(
         self, call: calls.Call[calls.Result], ask: Callable[[Invocation[calls.Result], Any], Any] = Invocation.send
     ) -> calls.Result:
-        invocation = self._begin(call)
+        attempts = self._attempts(call)
+        invocation = self._begin(call, attempts, tokens.authorization(self._token, attempts.seconds_left()))
         while (connection := self._connections.acquire(invocation.address)) is not None:
             began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:

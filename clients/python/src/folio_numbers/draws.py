@@ -229,6 +229,7 @@ class BaseDrawRouter:
         self._lock = threading.Lock()
         self._in_flight = 0
         self._stream: Optional[DrawStream] = None
+        self._stream_headers: dict[str, str] = {}
         self.backoff = Backoff()
 
     def _unary(self, attempt: Attempt) -> Any:
@@ -260,7 +261,10 @@ class BaseDrawRouter:
             if attempt.began < self.backoff.until:
                 return None
             if self._stream is None or not self._stream.is_open():
-                self._stream = self._open(tuple(headers.items()))
+                self._stream, self._stream_headers = self._open(tuple(headers.items())), headers
+            elif headers != self._stream_headers:
+                # A stream carries only the draws of its own token.
+                return None
             stream = self._stream
         timeout = attempt.seconds_left()
         timeout_ms = 0 if timeout is None else max(1, int(timeout * 1000))

@@ -70,6 +70,10 @@ class Attempts:
         timeout_ms = max(1.0, min(self._ends_at - _now_ms(), self._attempt_ms))
         return None if timeout_ms == math.inf else timeout_ms / 1000
 
+    def seconds_left(self) -> Optional[float]:
+        """Until the deadline; None if there is none."""
+        return None if self._ends_at == math.inf else (self._ends_at - _now_ms()) / 1000
+
     def pause_seconds(self, error: FolioError, has_reached_node: bool) -> Optional[float]:
         """How long to wait after this error before the next attempt; None if there is none."""
         self.reached_node = self.reached_node or not error.is_unreached

@@ -1,0 +1,81 @@
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { exportJWK, generateKeyPair, SignJWT } from "jose";
+import type { Test } from "tap";
+import { inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { once } from "../cluster/harness/wait.js";
+import { faultyProxyTo, faultyRestProxyTo, type ProxyOptions } from "./faulty-proxy.js";
+import type { Driver, Fields, Outcome } from "./language.js";
+
+const ISSUER = "https://login.example";
+const DRAWS = 40;
+
+/** A node that trusts an identity provider on this machine, and that provider's tokens. */
+async function nodeWithTokens(t: Test) {
+  const { privateKey, publicKey } = await generateKeyPair("ES256");
+  const keys = JSON.stringify({ keys: [await exportJWK(publicKey)] });
+  const provider = createServer((_request, response) => response.writeHead(200, { connection: "close" }).end(keys));
+  t.teardown(() => void provider.close());
+  await once(provider.listen(0, "127.0.0.1"), "listening");
+  const env = {
+    JWT_ISSUER: ISSUER,
+    JWT_AUDIENCE: "folio",
+    JWT_KEYS_URL: `http://127.0.0.1:${(provider.address() as AddressInfo).port}/keys`,
+    JWT_TENANT_CLAIM: "tenant",
+  };
+  const sign = (tenant: string, expires = "1h") =>
+    new SignJWT({ roles: ["drawer"], tenant, sub: tenant, iss: ISSUER, aud: "folio" })
+      .setProtectedHeader({ alg: "ES256" })
+      .setExpirationTime(expires)
+      .sign(privateKey);
+  const cluster = await inProcessCluster(t, { nodes: 1, env });
+  return { cluster, acme: await sign("acme"), globex: await sign("globex"), expired: await sign("acme", "-1h") };
+}
+
+function summary(outcome: Outcome): unknown {
+  return "error" in outcome ? outcome.error["code"] : Object(outcome.answer).counter;
+}
+
+/** The tokens that need an identity provider. clients/behaviours.yaml has the rest. */
+export async function testTokens(t: Test, driver: Driver, usesRest: boolean): Promise<void> {
+  const { cluster, acme, globex, expired } = await nodeWithTokens(t);
+  const node = usesRest ? new URL(cluster.rest(1)).host : cluster.grpc(1);
+  const connect = async (t: Test, options: Fields, faults: ProxyOptions = {}) => {
+    const proxy = await (usesRest ? faultyRestProxyTo : faultyProxyTo)(node, faults);
+    t.teardown(() => driver.run("close", {}).then(() => proxy.close()));
+    await driver.run("client", { addresses: [` ${proxy.address}\n`], ...options });
+    return proxy;
+  };
+  const next = async (prefix: string) => summary(await driver.run("next", { prefix }));
+
+  await t.test("a tenant's token draws and reads only that tenant's numbers", async (t) => {
+    await connect(t, { token: `${acme}\n` });
+    t.same([await next("acme:A"), await next("globex:A")], [1, "FORBIDDEN"]);
+    if (usesRest) return;
+    t.match(await driver.run("events", { take: 1, prefix: "acme:A" }), { answer: [{ prefix: "acme:A" }] });
+  });
+
+  await t.test("each draw uses the function's latest token, even while a stream is open", async (t) => {
+    await connect(t, { tokens: [acme, acme, acme, acme, expired, globex, acme] });
+    const outcomes: Outcome[] = [];
+    while (outcomes.length < 7) outcomes.push(await driver.run("next", { prefix: "acme:B" }));
+    t.same(outcomes.map(summary), [1, 2, 3, 4, "UNAUTHENTICATED", "FORBIDDEN", 5]);
+    for (const token of [expired, globex]) t.notOk(JSON.stringify(outcomes).includes(token), "no error has the token");
+  });
+
+  await t.test("a retry keeps its call's token", async (t) => {
+    const proxy = await connect(t, { tokens: [acme, globex] }, { faults: ["lose"] });
+    t.match(await driver.run("next", { prefix: "acme:C" }), { answer: { counter: 1, replayed: true } });
+    t.equal(proxy.asked(), 2);
+    t.equal(await next("globex:C"), 1);
+  });
+
+  if (usesRest) return;
+  await t.test("concurrent draws never share another token's stream", async (t) => {
+    const proxy = await connect(t, { tokens: [acme, globex] }, { gathers: DRAWS });
+    const outcomes = await Promise.all(Array.from({ length: DRAWS }, () => next("acme:D")));
+    t.equal(outcomes.filter((outcome) => outcome === "FORBIDDEN").length, DRAWS / 2);
+    t.equal(new Set(outcomes.filter(Number.isInteger)).size, DRAWS / 2);
+    t.ok(proxy.asked() < DRAWS, "some draws shared a stream");
+  });
+}
