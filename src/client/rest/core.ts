@@ -108,7 +108,7 @@ export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
 
 /** Routes by their first segment, and fields of which each of their responses has one. */
 const PROOFS: readonly (readonly [routes: RegExp, fields: RegExp])[] = [
-  [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges)$/],
+  [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges|numbers)$/],
   [/^(gaps|unconfirmed|validate|checkpoints|audit)$/, /^(next|message_id)$/],
   [/^(config|sequences|status|import|periods)$/, /^(prefix|period|issued|sequences)$/],
   [/^(reset|health)$/, /^(new_value|ready)$/],

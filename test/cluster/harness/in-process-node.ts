@@ -55,10 +55,12 @@ export class InProcessNode implements NodeRun {
 
   /** @returns the exit code that its process would have */
   async #run(env: NodeJS.ProcessEnv): Promise<number> {
+    let hasEnded = false;
     const output = {
       write: (line: string) => {
         this.#lines.push(line.trimEnd());
-        appendFileSync(this.logPath, line);
+        // A node's timers outlive it in this process, and its folder may be gone by then.
+        if (!hasEnded) appendFileSync(this.logPath, line);
       },
     };
     const config = loadConfig(nodeEnvironment(env));
@@ -78,6 +80,8 @@ export class InProcessNode implements NodeRun {
       if (error instanceof Interrupted) return 0;
       logger.fatal({ err: error }, `this node is exiting: ${(error as Error).message}`);
       return 1;
+    } finally {
+      hasEnded = true;
     }
   }
 }

@@ -41,6 +41,7 @@ t.test(
     }
     t.same(seen, [1, 2, 3], "streams come through the thread as well");
     t.match((await folio.health()).details, { version: /^\d+\.\d+\.\d+/ });
+    await t.rejects(folio.withRole("reader").next("INV"), { code: "FORBIDDEN" });
     await t.rejects(startNode({ dataDir }), /already open in this process/);
     await folio.close();
     await t.rejects(folio.next("INV"), { code: "NOT_EXECUTED" });
