@@ -22,6 +22,8 @@ export interface Call {
   /** For a draw: what makes it safe to retry. */
   readonly draw?: DrawGuard;
   readonly options: CallOptions;
+  /** Only in process, where no key decides it. */
+  readonly role?: "reader" | "drawer" | "operator" | "administrator";
 }
 
 /** A server stream. */

@@ -119,11 +119,8 @@ export class DrawRouter {
   }
 
   /** @returns undefined if the draw should be a unary call */
-  #chooseStream(
-    now: number,
-    isBusy: boolean,
-    { request, isIdempotent, authorization }: DrawAttempt,
-  ): DrawStream | undefined {
+  #chooseStream(now: number, isBusy: boolean, attempt: DrawAttempt): DrawStream | undefined {
+    const { request, isIdempotent, authorization } = attempt;
     if (now < this.#backoff.all || !(isBusy || (isIdempotent && this.#isSteady(now)))) return undefined;
     // A stream has one set of headers, so its draws would all land in the trace of the request that opened it.
     if (isInstrumented(this.#connection.channel)) return undefined;

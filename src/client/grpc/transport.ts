@@ -97,16 +97,16 @@ export class GrpcTransport implements Transport {
     // Single draws can share a stream.
     const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
-    const isIdempotent = call.repeatability !== "once";
-    return this.#prepare(call.options, ({ metadata, requestId, deadlineMs, authorization }) =>
-      this.#lanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
+    const { requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs } = call.options;
+    return withToken(this.#token, deadlineMs, (authorization, callMs) => {
+      const metadata = this.#metadata(authorization, requestId);
+      const at = { requestId, authorization, isIdempotent: call.repeatability !== "once" };
+      return this.#lanes.run(call.draw, request, callMs, (keyed, leftMs) =>
         withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
-          node.attempt(() =>
-            attempt(node, rpc, keyed, metadata, { timeoutMs, requestId, isIdempotent, authorization }),
-          ),
+          node.attempt(() => attempt(node, rpc, keyed, metadata, { ...at, timeoutMs })),
         ),
-      ),
-    );
+      );
+    });
   }
 
   /** Opens a server stream at the first node that responds. */
@@ -117,36 +117,21 @@ export class GrpcTransport implements Transport {
   ): Promise<Responses<ResponseOf<Name>>> {
     const rpc = rpcNamed(name);
     requireUnicode(request);
-    return this.#prepare(options, ({ metadata, requestId, deadlineMs }) =>
-      withFailover(this.#balancer, this.#limitsFor(deadlineMs), { repeatability: "read" }, (node, timeoutMs) =>
-        node.attempt(() =>
-          ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal: options.signal }),
-        ),
-      ),
-    );
+    const { requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs, signal } = options;
+    return withToken(this.#token, deadlineMs, (authorization, leftMs) => {
+      const metadata = this.#metadata(authorization, requestId);
+      return withFailover(this.#balancer, this.#limitsFor(leftMs), { repeatability: "read" }, (node, timeoutMs) =>
+        node.attempt(() => ResponseStream.open(node, rpc, request, { metadata, timeoutMs, requestId, signal })),
+      );
+    });
   }
 
-  #metadata(authorization: string | undefined): Metadata {
+  #metadata(authorization?: string, requestId?: string): Metadata {
     const metadata = new Metadata();
     if (this.#apiKey !== undefined) setText(metadata, "x-api-key", this.#apiKey);
     if (authorization !== undefined) metadata.set("authorization", authorization);
+    if (requestId !== undefined) setText(metadata, "x-request-id", requestId);
     return metadata;
-  }
-
-  #prepare<Result>(
-    { requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs }: CallOptions,
-    send: (call: {
-      metadata: Metadata;
-      requestId: string;
-      deadlineMs: number;
-      authorization: string | undefined;
-    }) => Promise<Result>,
-  ): Promise<Result> {
-    return withToken(this.#token, deadlineMs, (authorization, leftMs) => {
-      const metadata = this.#metadata(authorization);
-      setText(metadata, "x-request-id", requestId);
-      return send({ metadata, requestId, deadlineMs: leftMs, authorization });
-    });
   }
 
   #limitsFor(deadlineMs: number): RetryLimits {

@@ -11,8 +11,7 @@ import {
   originOf,
   type QueryValue,
   type RestAnswer,
-  requireFile,
-  send,
+  sendForFile,
   sendJson,
   withReplayed,
 } from "./core.js";
@@ -99,13 +98,9 @@ export class FolioRestClient {
     return withFailover(this.#balancer, this.#limits, { repeatability: "read" }, (origin, timeoutMs) => {
       const controller = new AbortController();
       const request = { query, headers, timeoutMs, signal: controller.signal, fetch: this.#fetch };
-      const url = new URL(`/api/v1${path}`, origin);
-      const started = send(url, request, (response) => ({
+      const started = sendForFile(new URL(`/api/v1${path}`, origin), request, (response) => ({
         server: origin.host,
-        chunks: readChunks(requireFile(response, url, request), controller, {
-          server: origin.host,
-          requestId: headers["x-request-id"],
-        }),
+        chunks: readChunks(response, controller, { server: origin.host, requestId: headers["x-request-id"] }),
       }));
       return abortUnless(started, timeoutMs, controller);
     });

@@ -124,12 +124,14 @@ function isFromFolio({ pathname }: URL, body: unknown): boolean {
   return Object.keys(Object(body)).some((field) => proof.test(field));
 }
 
-/** Passes on a download, unless it is a gateway's page or message. */
-export function requireFile(response: Response, url: URL, request: RestRequest): Response {
-  if (!/^(text\/(html|plain)|application\/json|$)/.test(response.headers.get("content-type") ?? "")) return response;
-  response.body?.cancel().catch(() => undefined);
-  throw foreignResponse(url, request);
-}
+/** Sends a request for a download once, and rejects a gateway's page or message in its place. */
+export const sendForFile: typeof send = (url, request, read) =>
+  send(url, request, (response) => {
+    const type = response.headers.get("content-type") ?? "";
+    if (!/^(text\/(html|plain)|application\/json|$)/.test(type)) return read(response);
+    response.body?.cancel().catch(() => undefined);
+    throw foreignResponse(url, request);
+  });
 
 /** A gateway may have passed the request on before it replied by itself. */
 function foreignResponse({ host }: URL, { headers }: RestRequest): FolioError {

@@ -4,8 +4,8 @@ import {
   type Fetch,
   RestError,
   type RestRequest,
-  requireFile,
   send,
+  sendForFile,
   sendJson,
   withReplayed,
 } from "../../client/rest/core.js";
@@ -125,9 +125,7 @@ export class Connection {
   /** Downloads a file of any size. */
   file(path: string, query: Readonly<Record<string, string>>, accept = "*/*"): Promise<Blob> {
     const options = { query, headers: { accept }, timeoutMs: FILE_TIMEOUT_MS };
-    return this.#call("GET", path, options, (url, request) =>
-      send(url, request, (response) => requireFile(response, url, request).blob()),
-    );
+    return this.#call("GET", path, options, (url, request) => sendForFile(url, request, (file) => file.blob()));
   }
 
   async delete<Body>(path: string): Promise<Body> {

@@ -39,18 +39,13 @@ export class InProcessTransport implements Transport {
     this.#balancer = new LoadBalancer([channel]);
   }
 
-  async run<Name extends RpcName>(
-    rpc: Name,
-    request: Partial<RequestOf<Name>>,
-    call: Call,
-    role: Role = "administrator",
-  ): Promise<ResponseOf<Name>> {
+  async run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
     const answered = this.#idempotencyLanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
       withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, call, (channel, timeoutMs) =>
         channel
-          .run(rpc, keyed, { requestId, timeoutMs, role })
+          .run(rpc, keyed, { requestId, timeoutMs, role: call.role ?? "administrator" })
           .catch((error: unknown) => Promise.reject(callerError(error, requestId))),
       ),
     );
@@ -100,11 +95,10 @@ export class InProcessCalls extends FolioCalls {
   /** Returns a client that calls this node in another role, such as "drawer". Closing it does nothing. */
   withRole(role: Role): FolioCalls {
     if (!isRole(role)) throw invalid("role", `must be one of ${ROLES.join(", ")}`);
-    const transport = this.caller as InProcessTransport;
     return new FolioCalls({
-      run: (rpc, request, call) => transport.run(rpc, request, call, role),
+      run: (rpc, request, call) => this.caller.run(rpc, request, { ...call, role }),
       // Every role may read streams.
-      open: (...stream) => transport.open(...stream),
+      open: (...stream) => this.caller.open(...stream),
       close: () => undefined,
     });
   }
