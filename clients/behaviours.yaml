@@ -328,7 +328,9 @@
       fails: { code: NOT_EXECUTED, field: token, message: /^the token function failed or timed out$/ }
     - next: { prefix: "${prefix}" }
       fails: &unusable
-        { code: VALIDATION_ERROR, field: token, message: /^token must be printable ASCII characters without spaces$/ }
+        code: VALIDATION_ERROR
+        field: token
+        message: /^token must be printable ASCII characters without spaces$/
     - next: { prefix: "${prefix}" }
       fails: *unusable
       asked: 0

@@ -128,7 +128,8 @@ function isFromFolio({ pathname }: URL, body: unknown): boolean {
 export const sendForFile: typeof send = (url, request, read) =>
   send(url, request, (response) => {
     const type = response.headers.get("content-type") ?? "";
-    if (!/^(text\/(html|plain)|application\/json|$)/.test(type)) return read(response);
+    const isAskedFor = request.headers?.["accept"] === type.split(";")[0];
+    if (isAskedFor || !/^(text\/(html|plain)|application\/json|$)/.test(type)) return read(response);
     response.body?.cancel().catch(() => undefined);
     throw foreignResponse(url, request);
   });
