@@ -11,6 +11,7 @@ import {
   originOf,
   type QueryValue,
   type RestAnswer,
+  send,
   sendForFile,
   sendJson,
   withReplayed,
@@ -95,10 +96,12 @@ export class FolioRestClient {
   /** Streams a response of any size that isn't JSON. @param path relative to /api/v1, with a leading slash */
   download(path: string, query: Readonly<Record<string, QueryValue>> = {}): Promise<Download> {
     const headers = { ...this.#headers(), accept: "application/octet-stream, application/problem+json" };
+    // A backup is verified by its contents, whatever its type.
+    const ask = path === "/cluster/backup" ? send : sendForFile;
     return withFailover(this.#balancer, this.#limits, { repeatability: "read" }, (origin, timeoutMs) => {
       const controller = new AbortController();
       const request = { query, headers, timeoutMs, signal: controller.signal, fetch: this.#fetch };
-      const started = sendForFile(new URL(`/api/v1${path}`, origin), request, (response) => ({
+      const started = ask(new URL(`/api/v1${path}`, origin), request, (response) => ({
         server: origin.host,
         chunks: readChunks(response, controller, { server: origin.host, requestId: headers["x-request-id"] }),
       }));
