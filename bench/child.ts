@@ -13,7 +13,7 @@ export async function runProgram(
   program: string,
   parameters: readonly string[],
   timeoutMs: number,
-  options: Pick<SpawnOptions, "cwd" | "env"> = {},
+  options: Pick<SpawnOptions, "cwd" | "env" | "signal" | "killSignal"> = {},
 ): Promise<string> {
   const child = spawn(program, parameters, { ...options, stdio: ["ignore", "pipe", "pipe"], timeout: timeoutMs });
   const ended = new Promise<number | NodeJS.Signals | null>((resolve, reject) => {

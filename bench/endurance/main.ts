@@ -21,13 +21,14 @@ import { portsFrom, runScenario } from "./run-scenario.js";
 import { scale } from "./scale.js";
 import type { Findings, Scenario } from "./scenario.js";
 import { stores } from "./stores.js";
+import { tenantImport } from "./tenant-import.js";
 import { tenants } from "./tenants.js";
 import { transfer } from "./transfer.js";
 import { twoFailures } from "./two-failures.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[archive, scale, tenants, cutOff],
+  ...[archive, scale, tenants, tenantImport, cutOff],
 ];
 
 function write(text: string): void {

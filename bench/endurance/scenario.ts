@@ -14,7 +14,7 @@ export interface Parameters {
   readonly seconds: number;
   /**
    * flips: flips of a bit, beside other damages; two-failures: pairs of nodes; bounded: entries that a log may hold; stores: how
-   * many; scale: sequences; tenants: how many.
+   * many; scale: sequences; tenants, tenant-import: how many.
    */
   readonly count: number;
   readonly seed: number;

@@ -1,4 +1,6 @@
 import { segment } from "../client/rest/path-segment.js";
+import { isPattern, tenantOf } from "../sequence/tenants.js";
+import { errorCode } from "./errors.js";
 import type { AuditEntry, Body, EndpointName, Gap } from "./responses.js";
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -18,16 +20,32 @@ export function get<Name extends EndpointName>(client: Reader, path: string, que
   return client.call({ method: "GET", path, query, repeatability: "read" }) as Promise<Body<Name>>;
 }
 
+/** Like `get`, but a tenant's sequence that doesn't exist yet is read as an unused copy of the shared definition. */
+export function getOrShared<Name extends EndpointName>(
+  client: Reader,
+  prefix: string,
+  path: string,
+  query: Query = {},
+) {
+  if (tenantOf(prefix) === "") return get<Name>(client, path, query);
+  // An older node doesn't know the parameter.
+  return get<Name>(client, path, { ...query, or_shared: true }).catch((error: unknown) =>
+    errorCode(error) === "VALIDATION_ERROR" ? get<Name>(client, path, query) : Promise.reject(error),
+  );
+}
+
 const PAGE = 1000;
 
-/** Yields the records of a sequence's audit trail that pass the filters, oldest first. */
+/** Reads one page of the audit trail of a sequence or pattern. */
+export function auditPage(client: Reader, prefix: string, query: Query): Promise<Body<"listRecords">> {
+  if (isPattern(prefix)) return get<"listRecords">(client, "/audit", { ...query, prefix });
+  return get<"listRecords">(client, `/audit/${segment(prefix)}`, query);
+}
+
+/** Yields the audit records of a sequence or pattern that pass the filters, oldest first. */
 export async function* auditRecords(client: Reader, prefix: string, filters: Query): AsyncGenerator<AuditEntry> {
   for (let after: string | null | undefined; after !== null; ) {
-    const page: Body<"listRecords"> = await get<"listRecords">(client, `/audit/${segment(prefix)}`, {
-      limit: PAGE,
-      ...filters,
-      after,
-    });
+    const page: Body<"listRecords"> = await auditPage(client, prefix, { limit: PAGE, ...filters, after });
     yield* page.records;
     after = page.next ?? null;
   }
@@ -45,6 +63,15 @@ export async function* allSequences(
       after,
     });
     yield* page.sequences;
+    after = page.next ?? null;
+  }
+}
+
+/** Yields the ids of all tenants. */
+export async function* allTenants(client: Reader): AsyncGenerator<string> {
+  for (let after: string | null | undefined; after !== null; ) {
+    const page: Body<"listTenants"> = await get<"listTenants">(client, "/tenants", { limit: PAGE, after });
+    yield* page.tenants.map(({ tenant }) => tenant);
     after = page.next ?? null;
   }
 }

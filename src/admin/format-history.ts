@@ -8,7 +8,7 @@ import {
 } from "../sequence/definition/definition.js";
 import { changeDefinition } from "../sequence/definition-checks/validate.js";
 import { tenantOf } from "../sequence/tenants.js";
-import { auditRecords, get, type Reader } from "./audit-reader.js";
+import { auditRecords, get, getOrShared, type Reader } from "./audit-reader.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";
 import type { Body } from "./responses.js";
@@ -19,6 +19,12 @@ export interface SequenceFormats {
   readonly timeZone: string;
   /** Some version of the definition reuses released numbers. */
   readonly mayHaveReused?: boolean;
+}
+
+/** The format that an import uses. A tenant's sequence that doesn't exist yet has the shared definition's. */
+export async function readCurrentFormat(client: Reader, prefix: string): Promise<SequenceFormats> {
+  const config = await getOrShared<"getDefinition">(client, prefix, `/config/${segment(prefix)}`);
+  return { formats: [parseDefinition(prefix, config)], timeZone: config.time_zone };
 }
 
 export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
@@ -36,7 +42,7 @@ export async function readFormats(client: Reader, prefix: string): Promise<Seque
   return { formats: [current, ...distinct], timeZone: config.time_zone, mayHaveReused };
 }
 
-function formatKey({ template, padding, separator, resetRule, fiscalYearStart, scope }: Definition): string {
+export function formatKey({ template, padding, separator, resetRule, fiscalYearStart, scope }: Definition): string {
   return JSON.stringify([template, padding, separator, resetRule, fiscalYearStart, scope]);
 }
 

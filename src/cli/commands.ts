@@ -20,6 +20,7 @@ import { confirmCommand, releaseCommand, reserveCommand, voidCommand } from "./n
 import { buildProgram, runProgram } from "./program.js";
 import { configCommand } from "./sequences/config.js";
 import { endSkippingCommand, resetCommand } from "./sequences/reset.js";
+import { tenantsCommand } from "./sequences/tenants.js";
 
 /** Runs `folio` with these arguments. @returns the exit code */
 export async function runFolio(version: string, args: readonly string[]): Promise<number> {
@@ -44,6 +45,7 @@ export async function folioProgram(version: string, args: readonly string[]): Pr
     previewCommand(),
     findCommand(),
     configCommand(),
+    tenantsCommand(),
     resetCommand(),
     reportCommand(),
     closeCommand(),

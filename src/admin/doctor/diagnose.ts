@@ -71,9 +71,13 @@ function describeNode({ cluster, address }: FullReport): string {
 }
 
 const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over the old ones";
+const RATE_LIMITED =
+  "the node is running, but its rate limit was reached: wait and try again, or use a key with a higher limit";
 /** The remedy for a node that doesn't report, by its error message. */
 const UNREACHABLE_REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/returned HTTP 401/, "set FOLIO_API_KEY"],
+  [/returned HTTP 403/, "use a key that may read the cluster's status"],
+  [/returned HTTP 429/, RATE_LIMITED],
   [/certificate has expired/, RENEW_CERTIFICATE],
   [/certificate is not yet valid/, "correct the system clock on both this machine and the node"],
   [/self-signed certificate|unable to (get|verify)/, "pass the CA certificate (ca.crt from folio certs) with --ca"],
@@ -279,7 +283,9 @@ function checkMetrics(report: FullReport): readonly Finding[] {
     const remedy =
       metricsErrorStatus === 401
         ? "pass one of the node's MONITORING_KEYS with --monitoring-key"
-        : "check whether a proxy blocks /metrics, and pass the node's own address with --server";
+        : metricsErrorStatus === 429
+          ? RATE_LIMITED
+          : "check whether a proxy blocks /metrics, and pass the node's own address with --server";
     return [{ about, problem: `could not read its metrics: HTTP ${metricsErrorStatus}`, remedy }];
   }
   const findings: Finding[] = [];

@@ -1,3 +1,4 @@
+import { isEnding } from "../number-lists/folio-export.js";
 import type { Line } from "../spreadsheet/rows.js";
 import type { PlacedNumber } from "./match-numbers.js";
 
@@ -50,8 +51,8 @@ function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
     // Two texts with one counter stay two numbers, so that the node rejects the list instead of dropping one.
     while (sorted[end]?.fullNumber === first.fullNumber) end++;
     const rows = sorted.slice(begin, end);
-    const { number, clash } = mergeRows(first, rows);
-    if (rows.length > 1)
+    const { number, clash } = first.exported === undefined ? mergeRows(first, rows) : mergeRecords(first, rows);
+    if (clash !== undefined || rows.filter(({ exported }) => !isEnding(exported)).length > 1)
       repeated[clash ?? "twice"].push({ fullNumber: first.fullNumber, lines: rows.map(({ line }) => line) });
     const before = numbers.at(-1)?.counter ?? first.counter - step;
     for (let counter = before + step; counter < first.counter && missingCounters.length < SHOWN_MAX; counter += step) {
@@ -69,6 +70,21 @@ function compareTexts(a: string, b: string): number {
 }
 
 type Clash = "disputed" | "dateConflicts";
+
+/** Merges the rows of Folio's own export. The latest one gives the number's state, and a release ends its earlier use. */
+function mergeRecords(first: PlacedNumber, rows: readonly PlacedNumber[]): ReturnType<typeof mergeRows> {
+  const sorted = rows.toSorted((a, b) => compareTexts(a.exported?.time ?? "", b.exported?.time ?? ""));
+  const latest = sorted.findLast(({ exported }) => exported?.kind !== "dateCorrected") ?? first;
+  const lastUse = sorted.slice(sorted.findLastIndex((row) => row !== latest && isEnding(row.exported)) + 1);
+  const { number, clash } = mergeRows(lastUse[0] ?? first, lastUse);
+  const isVoid = number.isVoid || latest.isVoid;
+  const documentRef = isVoid ? "" : number.documentRef;
+  const documentDate = sorted.findLast((row) => row.documentDate !== "")?.documentDate ?? "";
+  return {
+    number: { ...number, isVoid, documentRef, documentDate, exported: latest.exported },
+    ...(clash && { clash }),
+  };
+}
 
 /** Merges the rows of one number, and says whether they disagree on its document or its date. */
 function mergeRows(first: PlacedNumber, rows: readonly PlacedNumber[]): { number: PlacedNumber; clash?: Clash } {

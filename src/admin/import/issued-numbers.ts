@@ -1,5 +1,4 @@
-import { segment } from "../../client/rest/path-segment.js";
-import { auditRecords, eventsWithNumbers, get, type Reader, readGaps } from "../audit-reader.js";
+import { auditPage, auditRecords, eventsWithNumbers, type Reader, readGaps } from "../audit-reader.js";
 import { errorCode } from "../errors.js";
 import { localDayReader } from "../number-lists/date-column.js";
 import type { AuditEntry, Gap } from "../responses.js";
@@ -7,11 +6,11 @@ import type { ImportPlan } from "./plan.js";
 import type { JoinedList, ListedSequence } from "./read-files.js";
 import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./reconcile.js";
 
-/** Whether any of the sequence's latest draws names a document. false if the caller may not read the audit trail. */
+/** Whether any of the latest draws of a sequence or pattern names a document. false if the caller may not read them. */
 export async function usesDocuments(client: Reader, prefix: string): Promise<boolean> {
   const query = { kind: "drawn", order: "desc", limit: 100 };
-  const page = await get<"listRecords">(client, `/audit/${segment(prefix)}`, query).catch((error: unknown) =>
-    isForbidden(error) ? undefined : Promise.reject(error),
+  const page = await auditPage(client, prefix, query).catch((error: unknown) =>
+    isForbidden(error) || errorCode(error) === "NOT_FOUND" ? undefined : Promise.reject(error),
   );
   return page?.records.some((record) => record.document_ref) ?? false;
 }

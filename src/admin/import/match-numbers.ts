@@ -11,7 +11,8 @@ import {
 } from "../../sequence/draws/locate-number.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
-import type { ExportedRow } from "../number-lists/folio-export.js";
+import { localName } from "../../sequence/tenants.js";
+import { type ExportedRow, isEnding } from "../number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { explainDamage } from "../number-lists/number-text.js";
 import type { CounterRange } from "../responses.js";
@@ -28,6 +29,8 @@ export interface PlacedNumber extends PlacedCounter {
   /** The row's date even if it doesn't fit the number. "" in Folio's own exports, whose rows are events. */
   readonly listedDate: string;
   readonly isVoid: boolean;
+  /** The record, if the list is Folio's own export. */
+  readonly exported?: ExportedRow | undefined;
 }
 
 /** A listed number that doesn't fit the sequence. */
@@ -60,7 +63,8 @@ export function placeNumbers(
   const place = createPlacer(definition, list.hasCounters);
   let count = 0;
   list.each((listed) => {
-    const { line, text, isVoid = false } = listed;
+    const { line, text, exported } = listed;
+    const isVoid = listed.isVoid === true || exported?.kind === "voided";
     const found = hasNumber(listed) ? place(listed) : undefined;
     if (found === undefined) return to.empty(line);
     if (typeof found === "string") return to.misfit({ line, text, reason: found });
@@ -70,9 +74,10 @@ export function placeNumbers(
     // A cancelled invoice's document often got another number, so it isn't linked.
     const documentRef = isVoid ? "" : normalizeText(listed.documentRef);
     const [first] = found;
-    const documentDate = first !== undefined && dateFits(definition, first, listed.date) ? listed.date : "";
-    const listedDate = listed.exported === undefined ? listed.date : "";
-    for (const match of found) to.placed({ ...match, line, documentRef, documentDate, listedDate, isVoid });
+    const isDated = first !== undefined && !isEnding(exported) && dateFits(definition, first, listed.date);
+    const documentDate = isDated ? listed.date : "";
+    const listedDate = exported === undefined ? listed.date : "";
+    for (const match of found) to.placed({ ...match, line, documentRef, documentDate, listedDate, isVoid, exported });
   });
 }
 
@@ -101,7 +106,7 @@ function exportedNumbers(
   { prefix, ranges, period, time, step = definition.step }: ExportedRow,
 ): readonly Found[] | string {
   if (!Number.isSafeInteger(step) || step < 1) return `its step is ${step}; expected a whole number of at least 1`;
-  if (listed.text === "" && prefix !== "" && prefix !== definition.prefix)
+  if (listed.text === "" && prefix !== "" && localName(prefix) !== localName(definition.prefix))
     return `the row belongs to sequence ${prefix}`;
   const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);
   const day =

@@ -141,6 +141,9 @@ export function scopeName(scopeKey: string): string {
   return scopeKey.slice(scopeKey.indexOf("=") + 1);
 }
 
+/** The states in Folio's own export that an import can't keep, by the kind of a number's latest record. */
+const UNSETTLED = { released: "released", reserved: "reserved but unconfirmed" };
+
 /** Says why the list can't be imported as it is. */
 export function findProblem({ series, scattered }: ImportPlan): string | undefined {
   const [disputed] = series.flatMap((group) => group.disputed);
@@ -150,6 +153,12 @@ export function findProblem({ series, scattered }: ImportPlan): string | undefin
   const [conflict] = series.flatMap((group) => group.dateConflicts);
   if (conflict !== undefined) {
     return `${conflict.fullNumber} has several dates, on lines ${abridge(conflict.lines)}: exclude rows such as payments with --skip COLUMN=VALUE, or pass --no-dates`;
+  }
+  for (const [kind, state] of Object.entries(UNSETTLED)) {
+    const lost = series.flatMap(({ numbers }) => numbers.filter((one) => one.exported?.kind === kind && !one.isVoid));
+    if (lost.length === 0) continue;
+    const texts = abridge(lost.map(({ fullNumber }) => fullNumber));
+    return `the export has ${state} numbers, which an import would turn into issued ones: ${texts}. Settle them and export again, or import them as void with --void kind=${kind}`;
   }
   const [split] = scattered;
   if (split === undefined) return undefined;

@@ -21,9 +21,9 @@ export function previewLines(plan: ImportPlan, list: JoinedList, today: string):
   const remarks = (all: readonly Repeated[], what: string) =>
     firstFew(all, ({ fullNumber, lines: at }) => `  ${fullNumber} ${what} lines ${abridge(at)}`);
   for (const group of series) {
-    const { numbers, missing, missingCounters } = group;
+    const { missing, missingCounters } = group;
     lines.push(
-      `${summarize(group)}: ${numbers[0]?.fullNumber} to ${numbers.at(-1)?.fullNumber}`,
+      describeSeries(group),
       ...remarks(group.twice, "is in"),
       ...remarks(group.disputed, "has several documents:"),
       ...remarks(group.dateConflicts, "has several dates:"),
@@ -40,8 +40,16 @@ export function previewLines(plan: ImportPlan, list: JoinedList, today: string):
   return lines;
 }
 
-/** "347 numbers of 2025, 2 twice, 1 missing" */
-function summarize({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing }: SeriesList): string {
+/** "347 numbers of 2025, 2 twice, 1 missing: INV2025-0001 to INV2025-0348" */
+export function describeSeries({
+  period,
+  scopeKey,
+  numbers,
+  twice,
+  disputed,
+  dateConflicts,
+  missing,
+}: SeriesList): string {
   const series = [period, scopeName(scopeKey)].filter((text) => text !== "").join(", ");
   const counts = [
     { count: twice.length, what: "twice" },
@@ -50,7 +58,8 @@ function summarize({ period, scopeKey, numbers, twice, disputed, dateConflicts, 
     { count: missing, what: "missing" },
   ];
   const phrases = counts.filter(({ count }) => count > 0).map(({ count, what }) => `, ${count} ${what}`);
-  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}`;
+  const range = `${numbers[0]?.fullNumber} to ${numbers.at(-1)?.fullNumber}`;
+  return `${numbers.length} ${numbers.length === 1 ? "number" : "numbers"}${series === "" ? "" : ` of ${series}`}${phrases.join("")}: ${range}`;
 }
 
 /** Reports which month each undated number is assigned to: the latest possible one that isn't in the future. */
@@ -181,6 +190,7 @@ function fileLines(list: NumberList): readonly string[] {
     roleLine(list, "date", "dates"),
     roleLine(list, "document", "documents"),
     list.needsSeries ? roleLine(list, "series", "series") : "series: read from each full number",
+    columns.tenant !== undefined && `tenants: column ${columns.tenant}`,
     ...scopes.map((role) => `${role}s: column ${columns[role]}`),
     read.length > 0 && `sheets: ${read.join(", ")}`,
     unread.length > 0 && `ignored sheets: ${unread.join(", ")}; select sheets with --sheet`,

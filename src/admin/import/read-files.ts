@@ -2,7 +2,7 @@ import type { Definition } from "../../sequence/definition/definition.js";
 import { templateOf } from "../../sequence/definition/definition-template.js";
 import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
 import { numberRenderer } from "../../sequence/format/render.js";
-import { localName } from "../../sequence/tenants.js";
+import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { SequenceFormats } from "../format-history.js";
 import { COLUMN_ROLES, type ColumnRole } from "../number-lists/column-names.js";
 import { type ListOptions, type NumberList, readNumberList } from "../number-lists/number-list.js";
@@ -12,7 +12,7 @@ import { ListError } from "../spreadsheet/errors.js";
 import type { FileOptions } from "../spreadsheet/open-sheets.js";
 import { hasNumber } from "./match-numbers.js";
 
-type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number"> as `${Role}Column`]?: string };
+type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number" | "tenant"> as `${Role}Column`]?: string };
 
 /** How to read the files. The field names match the command-line options. */
 export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {
@@ -30,7 +30,9 @@ export interface JoinedList extends NumberList {
 }
 
 /** The sequence that a list is read for. */
-export interface ListedSequence extends SequenceFormats, Pick<ListOptions, "usesDocuments" | "isComparison"> {}
+export interface ListedSequence
+  extends SequenceFormats,
+    Pick<ListOptions, "usesDocuments" | "isComparison" | "tenantZones"> {}
 
 /** @throws ListError that names the file */
 export async function readListFiles(
@@ -40,8 +42,12 @@ export async function readListFiles(
 ): Promise<JoinedList> {
   const [number, ...numberParts] = options.numberColumn ?? [];
   const columns = COLUMN_ROLES.map((role) => [role, role === "number" ? number : options[`${role}Column`]]);
-  const named = Object.fromEntries(columns.filter(([, name]) => name !== undefined));
-  const criteria = { ...options, ...sequence, ...searchCriteria(formats), named, numberParts, sheets: options.sheet };
+  const named = Object.fromEntries(columns.filter(([, name]) => typeof name === "string"));
+  const search = searchCriteria(formats);
+  const { tenantColumn, sheet: sheets } = options;
+  const only =
+    search.tenant && tenantColumn ? [...(options.only ?? []), `${tenantColumn}=${search.tenant}`] : options.only;
+  const criteria = { ...options, ...sequence, ...search, named, numberParts, sheets, only };
   const files: JoinedList["files"][number][] = [];
   for (const { name, bytes } of given) {
     const list = await readNumberList(bytes, criteria).catch((error: unknown) => {
@@ -50,7 +56,7 @@ export async function readListFiles(
     files.push({ ...list, name });
   }
   const list = joinFiles(files);
-  if ((options.only ?? options.skip) !== undefined) requireRows(list);
+  if ((only ?? options.skip) !== undefined) requireRows(list);
   return list;
 }
 
@@ -60,6 +66,7 @@ function searchCriteria(formats: ListedSequence["formats"]) {
   return {
     fits: (text: string) => readers.some((read) => isLikely(read(text))),
     prefix: localName(definition.prefix),
+    tenant: tenantOf(definition.prefix),
     showsType: [...templateOf(definition).scopeFields].includes("documentType"),
     example: exampleNumber(definition),
     countersNeedDates: templateOf(definition).dateTokens.size > 0,

@@ -3,6 +3,7 @@ import type { Definition } from "../../sequence/definition/definition.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
 import type { DateReading } from "../number-lists/date-column.js";
+import { isEnding } from "../number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
@@ -356,7 +357,7 @@ export class Reconciliation {
   #read(list: Pick<NumberList, "each" | "hasCounters">): void {
     const placers = this.#formats.map((format) => createPlacer(format, list.hasCounters));
     list.each((row) => {
-      if (!hasNumber(row)) return;
+      if (!listsNumbers(row)) return;
       const found = placers.map((place) => place(row));
       const fitting = found.filter((match) => typeof match !== "string");
       // A bare counter could be in any of the formats, but a full number is in only one.
@@ -465,6 +466,11 @@ export class Reconciliation {
     last.lastCounter = counter;
     last.count += 1;
   }
+}
+
+/** In Folio's own export, a release or void only repeats numbers that an earlier row has listed. */
+function listsNumbers(row: ListedNumber): boolean {
+  return hasNumber(row) && !isEnding(row.exported);
 }
 
 export function slotId(

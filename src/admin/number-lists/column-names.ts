@@ -1,7 +1,17 @@
 // What a column's name says about it. Cells decide which columns qualify; a name only breaks a tie or raises a doubt.
 // Patterns match plainName(), in the languages that books are commonly kept in.
 
-export const COLUMN_ROLES = ["number", "last", "counter", "date", "document", "site", "partition", "type"] as const;
+export const COLUMN_ROLES = [
+  "number",
+  "last",
+  "counter",
+  "date",
+  "document",
+  "site",
+  "partition",
+  "type",
+  "tenant",
+] as const;
 export type ColumnRole = (typeof COLUMN_ROLES)[number];
 
 const INVOICE =

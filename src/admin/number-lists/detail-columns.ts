@@ -35,8 +35,8 @@ export interface Details {
   readonly dateOrders: readonly DateOrder[];
 }
 
-/** The columns that choose one of a sequence's counters. Their cells can be any text, so only names identify them. */
-export type ScopeColumns = { readonly [Role in "site" | "partition" | "type"]: number | undefined };
+/** The columns that choose a counter. Their cells can be any text, so only names identify them. */
+export type ScopeColumns = { readonly [Role in "site" | "partition" | "type" | "tenant"]: number | undefined };
 
 export function findScopeColumns(table: NumberTable, { named }: ColumnCriteria): ScopeColumns {
   const find = (role: ColumnRole) => {
@@ -45,7 +45,7 @@ export function findScopeColumns(table: NumberTable, { named }: ColumnCriteria):
     const index = table.names.findIndex((name, at) => roleOfName(name) === role && !table.parts.includes(at));
     return index === -1 ? undefined : index;
   };
-  return { site: find("site"), partition: find("partition"), type: find("type") };
+  return { site: find("site"), partition: find("partition"), type: find("type"), tenant: find("tenant") };
 }
 
 const SAMPLE_CELLS = 20;
@@ -91,8 +91,11 @@ class Profile implements Candidate {
     return this.#numbers.size;
   }
 
-  /** @param number undefined if the row shouldn't count towards uniqueness */
-  add(text: string, number: string | undefined): void {
+  /**
+   * @param number undefined if the row shouldn't count towards uniqueness
+   * @param tenant whose row it is; two tenants may use the same ids
+   */
+  add(text: string, number: string | undefined, tenant: string | undefined): void {
     if (text === "") return;
     const previous = this.#previous;
     const isDate = text === previous.text ? previous.isDate : this.#readDate(text);
@@ -108,9 +111,10 @@ class Profile implements Candidate {
       this.letteredIds += 1;
     }
     if (number === undefined || this.distinct === VALUES_MAX) return;
-    const owner = this.#numbers.get(text);
+    const key = tenant === undefined ? text : `${tenant}\n${text}`;
+    const owner = this.#numbers.get(key);
     if ((owner ?? number) !== number || (number === previous.number && text !== previous.text)) this.clashes += 1;
-    if (owner === undefined) this.#numbers.set(text, number);
+    if (owner === undefined) this.#numbers.set(key, number);
   }
 
   #readDate(text: string): boolean {
@@ -143,8 +147,9 @@ export function findDetails(
     const number = [table.numberIn(cells), ...Object.values(scope).map((index) => cells[index ?? -1])].join("\n");
     if (number !== seen.last) Object.assign(seen, { count: seen.count + 1, last: number });
     // A cancelled invoice often shares its document with the one that replaces it.
-    const isCancelled = isVoid(cells);
-    for (const profile of profiles) profile.add(cells[profile.index] ?? "", isCancelled ? undefined : number);
+    const counted = isVoid(cells) ? undefined : number;
+    const tenant = scope.tenant === undefined ? undefined : cells[scope.tenant];
+    for (const profile of profiles) profile.add(cells[profile.index] ?? "", counted, tenant);
   });
   const taken = [...table.parts, table.last, ...Object.values(scope)];
   const free = profiles.filter(({ index }) => !taken.includes(index));

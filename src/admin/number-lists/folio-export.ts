@@ -1,6 +1,7 @@
 /** A row of Folio's own export. A reservation has only counters, and a batch may have gaps, so both need `ranges`. */
 export interface ExportedRow {
   readonly ranges: string;
+  readonly kind: string;
   readonly prefix: string;
   readonly period: string;
   /** RFC 3339. */
@@ -9,8 +10,10 @@ export interface ExportedRow {
   readonly step: number | undefined;
 }
 
-/** Record kinds whose numbers are already listed by the rows that issued them. */
-const ENDED = ["released", "voided"];
+/** Whether the row takes its numbers out of use. */
+export function isEnding(row: ExportedRow | undefined): boolean {
+  return row?.kind === "released" || row?.kind === "voided";
+}
 
 export function isFolioExport(names: readonly string[]): boolean {
   return ["ranges", "period", "time", "kind", "first_full_number"].every((name) => names.includes(name));
@@ -28,8 +31,14 @@ export function exportedRowReader(names: readonly string[]): ((cells: readonly s
     const own = Number(cell("step")) || (names.includes("step") && count > 0 ? 1 : undefined);
     if (cell("kind") === "reserved" && count > 1) reservedSteps.set(cell("message_id"), own);
     const step = own ?? reservedSteps.get(cell("reservation"));
-    const ranges = ENDED.includes(cell("kind")) ? "" : cell("ranges");
-    return { prefix: cell("prefix"), ranges, period: cell("period"), time: cell("time"), step };
+    return {
+      prefix: cell("prefix"),
+      kind: cell("kind"),
+      ranges: cell("ranges"),
+      period: cell("period"),
+      time: cell("time"),
+      step,
+    };
   };
 }
 

@@ -55,7 +55,8 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
   const namedLast = named.last === undefined ? undefined : findColumn(table, named.last);
   const columns = scanColumns(table, criteria, range?.first);
   const name = named.number ?? named.counter;
-  const unclaimed = columns.filter(({ index }) => index !== range?.last && index !== namedLast);
+  const claimed = [range?.last, namedLast, named.tenant === undefined ? undefined : findColumn(table, named.tenant)];
+  const unclaimed = columns.filter(({ index }) => !claimed.includes(index));
   const numbers =
     name === undefined ? chooseNumbers(table, unclaimed, criteria) : choose(columns[findColumn(table, name)], []);
   const main = columns[numbers.chosen?.index ?? -1];

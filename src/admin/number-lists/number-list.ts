@@ -18,10 +18,19 @@ import { firstExamples, ListQuestion } from "./question.js";
 import { filterRows, type RowFilter, type RowOptions } from "./row-filter.js";
 import { needsSeries, type SeriesCriteria } from "./series-column.js";
 import { type ColumnCriteria, columnName, NoNumbers, readTable } from "./table.js";
+import type { TenantCriteria } from "./tenant-column.js";
 
-export interface ListOptions extends FileOptions, SheetCriteria, SeriesCriteria, DetailCriteria, RowOptions {
+export interface ListOptions
+  extends FileOptions,
+    SheetCriteria,
+    SeriesCriteria,
+    DetailCriteria,
+    RowOptions,
+    TenantCriteria {
   /** The sequence's time zone. Defaults to UTC. */
   readonly timeZone?: string;
+  /** The tenants that have another time zone. */
+  readonly tenantZones?: ReadonlyMap<string, string>;
   /** Whether a bare counter needs a date to tell which number it is. */
   readonly countersNeedDates: boolean;
   /** Whether full numbers need readable dates too, because the sequence numbers documents chronologically. */
@@ -46,6 +55,8 @@ export interface ListedNumber {
   readonly site: string;
   readonly partition: string;
   readonly documentType: string;
+  /** The cell of the tenant column, if the user named one. */
+  readonly tenant?: string;
   /** The size of the row's range, if it is given instead of a last number. */
   readonly count?: number;
   readonly exported?: ExportedRow;
@@ -90,6 +101,9 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
   const tables = mapTables(sheets, options, assumedEncoding);
   const [first] = tables as [MappedTable];
   const dates = readDays(tables, options);
+  const zones = [...new Set(options.tenantZones?.values())];
+  const zoneDates = new Map(zones.map((timeZone) => [timeZone, readDays(tables, { ...options, timeZone })]));
+  const datesOf = (tenant: string) => zoneDates.get(options.tenantZones?.get(tenant) ?? "") ?? dates;
   const isRead = (name: string) => tables.some(({ sheet }) => sheet.name === name);
   const tableNotes = tables.flatMap((table) => {
     const notes = [...differences(table, first), ...numbersAboveHeader(table, options), ...table.notes];
@@ -97,7 +111,7 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
   });
   return {
     each: (visit) => {
-      for (const table of tables) eachNumber(table, tables.length > 1, dates, visit);
+      for (const table of tables) eachNumber(table, tables.length > 1, datesOf, visit);
     },
     hasCounters: first.hasCounters,
     needsSeries: needsSeries(first, options),
@@ -113,7 +127,8 @@ function mapTables(sheets: readonly Sheet[], options: ListOptions, assumedEncodi
     return selectTables(sheets.map(withoutDatevHeader), options).map((table) => {
       try {
         const scope = findScopeColumns(table, options);
-        const filter = filterRows(table, [scope.site, scope.partition, options.showsType ? scope.type : -1], options);
+        const { site, partition, type, tenant } = scope;
+        const filter = filterRows(table, [site, partition, tenant, options.showsType ? type : -1], options);
         return { ...table, scope, ...filter, ...findDetails(table, scope, filter, options) };
       } catch (error) {
         throw error instanceof ListError && sheets.length > 1 ? error.inSheet(table.sheet.name) : error;
@@ -243,16 +258,17 @@ function dateReader({ date: { chosen } }: MappedTable): (cells: readonly string[
 function eachNumber(
   table: MappedTable,
   isOneOfSeveral: boolean,
-  { readings }: Days,
+  datesOf: (tenant: string) => Days,
   visit: (number: ListedNumber) => void,
 ): void {
   const { scope, names } = table;
   const dateIn = dateReader(table);
-  const days = readings.length === 1 ? readings[0] : undefined;
   const [exported, count] = [exportedRowReader(names), countReader(names)];
   table.each((cells, line) => {
     if (!table.isKept(cells)) return;
     const cell = (index: number | undefined) => (index === undefined ? "" : (cells[index] ?? ""));
+    const { readings } = datesOf(cell(scope.tenant));
+    const days = readings.length === 1 ? readings[0] : undefined;
     visit({
       line: isOneOfSeveral ? lineInSheet(table.sheet.name, line) : line,
       text: table.numberIn(cells),
@@ -264,6 +280,7 @@ function eachNumber(
       partition: cell(scope.partition),
       documentType: cell(scope.type),
       isVoid: table.isVoid(cells),
+      ...(scope.tenant !== undefined && { tenant: cell(scope.tenant) }),
       ...(count && { count: count(cells) }),
       ...(exported && { exported: exported(cells) }),
     });

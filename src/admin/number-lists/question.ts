@@ -8,12 +8,15 @@ export interface Answer {
   readonly numberColumn?: readonly string[];
   readonly dateColumn?: string;
   readonly documentColumn?: string;
+  /** false for --no-tenant-column. */
+  readonly tenantColumn?: string | false;
   readonly dateOrder?: DateOrder | undefined;
   /** false for --no-dates. */
   readonly dates?: boolean;
   /** false for --no-documents. */
   readonly documents?: boolean;
   readonly only?: readonly string[] | undefined;
+  readonly skip?: readonly string[] | undefined;
   readonly void?: readonly string[] | undefined;
 }
 

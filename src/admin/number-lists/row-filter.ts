@@ -5,6 +5,7 @@ import type { NumberTable } from "./number-column.js";
 import { answerFlags } from "./question.js";
 import { comparable, countValues, findSeries, type SeriesChoice, type SeriesCriteria } from "./series-column.js";
 import { columnName, findColumn } from "./table.js";
+import { checkOtherTenants, findTenantColumns, type TenantCriteria } from "./tenant-column.js";
 
 type Option = "only" | "skip" | "void";
 
@@ -19,8 +20,8 @@ export interface RowFilter {
   readonly notes: readonly string[];
 }
 
-/** The values to match, by column. */
-type Conditions = Map<number, Set<string>>;
+/** Whether a cell has one of the values to match, by column. */
+type Conditions = Map<number, (cell: string | undefined) => boolean>;
 
 const STATUS = /status$|^(?:state|estado|stato|statut|etat|situacao|zustand)$/;
 const CANCELLED =
@@ -29,20 +30,23 @@ const CANCELLED =
 /**
  * Decides which rows belong to the sequence, and which of those are void.
  * @param scopeColumns columns that choose one of the sequence's own counters, and so don't tell other series apart
- * @throws ListError for an unknown column; ListQuestion if the rows may be of several series
+ * @throws ListError for an unknown column; ListQuestion if the rows may be of several series or tenants
  */
 export function filterRows(
   table: NumberTable,
   scopeColumns: readonly (number | undefined)[],
-  options: RowOptions & SeriesCriteria,
+  options: RowOptions & SeriesCriteria & TenantCriteria,
 ): RowFilter {
-  const only = parseConditions(table, "only", options);
-  const skip = parseConditions(table, "skip", options);
-  const voided = parseConditions(table, "void", options);
+  const { tenantColumn } = options;
+  const tenantColumns = tenantColumn ? [findColumn(table, tenantColumn)] : findTenantColumns(table, options);
+  const only = parseConditions(table, "only", options, tenantColumns);
+  const skip = parseConditions(table, "skip", options, tenantColumns);
+  const voided = parseConditions(table, "void", options, tenantColumns);
   const isChosen = (cells: readonly string[]) =>
-    [...only].every(([index, values]) => values.has(comparable(cells[index]))) && !matches(skip, cells);
+    [...only].every(([index, isMatch]) => isMatch(cells[index])) && !matches(skip, cells);
   const isVoid = (cells: readonly string[]) => matches(voided, cells);
-  const notes: string[] = [];
+  const unsettled = tenantColumn ? [] : tenantColumns.filter((index) => !only.has(index));
+  const notes = [...checkOtherTenants(table, unsettled, isChosen, options)];
   const series = findSeries(table, { isChosen, only, skip, scopeColumns }, options, (note) => notes.push(note));
   const isKept = (cells: readonly string[]) =>
     isChosen(cells) && (series === undefined || comparable(cells[series.index]) === comparable(series.value));
@@ -61,19 +65,31 @@ export function filterRows(
   return { isKept, isVoid, series, notes };
 }
 
-function parseConditions(table: NumberTable, option: Option, options: RowOptions): Conditions {
-  const conditions: Conditions = new Map();
+/** @param exact the columns whose letter case counts, since k1 and K1 are two tenants */
+function parseConditions(
+  table: NumberTable,
+  option: Option,
+  options: RowOptions,
+  exact: readonly number[],
+): Conditions {
+  const values = new Map<number, string[]>();
   for (const text of options[option] ?? []) {
     const end = text.indexOf("=");
     if (end < 1) throw new ListError(`--${option} ${text}: expected COLUMN=VALUE, such as Status=cancelled`);
     const index = findColumn(table, text.slice(0, end).trim());
-    conditions.set(index, (conditions.get(index) ?? new Set<string>()).add(comparable(text.slice(end + 1))));
+    values.set(index, [...(values.get(index) ?? []), text.slice(end + 1)]);
+  }
+  const conditions: Conditions = new Map();
+  for (const [index, texts] of values) {
+    const normalize = exact.includes(index) ? (text = "") => text.trim() : comparable;
+    const wanted = new Set(texts.map((text) => normalize(text)));
+    conditions.set(index, (cell) => wanted.has(normalize(cell)));
   }
   return conditions;
 }
 
 function matches(conditions: Conditions, cells: readonly string[]): boolean {
-  for (const [index, values] of conditions) if (values.has(comparable(cells[index]))) return true;
+  for (const [index, isMatch] of conditions) if (isMatch(cells[index])) return true;
   return false;
 }
 

@@ -2,6 +2,7 @@ import { abridge } from "../spreadsheet/rows.js";
 import { namesOtherSubject, plainName, roleOfName } from "./column-names.js";
 import { isFolioExport } from "./folio-export.js";
 import { isDigitsOnly, type NumberTable } from "./number-column.js";
+import { readWrittenDate } from "./parse-date.js";
 import { answerFlags, ListQuestion } from "./question.js";
 import { columnName } from "./table.js";
 
@@ -9,6 +10,7 @@ export interface SeriesCriteria {
   /** A number of the sequence. */
   readonly example: string;
   readonly prefix?: string;
+  readonly isComparison?: boolean;
 }
 
 /** The column that tells the sequence's rows from those of other series. */
@@ -50,6 +52,9 @@ const SERIES_NAME = /^(?:series?|seria|prefix|prefijo|nummernkreis)$/;
 const TYPE_NAME = /^(?:transactiontype|vouchertype|tipo(?:de|di)?(?:documento|comprobante))$/;
 const LIKE_PREFIX = /^[A-Z][A-Z\d]{0,3}$/;
 const VALUES_MAX = 100;
+/** A list has a few series at most, and a hole of this many counters between two is unlikely to be cancelled invoices. */
+const BLOCKS_MAX = 10;
+const DISTANT = 50;
 
 export function comparable(text = ""): string {
   return text.normalize("NFKC").trim().toLowerCase();
@@ -96,9 +101,10 @@ export function findSeries(
   const suspects = open.filter(
     (entry) => !table.parts.includes(entry.index) && (table.last === undefined || isNamed(entry)),
   );
-  const doubtful = suspects.filter(mayTellSeries);
+  // A comparison reports a second series as differences, but an import would move the counter past it.
+  const doubtful = suspects.filter((one) => mayTellSeries(one) || (!criteria.isComparison && formsBlocks(one)));
   for (const { index, values } of suspects.filter(
-    (suspect) => !doubtful.includes(suspect) && splitsCounters(suspect),
+    (suspect) => !doubtful.includes(suspect) && (splitsCounters(suspect) || formsBlocks(suspect)),
   )) {
     const name = columnName(table, index);
     const flag = answerFlags({ only: [`${name}=${values[0]}`] });
@@ -139,6 +145,16 @@ function mayTellSeries(column: Column): boolean {
   if (isTypeName(name) || values.some(isKind)) return values.some((value) => isKind(value) || LIKE_PREFIX.test(value));
   if (values.every((value) => /^[A-Z]{1,4}$/.test(value))) return !isOneRun([...groups.values()]);
   return values.every((value) => /^\p{L}{1,2}\d?$/u.test(value)) && splitsCounters(column);
+}
+
+/** Whether the values split the counters into distant blocks. For codes of document types, any two runs are enough. */
+function formsBlocks({ name, values, groups }: Column): boolean {
+  if (values.length < 2 || values.length > BLOCKS_MAX) return false;
+  const blocks = [...groups.values()].sort((a, b) => a.min - b.min);
+  if (isTypeName(name) && values.every((value) => /^\d+$/.test(value))) return !isOneRun(blocks);
+  const isDate = (value: string) => Object.keys(readWrittenDate(value)).length > 0;
+  if (blocks.every(({ counters }) => counters === 1) || values.every(isDate)) return false;
+  return blocks.some(({ min }, at) => at > 0 && blocks.slice(0, at).every(({ max }) => min - max > DISTANT));
 }
 
 /** Whether the column groups the counters into several runs. A column of ids or amounts has a group for each row. */

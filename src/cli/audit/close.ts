@@ -2,6 +2,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Command } from "commander";
+import { getOrShared } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import {
@@ -19,7 +20,7 @@ import { isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue } from "../base/dates.js";
-import { asCommandFailure } from "../base/file-errors.js";
+import { asCommandFailure, createFolder } from "../base/file-errors.js";
 import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { widthOf } from "../output/box-table.js";
@@ -75,6 +76,7 @@ async function close(prefix: string, period: string, options: CloseOptions): Pro
   if (isPattern(prefix)) return closeMany(prefix, period, options);
   rejectDryRun(options);
   const reviewed = await review(prefix, period, options);
+  await createFolder(options.folder);
   const { report, path } = await saveReport(prefix, period, options, async () => {
     await sendClose(prefix, period, options);
     process.stderr.write(`${periodName(period)} of ${prefix} is closed.\n`);
@@ -91,7 +93,7 @@ function closeMany(pattern: string, period: string, options: CloseOptions): Prom
   const closed = new Set<string>();
   const how = options.hard ? " permanently? You can't undo this." : "?";
   return forEachSequence(pattern, options, {
-    writesFiles: true,
+    folder: options.folder,
     question: (count) => `Close ${periodName(period)} of ${count} sequences${how}`,
     preview: async ({ prefix }) => {
       const report = await readReport(prefix, period, options);
@@ -163,7 +165,9 @@ async function review(prefix: string, period: string, options: CloseOptions): Pr
     const message = `nothing was closed: review the period with folio report ${prefix} ${period}, then confirm with --yes`;
     throw new CommandFailure(exitCode.usage, message);
   }
-  const report = await readReport(prefix, period, options);
+  const path = `/periods/${segment(prefix)}/report`;
+  const client = connect(options, REPORT_DEADLINE_MS);
+  const report: PeriodReport = await getOrShared<"reportPeriod">(client, prefix, path, { period });
   if (!options.yes) process.stdout.write(`${reportText(report)}\n`);
   for (const warning of closingWarnings(report, options.hard === true)) process.stderr.write(`${warning}\n`);
   const how = options.hard ? " permanently? You can't undo this." : "?";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { Command, Option } from "commander";
+import { auditRecords } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { segment } from "../../client/rest/path-segment.js";
@@ -12,7 +12,15 @@ import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, period, until } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
-import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
+import {
+  addDryRun,
+  forEach,
+  listSequences,
+  type ManyOptions,
+  PATTERN_HELP,
+  rejectDryRun,
+  requireMatch,
+} from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
 import { type Listing, writeListing, writePages } from "../output/output.js";
 
@@ -89,7 +97,7 @@ async function save(prefix: string, path: string, options: ExportOptions): Promi
 }
 
 /** Saves one file for each sequence. A file only appears once it is complete, so a rerun skips those that exist. */
-function exportMany(pattern: string, folder: string | undefined, options: ExportOptions): Promise<void> {
+async function exportMany(pattern: string, folder: string | undefined, options: ExportOptions): Promise<void> {
   if (folder === undefined || folder === "-") {
     throw new CommandFailure(
       exitCode.usage,
@@ -102,16 +110,17 @@ function exportMany(pattern: string, folder: string | undefined, options: Export
     .map(([label, value]) => (value === undefined ? "" : `-${label}${value.replaceAll(":", "")}`))
     .join("");
   const pathFor = (prefix: string) => join(folder, `${fileStem(prefix)}${range}.${format}`);
-  return forEachSequence(pattern, options, {
-    writesFiles: true,
+  const prefixes = new Set((await listSequences(pattern, options)).map(({ prefix }) => prefix));
+  // A deleted sequence keeps its records.
+  for await (const { prefix } of auditRecords(connect(options), pattern, { kind: "deleted" })) prefixes.add(prefix);
+  const sequences = [...prefixes].map((prefix) => ({ prefix }));
+  return forEach(requireMatch(pattern, sequences), options, {
+    folder,
     preview: async ({ prefix }) => {
       const isDone = !options.force && existsSync(pathFor(prefix));
       return { detail: isDone ? `${pathFor(prefix)} exists; --force replaces it` : pathFor(prefix), isDone };
     },
     run: async ({ prefix }) => {
-      await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: unknown) =>
-        Promise.reject(asCommandFailure(error)),
-      );
       await save(prefix, pathFor(prefix), options);
       return pathFor(prefix);
     },

@@ -1,3 +1,4 @@
+import { mkdir } from "node:fs/promises";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
@@ -32,4 +33,11 @@ export function asCommandFailure(error: unknown): unknown {
   const { code, syscall, message } = error as NodeJS.ErrnoException;
   // A system error's message already names the call and the file.
   return code !== undefined && syscall !== undefined ? new CommandFailure(exitCode.unexpected, message) : error;
+}
+
+/** Creates a folder for output files, unless it exists. @throws CommandFailure */
+export async function createFolder(folder: string): Promise<void> {
+  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: Error) => {
+    throw new CommandFailure(exitCode.usage, `folder ${folder} can't be created: ${error.message}`);
+  });
 }

@@ -4,10 +4,11 @@ import { CommandFailure } from "../../admin/errors.js";
 import { type ExitCode, exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import type { Definition } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { fileStem } from "../../sequence/tenants.js";
 import { type Listing, writeListing } from "../output/output.js";
+import { formatCell } from "../output/tables.js";
 import { type ConnectionOptions, connect } from "./connection.js";
+import { createFolder } from "./file-errors.js";
 import { isInteractive, requireYes } from "./prompt.js";
 
 export interface ManyOptions extends ConnectionOptions {
@@ -15,15 +16,28 @@ export interface ManyOptions extends ConnectionOptions {
   readonly yes?: true;
 }
 
-/** One command's work for each sequence that a pattern selects. */
-interface Task {
+interface Named {
+  readonly prefix: string;
+}
+
+/** One command's work for each of many sequences. */
+interface Task<Sequence> {
   /** Asked after the preview; absent if the task changes nothing in the cluster. */
   readonly question?: (count: number) => string;
-  readonly writesFiles?: true;
+  /** The folder that it saves a file in for each sequence. */
+  readonly folder?: string;
+  /** How many sequences to work on concurrently. Default: one at a time, in order. */
+  readonly atOnce?: number;
+  /** The prefix of the list's last sequence, if it may only run once all others have succeeded. */
+  readonly last?: string;
+  /** More fields for the JSON output. */
+  readonly report?: () => object;
+  /** Prints the outcome instead of the usual table. */
+  readonly print?: (rows: readonly Row[]) => void;
   /** Says what `run` would do; `isDone` if an earlier run has done it. Changes nothing. */
-  preview(sequence: Definition): Promise<{ readonly detail: string; readonly isDone: boolean }>;
-  /** @returns what it did */
-  run(sequence: Definition): Promise<string>;
+  preview(sequence: Sequence): Promise<{ readonly detail: string; readonly isDone: boolean }>;
+  /** Absent if the preview is all there is to do. @returns what it did */
+  run?(sequence: Sequence): Promise<string>;
 }
 
 interface Row {
@@ -56,26 +70,47 @@ export function rejectDryRun({ dryRun }: ManyOptions): void {
   if (dryRun) throw new CommandFailure(exitCode.usage, "--dry-run requires a pattern, such as 'acme:*'");
 }
 
+export async function listSequences(pattern: string, options: ConnectionOptions): Promise<Definition[]> {
+  const sequences: Definition[] = [];
+  for await (const sequence of allSequences(connect(options), pattern)) sequences.push(sequence);
+  return sequences;
+}
+
+/** Runs `forEach` on the sequences that a pattern selects. */
+export async function forEachSequence(pattern: string, options: ManyOptions, task: Task<Definition>): Promise<void> {
+  return forEach(requireMatch(pattern, await listSequences(pattern, options)), options, task);
+}
+
+export function requireMatch<Sequence>(pattern: string, sequences: readonly Sequence[]): readonly Sequence[] {
+  if (sequences.length === 0) throw new CommandFailure(exitCode.notFound, `no sequence matches ${pattern}`);
+  return sequences;
+}
+
 /**
- * Previews the task for each selected sequence, asks, and runs it. One failure doesn't stop the others.
+ * Previews the task for each sequence, asks, and runs it. One failure doesn't stop the others.
  * @throws CommandFailure if any sequence failed, with the first failure's exit code
  */
-export async function forEachSequence(pattern: string, options: ManyOptions, task: Task): Promise<void> {
-  const rows = new Map<Definition, Row>();
-  for await (const sequence of allSequences(connect(options), pattern)) {
-    rows.set(sequence, { prefix: sequence.prefix, outcome: "planned", detail: "" });
-  }
-  if (rows.size === 0) throw new CommandFailure(exitCode.notFound, `no sequence matches ${pattern}`);
+export async function forEach<Sequence extends Named>(
+  sequences: readonly Sequence[],
+  options: ManyOptions,
+  task: Task<Sequence>,
+): Promise<void> {
+  const rows = new Map<Sequence, Row>(
+    sequences.map((one) => [one, { prefix: one.prefix, outcome: "planned", detail: "" }]),
+  );
+  const { folder, run, atOnce = 1 } = task;
   const failures: ExitCode[] = [];
   const stems = new Map<string, string>();
-  await eachPlanned("checked", rows, failures, async (sequence, row) => {
-    if (task.writesFiles) claimFileName(stems, sequence.prefix);
+  await eachPlanned("checked", rows, failures, atOnce, async (sequence, row) => {
+    if (folder !== undefined) claimFileName(stems, sequence.prefix);
     const { detail, isDone } = await task.preview(sequence);
     Object.assign(row, { detail, outcome: isDone ? "skipped" : "planned" });
   });
-  const print = () => writeListing(options.output, { sequences: [...rows.values()] }, OUTCOMES);
+  const writeOutcomes = (all: readonly Row[]) =>
+    writeListing(options.output, { sequences: all, ...task.report?.() }, OUTCOMES);
+  const print = () => (task.print ?? writeOutcomes)([...rows.values()]);
   const planned = [...rows.values()].filter(({ outcome }) => outcome === "planned").length;
-  if (!options.dryRun && planned > 0) {
+  if (run !== undefined && !options.dryRun && planned > 0) {
     if (task.question !== undefined && !options.yes) {
       print();
       if (!isInteractive())
@@ -85,8 +120,10 @@ export async function forEachSequence(pattern: string, options: ManyOptions, tas
         );
       await requireYes(task.question(planned), "nothing was changed");
     }
-    await eachPlanned("finished", rows, failures, async (sequence, row) => {
-      Object.assign(row, { detail: await task.run(sequence), outcome: "done" });
+    if (folder !== undefined) await createFolder(folder);
+    await eachPlanned("finished", rows, failures, atOnce, async (sequence, row) => {
+      if (row.prefix === task.last && failures.length > 0) row.detail = "not changed until all others have succeeded";
+      else Object.assign(row, { detail: await run(sequence), outcome: "done" });
     });
   }
   print();
@@ -99,28 +136,35 @@ export async function forEachSequence(pattern: string, options: ManyOptions, tas
   }
 }
 
-async function eachPlanned(
+async function eachPlanned<Sequence>(
   verb: string,
-  rows: ReadonlyMap<Definition, Row>,
+  rows: ReadonlyMap<Sequence, Row>,
   failures: ExitCode[],
-  work: (sequence: Definition, row: Row) => Promise<void>,
+  atOnce: number,
+  work: (sequence: Sequence, row: Row) => Promise<void>,
 ): Promise<void> {
   const planned = [...rows].filter(([, { outcome }]) => outcome === "planned");
+  const waiting = planned.values();
   let printedAt = performance.now();
-  for (const [index, [sequence, row]] of planned.entries()) {
-    if (failures.some((code) => FATAL.includes(code))) return;
-    try {
-      await work(sequence, row);
-    } catch (error) {
-      if (!(error instanceof CommandFailure || error instanceof FolioError)) throw error;
-      failures.push(error instanceof FolioError ? exitCodeOf(error.code) : error.exitCode);
-      Object.assign(row, { outcome: "failed", detail: error.message });
-      process.stderr.write(`${row.prefix}: ${escapeInvisible(error.message)}\n`);
+  let count = 0;
+  const workOff = async () => {
+    for (const [sequence, row] of waiting) {
+      if (failures.some((code) => FATAL.includes(code))) return;
+      await work(sequence, row).catch((error: unknown) => failures.push(reportFailure(row, error)));
+      count += 1;
+      if (performance.now() - printedAt < PROGRESS_MS) continue;
+      printedAt = performance.now();
+      process.stderr.write(`${verb} ${count} of ${planned.length} sequences\n`);
     }
-    if (performance.now() - printedAt < PROGRESS_MS) continue;
-    printedAt = performance.now();
-    process.stderr.write(`${verb} ${index + 1} of ${planned.length} sequences\n`);
-  }
+  };
+  await Promise.all(Array.from({ length: atOnce }, workOff));
+}
+
+function reportFailure(row: Row, error: unknown): ExitCode {
+  if (!(error instanceof CommandFailure || error instanceof FolioError)) throw error;
+  Object.assign(row, { outcome: "failed", detail: error.message });
+  process.stderr.write(`${formatCell(`${row.prefix}: ${error.message}`)}\n`);
+  return error instanceof FolioError ? exitCodeOf(error.code) : error.exitCode;
 }
 
 /** Where file names ignore case, a rerun would mistake INV's file for inv's. */

@@ -65,11 +65,11 @@ export function withHint(message: string): string {
 const HARMLESS: ReadonlySet<string> = new Set([
   ...["next", "batch", "preview", "status", "find", "gaps", "validate", "audit", "events", "export", "checkpoints"],
   ...["verify", "reconcile", "config", "members", "periods", "node", "cluster", "backup", "list", "get", "set"],
-  ...["completion", "report"],
+  ...["completion", "report", "tenants"],
 ]);
 const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
   ...["--force", "--hard", "--write", "--yes", "--allow-overlap", "--skip-others", "--no-documents", "--no-active"],
-  ...["--close", "--new-cluster", "--rejoin", "--safety-distance", "--void"],
+  ...["--close", "--new-cluster", "--rejoin", "--safety-distance", "--void", "--no-tenant-column"],
 ]);
 const SUGGESTION = /\n\(Did you mean (?:one of )?(.*)\?\)/;
 

@@ -5,6 +5,8 @@ import type { Body } from "../../admin/responses.js";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import type { RestCall } from "../../client/rest/client.js";
 import { plainList } from "../../node/config/parsers.js";
+import { tenantOf } from "../../sequence/tenants.js";
+import { isPrefix } from "../../sequence/text.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { counter, overlapHours } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
@@ -98,6 +100,7 @@ function createCommand(commandName: string): Command {
         { role = "drawer", prefixes, sites, callsPerMinute, ...options }: ConnectionOptions & Permissions,
       ) => {
         await warnOfLockout(role, options);
+        await warnOfTenantNames(prefixes, options);
         const body = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
         writeKey(options, await change(options, { method: "POST", path: "/keys", body }));
       },
@@ -128,6 +131,7 @@ function changeCommand(): Command {
     async (name: string, given: ConnectionOptions & Permissions & { readonly name?: string }) => {
       const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
       await warnOfLockout(role, options);
+      await warnOfTenantNames(prefixes, options);
       const body = { new_name: newName, role, ...limits({ prefixes, sites, callsPerMinute }) };
       writeHolder(options, await change(options, { method: "POST", path: keyPath(name), body }), "was updated");
     },
@@ -155,6 +159,21 @@ async function warnOfLockout(role: string | undefined, options: ConnectionOption
   if (warning === undefined) return;
   process.stderr.write(`Warning: ${warning}.\n`);
   if (isInteractive() && !options.yes) await requireYes("Make keys mandatory?", "nothing was changed");
+}
+
+/** `--prefixes acme` means a sequence named acme, which is easy to mistake for the tenant. */
+async function warnOfTenantNames(prefixes: string | undefined, options: ConnectionOptions): Promise<void> {
+  const names = parseList(prefixes)?.filter((name) => isPrefix(name) && tenantOf(name) === "") ?? [];
+  if (names.length === 0) return;
+  // Sequences without a tenant are listed first. A failed lookup only costs the warning.
+  const page = await get<"listSequences">(connect(options), "/sequences", { limit: 1000 }).catch(() => undefined);
+  const sequences = page?.sequences ?? [];
+  if (!sequences.some(({ prefix, per_tenant: isShared }) => isShared || tenantOf(prefix) !== "")) return;
+  for (const name of names.filter((one) => !sequences.some(({ prefix }) => prefix === one))) {
+    process.stderr.write(
+      `Warning: there is no sequence ${name}. For a tenant's sequences, use --prefixes '${name}:*'.\n`,
+    );
+  }
 }
 
 function keyPath(name: string): string {

@@ -1,18 +1,21 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
-import { get } from "../../admin/audit-reader.js";
+import { allTenants, auditPage, get, type Reader } from "../../admin/audit-reader.js";
 import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { isForbidden } from "../../admin/import/issued-numbers.js";
+import type { AuditEntry, Body } from "../../admin/responses.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { readClaim } from "../../node/data-dir/identity.js";
 import { onMirror } from "../../node/data-dir/mirror.js";
 import { checkStores } from "../../node/data-dir/stores.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
+import { compareMessageIds } from "../../sequence/report/records.js";
+import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { findOwner } from "../backup/lost-member.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
 import { requireStores, requireUnused } from "../base/data-dir.js";
@@ -46,14 +49,20 @@ export function doctorCommand(): Command {
       const reports = await probeNodes(options);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const serves = reports.some(({ cluster }) => cluster?.healthy);
+      const notes: string[] = serves ? await tenantNotes(options) : [];
       const numberFindings = serves
-        ? [...(await numbersIssuedTwice(options)), ...(await overlaps(options)), ...(await mistypedPrefixes(options))]
+        ? [
+            ...(await numbersIssuedTwice(options, notes)),
+            ...(await overlaps(options)),
+            ...(await mistypedPrefixes(options)),
+          ]
         : [];
       const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
       const safety = securityReport(reports);
-      writeListing(options.output, { answered, findings, safety }, FINDINGS, () => {
+      writeListing(options.output, { answered, findings, safety, notes }, FINDINGS, () => {
         writeFindings(answered, findings);
+        for (const note of notes) writeLine(`Note: ${note}`);
         if (safety !== undefined) writeLine(formatSecurityReport(safety));
       });
       const isWrong = findings.length > 0 || safety?.some((line) => line.is_exposed) === true;
@@ -85,25 +94,61 @@ async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding
   }));
 }
 
+const NOTES_MAX = 100;
+
+async function tenantNotes(options: ProbeOptions): Promise<string[]> {
+  const tenants: string[] = [];
+  try {
+    for await (const tenant of allTenants(connect(options))) tenants.push(tenant);
+  } catch (error) {
+    return isUnknownCall(error) ? [] : [`couldn't check the tenants' ids: ${(error as Error).message}`];
+  }
+  return tenantFindings(tenants)
+    .slice(0, NOTES_MAX)
+    .map(({ message }) => message);
+}
+
 function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {
   for (const finding of findings) writeLine(formatFinding(finding));
   if (findings.length === 0) writeLine(`everything is fine, according to ${answered.join(", ")}`);
 }
 
-/** Reports the sequences in which two documents have the same number. */
-async function numbersIssuedTwice(options: ConnectionOptions): Promise<readonly Finding[]> {
-  const query = { issued_twice: true, limit: 100 };
+/** The reason that was recorded for the whole sequence after its last forced reset or deletion, if any. */
+async function findExplanation(client: Reader, prefix: string): Promise<string | undefined> {
+  const latest = async (kind: string, isWanted: (record: AuditEntry) => unknown) =>
+    (await auditPage(client, prefix, { kind, order: "desc", limit: 100 })).records.find(isWanted);
+  const explanation = await latest("explained", (record) => !record.document_ref);
+  if (explanation === undefined) return undefined;
+  const causes = [await latest("reset", ({ force }) => force), await latest("deleted", ({ force }) => force)];
+  const ids = causes.flatMap((cause) => cause?.message_id ?? []);
+  const isAfter = ids.length > 0 && ids.every((id) => compareMessageIds(explanation.message_id, id) > 0);
+  return isAfter ? explanation.reason : undefined;
+}
+
+/** Reports the sequences in which two documents have the same number. @param notes gets those with an explanation */
+async function numbersIssuedTwice(options: ConnectionOptions, notes: string[]): Promise<readonly Finding[]> {
+  const client = connect(options);
+  const findings: Finding[] = [];
   try {
-    const page = await get<"validateNumbers">(connect(options), "/validate", query);
-    return page.series.map((series) => ({
-      about: `sequence ${series.prefix}`,
-      problem: series.problems.join("; "),
-      remedy: "run folio find NUMBER to see both documents, then renumber one of them and inform its recipient",
-    }));
+    // Explained repeats stay in this list for ever, and must not hide a later page.
+    for (let after: string | null | undefined; after !== null && findings.length < NOTES_MAX; ) {
+      const query = { issued_twice: true, limit: NOTES_MAX, after };
+      const page: Body<"validateNumbers"> = await get<"validateNumbers">(client, "/validate", query);
+      for (const { prefix, problems } of page.series) {
+        const [about, problem] = [`sequence ${prefix}`, problems.join("; ")];
+        const explanation = await findExplanation(client, prefix);
+        const remedy = `run folio find NUMBER to see both documents, then renumber one of them and inform its recipient. If they were trial data, record that with POST /audit/${prefix}`;
+        if (explanation === undefined) findings.push({ about, problem, remedy });
+        else notes.push(`${about}: ${problem}. Explained as: ${explanation}`);
+      }
+      after = page.next;
+    }
+    return findings;
   } catch (error) {
     if (isUnknownCall(error)) return [];
     const problem = `couldn't check for numbers issued twice: ${(error as Error).message}`;
     return [
+      ...findings,
       {
         about: "the cluster",
         problem,

@@ -1,31 +1,42 @@
 import { Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
-import { readFormats } from "../../admin/format-history.js";
+import { readCurrentFormat } from "../../admin/format-history.js";
 import type { SeriesList } from "../../admin/import/group-by-series.js";
 import { findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, type ImportPlan, type ImportRun, planImport } from "../../admin/import/plan.js";
 import {
   correctionLines,
+  describeSeries,
   documentLines,
   previewLines,
   skippedLines,
+  sourceLines,
   undatedLines,
 } from "../../admin/import/preview.js";
-import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
+import {
+  fileNames,
+  hasDocumentIds,
+  type JoinedList,
+  type ListedSequence,
+  type ReadOptions,
+} from "../../admin/import/read-files.js";
 import type { Finding } from "../../admin/import/reconcile.js";
 import { type Counts, sendCorrections, sendRuns, sendVoids } from "../../admin/import/send.js";
 import { localDayReader } from "../../admin/number-lists/date-column.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
+import { abridge } from "../../admin/spreadsheet/rows.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { forEach } from "../base/many-sequences.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
+import { isForTenants, readTenantLists, TENANTS_AT_ONCE, type TenantList } from "./tenant-lists.js";
 
 interface ImportOptions extends ConnectionOptions, ReadOptions {
   readonly write?: true;
@@ -38,7 +49,10 @@ interface ImportOptions extends ConnectionOptions, ReadOptions {
 export function importCommand(): Command {
   const command = new Command("import")
     .description("import numbers from a previous system (operators); without --write, only preview the import")
-    .argument("<prefix>", "the sequence to import into; its format must match the imported numbers")
+    .argument(
+      "<prefix>",
+      "the sequence to import into, whose format must match the numbers; or '*:INV' with --tenant-column",
+    )
     .option("--write", "import the numbers, and correct the dates of existing ones; requires --reason")
     .option("--reason <text>", "the reason to record in the audit trail")
     .option("--client-id <text>", "the client id to record in the audit trail")
@@ -51,23 +65,25 @@ export function importCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio import INV invoices-2025.csv --write --reason 'from the old system'",
     "folio import INV export.xlsx --number-column Belegnummer --sheet 2025",
     "folio import INV 2025.csv 2026.csv --only Serie=A --void Status=cancelled",
+    "folio import '*:INV' all-customers.csv --tenant-column Company",
   ]).action(importNumbers);
 }
 
 async function importNumbers(prefix: string, path: string, more: readonly string[], given: ImportOptions) {
-  const { write: isWritten = false, reason = "", close, output } = given;
+  const { write: isWritten = false, reason = "", output } = given;
   if (isWritten && reason.trim() === "") {
     throw new CommandFailure(exitCode.usage, "--write requires --reason for the audit trail");
   }
+  if (isForTenants(prefix, given)) return importTenants(prefix, [path, ...more], given);
   const client = connect(given);
-  const { formats, timeZone } = await readFormats(client, prefix);
-  const [definition] = formats;
-  const today = localDayReader(timeZone)(Date.now());
+  const target = await readTarget(client, prefix);
+  const {
+    formats: [definition],
+    today,
+  } = target;
   const hasDocuments = definition.documentRequired || (await usesDocuments(client, prefix));
-  const sequence = { formats: [definition], timeZone, usesDocuments: hasDocuments } as const;
-  const { list, options } = await readList([path, ...more], sequence, given);
-  const linking = { hasDocumentIds: hasDocumentIds(list, options) };
-  const plan = await withFileName(fileNames(list), () => planImport(definition, list, linking));
+  const { list, options } = await readList([path, ...more], { ...target, usesDocuments: hasDocuments }, given);
+  const plan = await planList(target, list, options);
   const report = (outcome: Outcome, remarks: readonly string[]) => {
     const notes = [...list.notes, ...undatedLines(plan, today), ...documentLines(plan, list), ...remarks];
     if (output !== "table") writeListing(output, { prefix, ...toJson(plan, list, outcome), notes }, SERIES);
@@ -81,21 +97,108 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     report({ isWritten: false, counts: undefined, corrections: [], closed: [] }, []);
     throw new CommandFailure(exitCode.usage, `${fileNames(list)}: ${problem}`);
   }
-  const author = { prefix, reason: reason || "dry run", clientId: options.clientId };
-  // The dry run rejects a list that would fail halfway before anything is written. It needs an operator's key.
-  const expected = await sendImport(client, plan, { ...author, isDryRun: true }).catch((error: unknown) =>
-    isForbidden(error) ? undefined : Promise.reject(error),
-  );
-  const corrections = expected?.repeated ? await findCorrections(client, sequence, list, plan) : [];
-  show(correctionLines(corrections));
-  const counts = isWritten ? await sendImport(client, plan, { ...author, isDryRun: false }) : expected;
-  if (isWritten) await correctDates(client, corrections, author);
-  const closed = close === undefined || counts === undefined ? [] : pastPeriods(definition, plan, today);
-  if (isWritten && close !== undefined) await closePeriods(client, closed, { ...author, mode: close });
-  const outcome = { isWritten, counts, corrections, closed };
-  const skipped = isWritten ? [] : skippedLines(plan, definition, counts?.missing);
+  const { expected, write } = await prepare(client, target, list, plan, options);
+  show(correctionLines(expected.corrections));
+  const outcome = isWritten ? await write() : expected;
+  const skipped = isWritten ? [] : skippedLines(plan, definition, outcome.counts?.missing);
   report(outcome, skipped);
   show([...skipped, summarize(outcome, plan.voids.length)]);
+}
+
+/** Imports each tenant's rows into its own sequence. Every tenant is dry-run before any is written. */
+async function importTenants(pattern: string, paths: readonly string[], given: ImportOptions): Promise<void> {
+  const client = connect(given);
+  const purpose = (await usesDocuments(client, pattern)) ? { usesDocuments: true } : {};
+  const { list, options, tenants } = await readTenantLists(client, pattern, paths, purpose, given);
+  const added = tenants.filter(({ isNew, problem }) => isNew && problem === undefined).map(({ tenant }) => tenant);
+  const show = (line: string) => options.output === "table" && writeLine(line);
+  for (const line of [...sourceLines(list), `new tenants (${added.length}): ${abridge(added) || "none"}`]) show(line);
+  const writers = new Map<string, () => Promise<string>>();
+  const { columns, examples, alternatives, notes } = list;
+  await forEach(tenants, options.write ? options : { ...options, dryRun: true }, {
+    atOnce: TENANTS_AT_ONCE,
+    report: () => ({ written: options.write === true, new_tenants: added, columns, examples, alternatives, notes }),
+    preview: async (tenant) => {
+      const { detail, isDone, write } = await prepareTenant(client, tenant, options);
+      if (options.write && !isDone) writers.set(tenant.prefix, write);
+      return { detail, isDone };
+    },
+    run: ({ prefix }) => (writers.get(prefix) as () => Promise<string>)(),
+  });
+  if (!options.write) show("Nothing was written. Add --write to import the numbers.");
+}
+
+async function prepareTenant(client: FolioRestClient, tenant: TenantList, options: ImportOptions) {
+  const { prefix, list, isNew } = tenant;
+  if (tenant.problem !== undefined) throw new CommandFailure(exitCode.usage, tenant.problem);
+  const target = await readTarget(client, prefix);
+  const plan = await planList(target, list, options);
+  const [misfit] = plan.misfits;
+  const example = misfit === undefined ? "" : ` (line ${misfit.line}: ${misfit.text}: ${misfit.reason})`;
+  const problem = findProblem(plan) ?? findMisfits(plan, options)?.concat(example);
+  if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
+  const { expected, write } = await prepare(client, target, list, plan, options);
+  const { counts, corrections, closed } = expected;
+  const voids = plan.voids.length;
+  const remarks = [
+    isNew ? "new tenant" : "",
+    ...plan.series.map(describeSeries),
+    counts?.repeated ? `${counts.repeated} already exist` : "",
+    voids === 0 ? "" : `${voids} void`,
+    ...(plan.shared === undefined ? [] : documentLines(plan, list)),
+    ...undatedLines(plan, target.today),
+    ...correctionLines(corrections),
+    ...skippedLines(plan, target.formats[0], counts?.missing),
+  ];
+  return {
+    detail: remarks.filter((remark) => remark !== "").join("; "),
+    isDone: counts?.takenOver === 0 && voids + corrections.length + closed.length === 0,
+    write: async () => summarize(await write(), voids),
+  };
+}
+
+/** The sequence to import into. */
+interface Target extends ListedSequence {
+  /** YYYY-MM-DD, in its time zone. */
+  readonly today: string;
+}
+
+async function readTarget(client: FolioRestClient, prefix: string): Promise<Target> {
+  const sequence = await readCurrentFormat(client, prefix);
+  return { ...sequence, today: localDayReader(sequence.timeZone)(Date.now()) };
+}
+
+function planList({ formats: [definition] }: Target, list: JoinedList, options: ImportOptions): Promise<ImportPlan> {
+  const linking = { hasDocumentIds: hasDocumentIds(list, options) };
+  return withFileName(fileNames(list), () => planImport(definition, list, linking));
+}
+
+/** The dry run rejects a list that would fail halfway before anything is written. It needs an operator's key. */
+async function prepare(
+  client: FolioRestClient,
+  target: Target,
+  list: JoinedList,
+  plan: ImportPlan,
+  options: ImportOptions,
+) {
+  const { reason, clientId, close } = options;
+  const [definition] = target.formats;
+  const author = { prefix: definition.prefix, reason: reason || "dry run", clientId };
+  // The numbers of a plan take far more memory than its runs, and there may be thousands of plans.
+  const { runs, voids } = plan;
+  // An import for many tenants counts tenants instead.
+  const showsProgress = !options.tenantColumn;
+  const send = (isDryRun: boolean) => sendImport(client, { runs, voids }, { ...author, isDryRun }, showsProgress);
+  const counts = await send(true).catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
+  const corrections = counts?.repeated ? await findCorrections(client, target, list, plan) : [];
+  const closed = close === undefined ? [] : pastPeriods(definition, plan, target.today);
+  const write = async (): Promise<Outcome> => {
+    const written = await send(false);
+    await correctDates(client, corrections, author);
+    if (close !== undefined) await closePeriods(client, closed, { ...author, mode: close });
+    return { isWritten: true, counts: written, corrections, closed };
+  };
+  return { expected: { isWritten: false, counts, corrections, closed }, write };
 }
 
 function findMisfits({ series, misfits }: ImportPlan, { skipOthers }: ImportOptions): string | undefined {
@@ -212,18 +315,21 @@ interface Author {
 /** @param isDryRun makes the same calls and gets the same errors, but writes nothing */
 async function sendImport(
   client: FolioRestClient,
-  { runs, voids }: ImportPlan,
+  { runs, voids }: Pick<ImportPlan, "runs" | "voids">,
   { prefix, reason, clientId, isDryRun }: Author & { readonly isDryRun: boolean },
+  showsProgress: boolean,
 ): Promise<Counts> {
   const numbersTotal = runs.reduce((sum, { count }) => sum + count, 0);
-  const progress = new Progress({ title: isDryRun ? "checking" : "importing", numbersTotal });
+  const progress = showsProgress
+    ? new Progress({ title: isDryRun ? "checking" : "importing", numbersTotal })
+    : undefined;
   let isBegun = false;
   const counts = await sendRuns(runs, isDryRun, async (fields, batch) => {
     const body = { ...fields, reason, client_id: clientId };
     try {
       const path = `/import/${segment(prefix)}`;
       const response = await client.call({ method: "POST", path, body, repeatability: "read" });
-      progress.numbers(batch.reduce((sum, { count }) => sum + count, 0));
+      progress?.numbers(batch.reduce((sum, { count }) => sum + count, 0));
       isBegun = true;
       return response;
     } catch (error) {
@@ -241,7 +347,7 @@ async function sendImport(
       `the numbers were imported, but some could not be voided: ${error.message}`,
     );
   });
-  progress.done({ isResult: false });
+  progress?.done({ isResult: false });
   return counts;
 }
 

@@ -31,6 +31,7 @@ const MEANINGS = {
   site: "the column with each counter's site",
   partition: "the column with each counter's partition",
   type: "the column with each counter's document type",
+  tenant: "the column with each row's tenant, for a pattern such as '*:INV'",
 } as const;
 
 function collect(value: string, before: readonly string[] = []): readonly string[] {
@@ -46,6 +47,7 @@ export function addListOptions(command: Command): Command {
   return command
     .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .argument("[files...]", "additional files, combined into one list")
+    .option("--no-tenant-column", "all rows are this tenant's, even if a column seems to name others")
     .option("--only <column=value>", "only read rows that match a filter, such as Serie=A; repeatable", collect)
     .option("--skip <column=value>", "skip rows that match a filter, such as Type=quote; repeatable", collect)
     .option(

@@ -1,10 +1,17 @@
 import { Command } from "commander";
+import type { Reader } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
 import { dateAdvice, describeDates, documentNotes, sourceLines } from "../../admin/import/preview.js";
-import { fileNames, hasDocumentIds, type ReadOptions } from "../../admin/import/read-files.js";
+import {
+  fileNames,
+  hasDocumentIds,
+  type JoinedList,
+  type ListedSequence,
+  type ReadOptions,
+} from "../../admin/import/read-files.js";
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
@@ -12,9 +19,11 @@ import { type Days, daysOfPeriod } from "../../sequence/definition/closed-period
 import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
+import { forEach } from "../base/many-sequences.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
-import { writeRows } from "../output/tables.js";
+import { formatCell, writeRows } from "../output/tables.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
+import { isForTenants, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 interface ReconcileOptions extends ConnectionOptions, ReadOptions {
   readonly asOf?: string;
@@ -25,7 +34,7 @@ interface ReconcileOptions extends ConnectionOptions, ReadOptions {
 export function reconcileCommand(): Command {
   const command = new Command("reconcile")
     .description("compare a list of document numbers, such as an ERP export, with the numbers that Folio issued")
-    .argument("<prefix>", "the sequence")
+    .argument("<prefix>", "the sequence, or '*:INV' with --tenant-column")
     .option(
       "--as-of <time>",
       "when the list was exported (RFC 3339); numbers issued after that aren't reported as missing",
@@ -42,6 +51,7 @@ export function reconcileCommand(): Command {
     "folio reconcile INV invoices-2026.csv",
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
     "folio reconcile INV ledger-february.csv --period 2026-02 --skip-others",
+    "folio reconcile '*:INV' all-customers.csv --tenant-column Company",
   ]).action(reconcile);
 }
 
@@ -51,15 +61,11 @@ async function reconcile(
   more: readonly string[],
   given: ReconcileOptions,
 ): Promise<void> {
+  if (isForTenants(prefix, given)) return reconcileTenants(prefix, [path, ...more], given);
   const client = connect(given);
   const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
-  const { formats } = sequence;
   const { list: numbers, options } = await readList([path, ...more], sequence, given);
-  const days = options.period === undefined ? undefined : parsePeriod(formats[0], options.period);
-  const scope = { days, skipsOthers: options.skipOthers === true, hasDocumentIds: hasDocumentIds(numbers, options) };
-  const reconciliation = await withFileName(fileNames(numbers), () => new Reconciliation(formats, numbers, scope));
-  await addIssuedNumbers(client, sequence, reconciliation, options.asOf);
-  const findings = reconciliation.findings();
+  const { reconciliation, findings, summary } = await compare(client, sequence, numbers, options);
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
   const { columns, examples, alternatives } = numbers;
@@ -71,11 +77,62 @@ async function reconcile(
     if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
     for (const line of dateAdvice(prefix, findings, reconciliation)) writeLine(line);
     for (const hint of [...suggestOptions(reconciliation, findings, options), ...uncompared]) writeLine(hint);
-    writeLine(`${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`);
+    writeLine(summary);
   });
   if (options.output === "csv") for (const note of notes) process.stderr.write(`${escapeInvisible(note)}\n`);
   // Like diff, exit with a failure if the two differ.
   if (findings.length > 0) process.exitCode = exitCode.conflict;
+}
+
+/** Compares each tenant's rows with its own sequence. Each finding names its sequence. */
+async function reconcileTenants(pattern: string, paths: readonly string[], given: ReconcileOptions): Promise<void> {
+  const client = connect(given);
+  const { list, options, tenants } = await readTenantLists(client, pattern, paths, { isComparison: true }, given);
+  const found = new Map<string, readonly Finding[]>();
+  await forEach(tenants, options, {
+    atOnce: TENANTS_AT_ONCE,
+    preview: async ({ prefix, list: own, problem }) => {
+      if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
+      const { reconciliation, findings, summary } = await compare(
+        client,
+        await readFormats(client, prefix),
+        own,
+        options,
+      );
+      found.set(prefix, findings);
+      return { detail: [summary, ...documentNotes(reconciliation, own)].join(" "), isDone: false };
+    },
+    print: (rows) => {
+      const sequences = rows.map((row) => {
+        const findings = found.get(row.prefix);
+        return findings === undefined ? row : { ...row, outcome: findings.length === 0 ? "agrees" : "differs" };
+      });
+      const all = (show: (finding: Finding) => object) =>
+        rows.flatMap(({ prefix }) => (found.get(prefix) ?? []).map((finding) => ({ ...show(finding), prefix })));
+      const { columns, examples, alternatives, notes } = list;
+      const report = { prefix: pattern, columns, examples, alternatives, notes, sequences, findings: all(toJson) };
+      writeListing(options.output, report, { ...FINDINGS, names: [...(FINDINGS.names ?? []), "prefix"] }, () => {
+        for (const line of sourceLines(list)) writeLine(line);
+        if (report.findings.length > 0) writeRows(all(toRow), [["SEQUENCE", "prefix"], ...COLUMNS]);
+        const others = sequences.filter(({ outcome }) => outcome !== "agrees");
+        for (const { prefix, detail } of others) writeLine(formatCell(`${prefix}: ${detail || "not compared"}`));
+        writeLine(`${rows.length - others.length} of ${rows.length} tenants have no differences.`);
+      });
+      if (report.findings.length > 0) process.exitCode = exitCode.conflict;
+    },
+  });
+}
+
+async function compare(client: Reader, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
+  const { formats } = sequence;
+  const days = options.period === undefined ? undefined : parsePeriod(formats[0], options.period);
+  const scope = { days, skipsOthers: options.skipOthers === true, hasDocumentIds: hasDocumentIds(list, options) };
+  const reconciliation = await withFileName(fileNames(list), () => new Reconciliation(formats, list, scope));
+  await addIssuedNumbers(client, sequence, reconciliation, options.asOf);
+  const findings = reconciliation.findings();
+  const { numbersListed, numbersIssued } = reconciliation;
+  const summary = `${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`;
+  return { reconciliation, findings, summary };
 }
 
 function parsePeriod(definition: Definition, name: string): Days {

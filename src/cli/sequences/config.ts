@@ -1,21 +1,30 @@
 import { Command, Option } from "commander";
-import { allSequences } from "../../admin/audit-reader.js";
+import { allSequences, get } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
-import type { Body, Definition } from "../../admin/responses.js";
+import type { Definition, Planned } from "../../admin/responses.js";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import { segment } from "../../client/rest/path-segment.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import {
   DEFINITION_SETTINGS,
   PROFILE_NAMES,
   SETTING_NAMES,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { isPattern } from "../../sequence/tenants.js";
+import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
+import {
+  addDryRun,
+  forEach,
+  forEachSequence,
+  listSequences,
+  type ManyOptions,
+  PATTERN_HELP,
+  rejectDryRun,
+} from "../base/many-sequences.js";
 import { counter, version } from "../base/option-values.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
@@ -23,6 +32,7 @@ import { writeRows } from "../output/tables.js";
 
 interface SetOptions extends ManyOptions {
   readonly allowOverlap?: true;
+  readonly updateCopies?: true;
   readonly ifVersion?: number;
   readonly clientId?: string;
 }
@@ -80,7 +90,8 @@ function setCommand(): Command {
     .argument("<prefix>", PATTERN_HELP);
   for (const option of Object.values(settingOptions).flat()) command.addOption(option);
   addDryRun(command)
-    .option("-y, --yes", "skip the confirmation prompt that is shown for a pattern")
+    .option("--update-copies", "also change the tenants' copies that still have this definition's old values")
+    .option("-y, --yes", "skip the confirmation prompt that is shown for a pattern or --update-copies")
     .option("--allow-overlap", "allow a format whose numbers could collide with another sequence's")
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");
@@ -88,6 +99,7 @@ function setCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
     "folio config set SG --no-active --if-version 3",
     "folio config set '*:INV' --document-required --dry-run",
+    "folio config set INV --template '{PREFIX}/{YYYY}/{SEQ:4}' --update-copies --dry-run",
   ]).action(async (prefix: string, options: SetOptions) => {
     const changes = givenSettings(options);
     if (options.allowOverlap !== true && Object.values(changes).every((value) => value === undefined)) {
@@ -97,6 +109,7 @@ function setCommand(): Command {
       );
     }
     const settings = { ...changes, allow_overlap: options.allowOverlap };
+    if (options.updateCopies) return setWithCopies(prefix, settings, options);
     if (isPattern(prefix)) return setMany(prefix, settings, options);
     rejectDryRun(options);
     writeRecord(options.output, await set(prefix, settings, options), CSV_COLUMNS.definition);
@@ -116,28 +129,93 @@ function set(prefix: string, settings: object, options: SetOptions): Promise<unk
 function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
   if (options.ifVersion !== undefined)
     throw new CommandFailure(exitCode.usage, "--if-version can't be used with a pattern");
-  const client = connect(options);
+  const hint = patternHint(pattern, settings);
+  if (hint !== undefined) process.stderr.write(`${escapeInvisible(hint)}\n`);
   return forEachSequence(pattern, options, {
     question: (count) => `Change ${count} sequences?`,
-    preview: async ({ prefix }) => {
-      const body = { sequences: [{ prefix, ...settings }] };
-      const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
-      const [{ outcome, changes, code, detail }] = (response as { sequences: [Planned] }).sequences;
-      if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
-      const steps = changes.map(
-        ({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`,
-      );
-      return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged" };
-    },
-    // With the listed version, a sequence that was changed or deleted after the preview fails.
-    run: async ({ prefix, version: ifVersion }) => {
-      const changed = (await set(prefix, settings, { ...options, ifVersion })) as Definition;
-      return `version ${changed.version}`;
-    },
+    preview: ({ prefix }) => previewChange(prefix, settings, options),
+    run: (sequence) => setListed(sequence, settings, options),
   });
 }
 
-type Planned = Body<"planSequences">["sequences"][number];
+/** Points to the command that the user more likely wants. */
+function patternHint(pattern: string, settings: object): string | undefined {
+  const [tenant, name] = [tenantOf(pattern), localName(pattern)];
+  if (tenant === ANY && name !== ANY) {
+    return `This overwrites the tenants' own settings, and new tenants won't get the change. To change the default instead: folio config set ${name} --update-copies`;
+  }
+  if (tenant === ANY || tenant === "" || property(settings, "is_active") !== false) return undefined;
+  return `${tenant} can still draw from shared sequences that it hasn't used yet. To stop all of its draws: folio tenants suspend ${tenant} --reason TEXT`;
+}
+
+async function previewChange(prefix: string, settings: object, options: SetOptions) {
+  const body = { sequences: [{ prefix, ...settings }] };
+  const response = await connect(options).call({
+    method: "POST",
+    path: "/sequences/plan",
+    body,
+    repeatability: "read",
+  });
+  const [{ outcome, changes, code, detail }] = (response as { sequences: [Planned] }).sequences;
+  if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
+  const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);
+  return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", changes };
+}
+
+/** With the listed version, a sequence that was changed or deleted after the preview fails. */
+async function setListed({ prefix, version: ifVersion }: Definition, settings: object, options: SetOptions) {
+  const changed = (await set(prefix, settings, { ...options, ifVersion })) as Definition;
+  return `version ${changed.version}`;
+}
+
+/** Changes a shared definition and the copies that still follow it. It goes last, so that a rerun finds its old values. */
+async function setWithCopies(prefix: string, settings: object, options: SetOptions): Promise<void> {
+  const isPlain = !isPattern(prefix) && tenantOf(prefix) === "";
+  const shared = isPlain ? await get<"getDefinition">(connect(options), `/config/${segment(prefix)}`) : undefined;
+  if (!shared?.per_tenant) {
+    throw new CommandFailure(
+      exitCode.usage,
+      `--update-copies needs a definition with per_tenant, and ${prefix} isn't one`,
+    );
+  }
+  if ((options.ifVersion ?? shared.version) !== shared.version) {
+    throw new CommandFailure(exitCode.conflict, `${prefix} has version ${shared.version}, not ${options.ifVersion}`);
+  }
+  const { changes } = await previewChange(prefix, settings, options);
+  const inherited = { ...settings, per_tenant: undefined, tenant_required: undefined };
+  const names = Object.keys(inherited).filter((name) => property(inherited, name) !== undefined);
+  const isDefault = (name: string, value: unknown) =>
+    value === property(shared, name) || changes.some(({ setting, to }) => setting === name && to === value);
+  const ownSettings = (copy: Definition) => names.filter((name) => !isDefault(name, property(copy, name)));
+  const listCopies = async () => (names.length === 0 ? [] : listSequences(withTenant(ANY, prefix), options));
+  const copies = await listCopies();
+  const leftAlone = copies.filter((copy) => ownSettings(copy).length > 0).map((copy) => tenantOf(copy.prefix));
+  return forEach([...copies, shared], options, {
+    question: (count) => `Change ${count} sequences?`,
+    last: prefix,
+    report: () => ({ left_alone: leftAlone }),
+    preview: async (sequence) => {
+      const own = ownSettings(sequence).map((name) => `${name} is ${JSON.stringify(property(sequence, name))}`);
+      if (own.length > 0) return { detail: `left alone: its ${own.join(", ")}`, isDone: true };
+      return previewChange(sequence.prefix, sequence === shared ? settings : inherited, options);
+    },
+    run: async (sequence) => {
+      if (sequence !== shared) return setListed(sequence, inherited, options);
+      const known = new Set(copies.map((copy) => copy.prefix));
+      const updateNewCopies = async () => {
+        for (const copy of await listCopies()) {
+          if (!known.has(copy.prefix) && ownSettings(copy).length === 0) await setListed(copy, inherited, options);
+          known.add(copy.prefix);
+        }
+      };
+      // Tenants that arrive meanwhile copy the old values, up to the moment of the change.
+      await updateNewCopies();
+      const detail = await setListed(shared, settings, options);
+      await updateNewCopies();
+      return detail;
+    },
+  });
+}
 
 /** Collects the given settings under their REST names. */
 function givenSettings(options: object): Record<string, unknown> {

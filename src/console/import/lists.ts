@@ -1,5 +1,5 @@
 import type { Reader } from "../../admin/audit-reader.js";
-import { parseDefinition, readFormats } from "../../admin/format-history.js";
+import { parseDefinition, readCurrentFormat, readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers, findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport } from "../../admin/import/plan.js";
 import {
@@ -75,7 +75,7 @@ export interface PreparedImport {
 export async function prepareImport(request: ListRequest): Promise<PreparedImport> {
   const { connection, prefix, options } = request;
   const reader = toReader(connection);
-  const { formats, timeZone } = await readFormats(reader, prefix);
+  const { formats, timeZone } = await readCurrentFormat(reader, prefix);
   const [definition] = formats;
   const hasDocuments = definition.documentRequired || (await usesDocuments(reader, prefix));
   const sequence = { formats: [definition], timeZone, usesDocuments: hasDocuments } as const;

@@ -125,6 +125,8 @@ t.test("the import preview flags columns that may contain dates or numbers from 
   const series = (a: string, b: string) => `Invoice no.,Book / 1,${a} / 2,${a} / 501,${b} / 502,${b}`;
   t.equal((await read(DIGITS, series("a", "b"), ["Book is a"])).numbers, "1, 2");
   t.equal((await read(DIGITS, series("A1", "B1"), ["Book is B1"])).numbers, "501, 502");
-  t.match((await read(DIGITS, series("north", "south"))).preview, /column Book .*north, south.*--only Book=north/);
+  t.equal((await read(DIGITS, series("north", "south"), ["Book is north"])).numbers, "1, 2");
+  const near = "Invoice no.,Book / 1,north / 2,north / 11,south / 12,south";
+  t.match((await read(DIGITS, near)).preview, /column Book .*north, south.*--only Book=north/);
   t.notMatch((await read(DIGITS, "Invoice no.,Book / 1,north / 2,south / 3,north / 4,south")).preview, "--only");
 });

@@ -18,9 +18,9 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
   });
   t.match(await types(close, ""), { code: 2 }, "Ctrl-D is a no");
   t.match(await script(close), { code: 2, stderr: /--yes/ });
-  t.match(await script([...close, "--yes", "--folder", join(folder, "none")]), {
+  t.match(await script([...close, "--yes", "--folder", join("package.json", "below-a-file")]), {
     code: 2,
-    stderr: /folder .* does not exist/,
+    stderr: /folder .* can't be created/,
   });
   t.match(await script([...close, "--yes", "--api-key", "wrong"]), { code: 5 });
   t.same([readdirSync(folder), (await asked("GET", "/periods/INV")).body["closings"]], [[], []]);

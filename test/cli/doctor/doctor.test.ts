@@ -113,6 +113,13 @@ t.test("every doctor finding links to a runbook section that exists", async (t) 
   for (const alert of alerts) t.match(runbook, `## ${alert}\n`);
 });
 
+t.test("doctor names the rate limit if a node responds with 429", async (t) => {
+  const limited = look(undefined, { failure: "it returned HTTP 429: too many requests" });
+  for (const report of [limited, look(well, { metricsErrorStatus: 429 })]) {
+    t.match(diagnose([report], NOW), [{ remedy: /rate limit/ }]);
+  }
+});
+
 t.test("doctor advises renewing an expired certificate, whether the caller or a peer rejects it", async (t) => {
   const renewal = /^run folio certs again/;
   const silent = look(undefined, { address: "10.0.0.3:8080", failure: "certificate has expired" });

@@ -2,6 +2,7 @@ import t from "tap";
 import { growth } from "../../../bench/endurance/growth.js";
 import { orders } from "../../../bench/endurance/orders.js";
 import { stores } from "../../../bench/endurance/stores.js";
+import { tenantImport } from "../../../bench/endurance/tenant-import.js";
 import { twoFailures } from "../../../bench/endurance/two-failures.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
@@ -16,6 +17,10 @@ t.test("two of five nodes are killed under load: no call fails", (t) =>
 
 t.test("inventory totals stay consistent when several stores sell the same product while nodes are killed", (t) =>
   endures(t, stores, { count: 1, rounds: 1 }),
+);
+
+t.test("an import of many tenants that is killed and run again leaves each with the right next number", (t) =>
+  endures(t, tenantImport, { count: 60, draws: 5 }, { run: InProcessNode.start }),
 );
 
 t.test("orders placed and cancelled while a node is killed end up with consistent numbers and stock", (t) =>

@@ -1,0 +1,55 @@
+import { abridge } from "../spreadsheet/rows.js";
+import { plainName } from "./column-names.js";
+import type { NumberTable } from "./number-column.js";
+import { answerFlags, firstExamples, ListQuestion } from "./question.js";
+import { columnName } from "./table.js";
+
+export interface TenantCriteria {
+  /** The tenant of the sequence that the list is read for, if it has one. */
+  readonly tenant?: string;
+  /** false says that all rows are this tenant's. */
+  readonly tenantColumn?: string | false;
+  readonly isComparison?: boolean;
+}
+
+/** The columns that may say whose row it is: those that have the tenant's id somewhere, or are named for tenants. */
+export function findTenantColumns(table: NumberTable, { tenant = "", tenantColumn }: TenantCriteria): number[] {
+  if (tenant === "" || tenantColumn === false) return [];
+  const found = new Set([...table.names.keys()].filter((index) => /^tenant/.test(plainName(table.names[index] ?? ""))));
+  table.each((cells) => {
+    for (let at = cells.indexOf(tenant); at !== -1; at = cells.indexOf(tenant, at + 1)) found.add(at);
+  });
+  return [...found].filter((index) => !table.parts.includes(index) && index !== table.last);
+}
+
+/**
+ * Looks for a column that has the tenant's id in some of the chosen rows, and something else in others.
+ * @returns notes about such columns, for a comparison
+ * @throws ListQuestion for an import, which would give other tenants' numbers to this one
+ */
+export function checkOtherTenants(
+  table: NumberTable,
+  indexes: readonly number[],
+  isChosen: (cells: readonly string[]) => boolean,
+  { tenant = "", isComparison }: TenantCriteria,
+): readonly string[] {
+  return indexes.flatMap((index) => {
+    const ids = new Set<string>();
+    table.each((cells) => {
+      if (cells[index] && isChosen(cells) && /\p{N}/u.test(table.numberIn(cells))) ids.add(cells[index]);
+    });
+    if (!ids.delete(tenant) || ids.size === 0) return [];
+    const name = columnName(table, index);
+    const own = { only: [`${name}=${tenant}`] };
+    const found = `column ${name} has ${tenant}, and also ${abridge(firstExamples([...ids]))}`;
+    const message = `${found}: select this tenant's rows with ${answerFlags(own)}, or pass --no-tenant-column if all rows are this tenant's`;
+    if (isComparison) return [message];
+    throw new ListQuestion(message, {
+      text: `Which rows belong to ${tenant}? The list's ${found}.`,
+      choices: [
+        { label: `${name} is ${tenant}`, answer: own },
+        { label: `All rows, regardless of ${name}`, answer: { tenantColumn: false } },
+      ],
+    });
+  });
+}

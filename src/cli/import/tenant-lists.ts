@@ -1,0 +1,137 @@
+import { allSequences, get, type Reader } from "../../admin/audit-reader.js";
+import { CommandFailure, errorCode } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { formatKey, parseDefinition } from "../../admin/format-history.js";
+import { hasNumber } from "../../admin/import/match-numbers.js";
+import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } from "../../admin/import/read-files.js";
+import type { ListedNumber } from "../../admin/number-lists/number-list.js";
+import { answerFlags } from "../../admin/number-lists/question.js";
+import type { Definition } from "../../admin/responses.js";
+import { abridge, type Line } from "../../admin/spreadsheet/rows.js";
+import { tenantFindings } from "../../sequence/tenant-typos.js";
+import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { isPrefix } from "../../sequence/text.js";
+import { readList } from "./list-options.js";
+
+/** One tenant's rows of a list. */
+export interface TenantList {
+  readonly tenant: string;
+  readonly prefix: string;
+  readonly list: JoinedList;
+  /** Whether the sequence doesn't exist yet. */
+  readonly isNew: boolean;
+  /** What is wrong with the tenant's id. */
+  readonly problem: string | undefined;
+}
+
+/** Columns are searched for this many formats. Each tenant's rows are then matched to its own. */
+const FORMATS_MAX = 20;
+export const TENANTS_AT_ONCE = 8;
+
+/** Whether the command is for every tenant in the list. @throws CommandFailure if the prefix and --tenant-column don't fit */
+export function isForTenants(prefix: string, { tenantColumn }: ReadOptions): boolean {
+  const isForAll = tenantOf(prefix) === ANY && !isPattern(localName(prefix));
+  if (isPattern(prefix) ? isForAll && tenantColumn : !tenantColumn || tenantOf(prefix) !== "") return isForAll;
+  const message = "to split a list by tenant, pass both a pattern such as '*:INV' and --tenant-column";
+  throw new CommandFailure(exitCode.usage, message);
+}
+
+/**
+ * Reads a list for a pattern such as `*:INV`, and splits it by its tenant column.
+ * @throws CommandFailure if the list can't be read, or a number has no tenant
+ */
+export async function readTenantLists<Options extends ReadOptions>(
+  client: Reader,
+  pattern: string,
+  paths: readonly string[],
+  purpose: Pick<ListedSequence, "usesDocuments" | "isComparison">,
+  given: Options,
+) {
+  const name = localName(pattern);
+  const copies = new Map<string, Definition>();
+  for await (const copy of allSequences(client, pattern)) copies.set(tenantOf(copy.prefix), copy);
+  const { list, options } = await readList(paths, { ...(await readShared(client, name, copies)), ...purpose }, given);
+  const { byTenant, emptyLines } = splitRows(list);
+  const problems = findIdProblems(byTenant, copies);
+  const tenants = [...byTenant].map(([tenant, rows]): TenantList => {
+    const own = { ...list, each: (visit: (row: ListedNumber) => void) => rows.forEach(visit) };
+    const prefix = withTenant(tenant, name);
+    return { tenant, prefix, list: own, isNew: !copies.has(tenant), problem: problems.get(tenant) };
+  });
+  const unlisted = [...copies.keys()].filter((tenant) => !byTenant.has(tenant));
+  const remarks = [
+    ...(emptyLines.length === 0 ? [] : [`without a number: lines ${abridge(emptyLines)}`]),
+    ...(unlisted.length === 0 ? [] : [`tenants that aren't in the list (${unlisted.length}): ${abridge(unlisted)}`]),
+  ];
+  return { list: { ...list, notes: [...list.notes, ...remarks] }, options, tenants };
+}
+
+/** What the whole list is read for: the shared definition, and the formats and time zones in which its copies differ. */
+async function readShared(
+  client: Reader,
+  name: string,
+  copies: ReadonlyMap<string, Definition>,
+): Promise<ListedSequence> {
+  // Tenants may have a sequence that isn't shared, and a key may be restricted to the tenants' sequences.
+  const shared = await get<"getDefinition">(client, `/config/${encodeURIComponent(name)}`).catch((error: unknown) =>
+    copies.size > 0 && ["NOT_FOUND", "FORBIDDEN"].includes(errorCode(error)) ? undefined : Promise.reject(error),
+  );
+  const [first, ...others] = [...(shared?.per_tenant ? [shared] : []), ...copies.values()];
+  if (first === undefined) {
+    const message = `${name} isn't shared with tenants: run folio config set ${name} --per-tenant first`;
+    throw new CommandFailure(exitCode.notFound, message);
+  }
+  const main = parseDefinition(name, first);
+  const own = new Map(others.map((copy) => parseDefinition(name, copy)).map((format) => [formatKey(format), format]));
+  own.delete(formatKey(main));
+  const zones = [...copies].filter(([, copy]) => copy.time_zone !== first.time_zone);
+  return {
+    formats: [main, ...[...own.values()].slice(0, FORMATS_MAX)],
+    timeZone: first.time_zone,
+    tenantZones: new Map(zones.map(([tenant, copy]) => [tenant, copy.time_zone])),
+    usesDocuments: main.documentRequired,
+  };
+}
+
+function splitRows(list: JoinedList) {
+  const byTenant = new Map<string, ListedNumber[]>();
+  const emptyLines: Line[] = [];
+  list.each((row) => {
+    const { tenant = "" } = row;
+    if (!hasNumber(row)) emptyLines.push(row.line);
+    else if (byTenant.get(tenant)?.push(row) === undefined) byTenant.set(tenant, [row]);
+  });
+  const fail = (problem: string) => new CommandFailure(exitCode.usage, `${fileNames(list)}: ${problem}`);
+  if (byTenant.size === 0) throw fail("the list contains no numbers");
+  // Such a number may be any tenant's last one, as when a spreadsheet names each tenant only in its first row.
+  const unowned = byTenant.get("")?.map(({ line }) => line);
+  if (unowned === undefined) return { byTenant, emptyLines };
+  const column = list.columns.tenant ?? "";
+  const skip = answerFlags({ skip: [`${column}=`] });
+  throw fail(
+    `column ${column} is empty on lines ${abridge(unowned)}: fill in the tenant, or ignore those rows with ${skip}`,
+  );
+}
+
+/** A misspelt id would become a new tenant, and leave the real one without these numbers. */
+function findIdProblems(byTenant: ReadonlyMap<string, readonly ListedNumber[]>, copies: ReadonlyMap<string, unknown>) {
+  const located = (tenant: string) => {
+    const line = byTenant.get(tenant)?.[0]?.line;
+    return `${JSON.stringify(tenant.slice(0, 80))} (${line === undefined ? "in Folio" : `line ${line}`})`;
+  };
+  const problems = new Map<string, string>();
+  const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
+  for (const { tenant, other } of tenantFindings([...copies.keys(), ...added], added)) {
+    const what =
+      other === undefined ? "looks like a missing value" : `and ${located(other)} differ only in letter case`;
+    const problem = `tenant ${located(tenant)} ${what}: correct the list, or create each real tenant first with folio tenants add`;
+    for (const id of [tenant, other ?? tenant]) problems.set(id, problem);
+  }
+  for (const tenant of added.filter((id) => !isPrefix(`${id}:INV`))) {
+    problems.set(
+      tenant,
+      `${located(tenant)} is not a tenant id; expected 1 to 64 of A-Z a-z 0-9 . _ -, with no leading dot`,
+    );
+  }
+  return problems;
+}

@@ -1,0 +1,106 @@
+import { Command } from "commander";
+import { allSequences } from "../../admin/audit-reader.js";
+import { exitCodeHelp } from "../../admin/exit-code.js";
+import type { Body } from "../../admin/responses.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { ANY, withTenant } from "../../sequence/tenants.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { pageLimit } from "../base/option-values.js";
+import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { type Listing, writeLine, writePages, writeRecord } from "../output/output.js";
+
+interface TenantOptions extends ConnectionOptions {
+  readonly reason?: string;
+  readonly clientId?: string;
+}
+
+export function tenantsCommand(): Command {
+  return new Command("tenants")
+    .description("list, add, suspend and resume tenants")
+    .addCommand(listCommand(), { isDefault: true })
+    .addCommand(addCommand())
+    .addCommand(suspensionCommand("suspend", "stop a tenant from getting new numbers; retries and reads still work"))
+    .addCommand(suspensionCommand("resume", "let a suspended tenant draw numbers again"))
+    .hook("preSubcommand", rejectUnknownCommand)
+    .addHelpText("after", exitCodeHelp);
+}
+
+const TENANTS: Listing = {
+  list: "tenants",
+  columns: [
+    ["TENANT", "tenant"],
+    ["SUSPENDED", "suspended"],
+    ["SEQUENCES", "sequences"],
+  ],
+};
+
+function listCommand(): Command {
+  const command = new Command("list")
+    .description("list the tenants (paginated)")
+    .option("--search <text>", "only list ids that contain this text, in any letter case")
+    .option("--after <tenant>", "continue after this tenant")
+    .option("--limit <count>", "tenants per page, up to 1000", pageLimit);
+  return addServerOptions(command, ["folio tenants", "folio tenants --search acme"]).action(
+    async (
+      options: ConnectionOptions & { readonly search?: string; readonly after?: string; readonly limit?: number },
+    ) => {
+      const client = connect(options);
+      await writePages(options, TENANTS, (page) =>
+        client.call({
+          method: "GET",
+          path: "/tenants",
+          query: { ...page, search: options.search },
+          repeatability: "read",
+        }),
+      );
+    },
+  );
+}
+
+function changeCommand(name: string, description: string, example: string): Command {
+  const command = new Command(name)
+    .description(`${description} (administrators)`)
+    .argument("<tenant>", "the tenant's id; letter case counts")
+    .option("--client-id <text>", "the client id to record in the audit trail");
+  return addServerOptions(command, [`FOLIO_API_KEY=admin-demo folio tenants ${name} ${example}`]);
+}
+
+/** Each of these calls changes nothing if it is repeated. */
+function post(path: string, options: TenantOptions): Promise<unknown> {
+  const body = { reason: options.reason, client_id: options.clientId };
+  return connect(options).call({ method: "POST", path: `/tenants/${path}`, body, repeatability: "read" });
+}
+
+function addCommand(): Command {
+  return changeCommand("add", "copy every shared definition for a tenant", "acme").action(
+    async (tenant: string, options: TenantOptions) => {
+      const body = (await post(segment(tenant), options)) as Body<"addTenant">;
+      for (const prefix of body.restarted) {
+        process.stderr.write(
+          `Warning: ${prefix} had been deleted. It starts again, and can repeat its earlier numbers.\n`,
+        );
+      }
+      if (options.output !== "table") return writeRecord(options.output, body, CSV_COLUMNS.tenantAdded);
+      if (body.created.length > 0) writeLine(`Created ${body.created.join(", ")}.`);
+      if (body.existing.length > 0) writeLine(`Already there: ${body.existing.join(", ")}.`);
+    },
+  );
+}
+
+function suspensionCommand(action: "suspend" | "resume", description: string): Command {
+  return changeCommand(action, description, `acme --reason '${action === "suspend" ? "unpaid bills" : "paid"}'`)
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
+    .action(async (tenant: string, options: TenantOptions) => {
+      const body = (await post(`${segment(tenant)}/${action}`, options)) as Body<"suspendTenant">;
+      const state =
+        action === "suspend" ? ["is now suspended", "was already suspended"] : ["can draw again", "wasn't suspended"];
+      if (options.output === "table") writeLine(`Tenant ${tenant} ${state[body.changed ? 0 : 1]}.`);
+      else writeRecord(options.output, body, CSV_COLUMNS.suspension);
+      if ((await allSequences(connect(options), withTenant(tenant, ANY)).next()).done) {
+        process.stderr.write(
+          `Warning: ${tenant} has no sequences. Check its spelling and letter case with folio tenants.\n`,
+        );
+      }
+    });
+}
