@@ -72,12 +72,16 @@ function hasBlock(state: StateStore, { index, journalHash }: ArchivedEntries["ex
  */
 function passesTrial(state: StateStore, replicated: ReplicatedState, archived: ArchivedEntries): boolean {
   const { entries, expected, until, onMisfit } = archived;
-  if (onMisfit === undefined && until === undefined) return true;
-  replicated.flush();
-  const draft = draftOf(state);
-  const trial = new ReplicatedState(draft, Object.values(mountMachines(draft)));
-  for (const entry of entries) trial.apply(entry, NO_SESSION);
-  if (hasBlock(draft, expected)) return true;
+  const leadsToBlock = () => {
+    replicated.flush();
+    const draft = draftOf(state);
+    const trial = new ReplicatedState(draft, Object.values(mountMachines(draft)));
+    for (const entry of entries) trial.apply(entry, NO_SESSION);
+    return hasBlock(draft, expected);
+  };
+  // Only another copy's entries can be from an earlier term, and apply asserts that none is.
+  const isInOrder = entries.every(({ term }) => term >= replicated.applied.term);
+  if (isInOrder && ((onMisfit === undefined && until === undefined) || leadsToBlock())) return true;
   if (onMisfit === undefined) throw new DigestMismatch(expected, replicated.time);
   onMisfit();
   return false;

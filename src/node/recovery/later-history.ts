@@ -13,10 +13,26 @@ import {
   hasRecorded,
   replaces,
 } from "../archive/histories.js";
-import { ArchiveDamaged, type ArchivedCluster, type JournalMark, listSegments } from "../archive/layout.js";
+import {
+  ArchiveDamaged,
+  type ArchivedCluster,
+  type ArchiveTarget,
+  type JournalMark,
+  listSegments,
+} from "../archive/layout.js";
 import { loadArchived } from "../archive/replay.js";
-import { type LaterHistory, mergeReaches, type RestorePoint, readReaches, readSkipping, recentRate } from "./issued.js";
-import { type LoadedState, loadState } from "./restore.js";
+import type { ArchivedEntries } from "./apply-archived.js";
+import {
+  type LaterHistory,
+  mergeReaches,
+  type Reach,
+  type RestorePoint,
+  readReaches,
+  readSkipping,
+  recentRate,
+  type Skipping,
+} from "./issued.js";
+import { type LoadedState, loadState, type RestoreSource } from "./restore.js";
 import { type ChosenHistory, isBroken } from "./sources.js";
 
 // What the archives know beyond the data that is restored or recovered. None of those numbers may be issued again.
@@ -51,6 +67,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
   const clusters = continuedClusters(found, clusterIds, options.source);
   const ends = new Map<string, HistoryEnd>();
   const replays: (Replay & { readonly isCurrent: boolean; readonly isContinued: boolean })[] = [];
+  let hasHole = false;
   for (const one of found) {
     const { cluster, catalog } = one;
     const end = endAt(cluster.id, cluster.end);
@@ -59,8 +76,9 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     const own = catalog.clusters.find(({ id }) => id === history.clusterId);
     if (own !== undefined && replaces(own, cluster)) continue;
     const role = { isCurrent: currentClusters(catalog).includes(cluster), isContinued: clusters.includes(cluster.id) };
-    for await (const replay of replayBranches(one, { ...point, history }, options))
-      replays.push({ ...replay, ...role });
+    const read = await replayBranches(one, { ...point, history }, options);
+    replays.push(...read.replays.map((replay) => ({ ...replay, ...role })));
+    hasHole ||= read.hasHole;
   }
   // A drill's last draw says nothing about what production drew after its own archive ended.
   const continued = replays.filter(({ isContinued }) => isContinued);
@@ -73,7 +91,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     ),
     time: Math.max(point.time, ...continued.map(({ time }) => time)),
     rate: Math.max(0, ...continued.map(({ rate }) => rate)),
-    hasHole: replays.some(({ hasHole }) => hasHole),
+    hasHole,
   };
 }
 
@@ -131,60 +149,71 @@ function continuedClusters(found: readonly Found[], ownIds: readonly string[], s
   ];
 }
 
-type Replay = Awaited<ReturnType<typeof replayTo>>;
-
-/** Replays a cluster to its end. If a copy of the cluster has written under the same id, it replays that branch too. */
-async function* replayBranches(
-  found: Found,
-  after: RestorePoint & { readonly history: History },
-  options: LaterOptions,
-): AsyncGenerator<Replay> {
-  const { target, cluster } = found;
-  // A leader that finds a copy's objects writes a full backup, so the search begins at the one before.
-  const fulls = cluster.fulls.slice(-2);
-  const objects = [...fulls, ...(await listSegments(target, cluster.id, fulls[0]?.index ?? 0))];
-  const marks = objects.map(({ mark }) => mark).filter(({ index }) => index <= cluster.end.index);
-  let unread = [...marks.sort((a, b) => a.index - b.index), cluster.end].filter(
-    (mark) => !hasApplied(after.history, mark),
-  );
-  for (let end = unread.pop(); end !== undefined; end = unread.pop()) {
-    const replay = await replayTo({ ...found, cluster: { ...cluster, end } }, after, unread, options);
-    yield replay;
-    unread = replay.hasHole ? [] : replay.unread;
-  }
+/** What one replay has learned. */
+interface Replay {
+  readonly reaches: readonly Reach[];
+  readonly skipping: Skipping | undefined;
+  readonly time: number;
+  readonly rate: number;
 }
 
-/** Replays as far as it can, to learn the numbers that were issued after a point. @returns also the marks that it didn't pass */
-async function replayTo(
+/** Each failure ends one branch, and every further replay loads a whole backup. */
+const FAILURES_MAX = 3;
+
+/**
+ * Replays a cluster as far as it can, to learn the numbers that it issued after a point. If a copy of the cluster has
+ * written under the same id, it replays that branch too.
+ */
+async function replayBranches(
   { target, cluster }: Found,
-  after: RestorePoint,
-  marks: readonly JournalMark[],
+  after: RestorePoint & { readonly history: History },
   { inScratch, notice }: LaterOptions,
-) {
-  const replay = (until: number | undefined) =>
-    loadArchived(target, cluster, { until, warn: () => undefined }, (source) =>
-      inScratch(async (state) => {
-        const { position, time } = await loadState(state, source);
-        const history = { clusterId: cluster.id, restore: undefined, appliedIndex: position.index, state };
-        return {
-          reaches: await readReaches(state, { after, last: position.index }),
-          skipping: await readSkipping(state),
-          time,
-          rate: recentRate(state, { index: position.index, time }),
-          unread: marks.filter((mark) => !hasApplied(history, mark)),
-        };
-      }),
-    );
-  const isUnreadable = (error: unknown): error is Error => isBroken(error) || error instanceof ArchiveDamaged;
+): Promise<{ readonly replays: readonly Replay[]; readonly hasHole: boolean }> {
+  let unread = (await recentMarks(target, cluster)).filter((mark) => !hasApplied(after.history, mark));
+  const replays: Replay[] = [];
+  let [furthest, failures] = [0, 0];
+  const read = ({ parts, log }: RestoreSource) =>
+    inScratch(async (state) => {
+      const breaks: unknown[] = [];
+      const { position, time } = await loadState(state, { parts, log: log && upToBreak(log, breaks) });
+      const history = { clusterId: cluster.id, restore: undefined, appliedIndex: position.index, state };
+      const reaches = await readReaches(state, { after, last: position.index });
+      const rate = recentRate(state, { index: position.index, time });
+      replays.push({ reaches, skipping: await readSkipping(state), time, rate });
+      unread = unread.filter((mark) => !hasApplied(history, mark));
+      furthest = Math.max(furthest, position.index);
+      if (breaks.length > 0) throw breaks[0];
+    });
+  for (let end = unread.pop(); end !== undefined && failures < FAILURES_MAX; end = unread.pop()) {
+    try {
+      await loadArchived(target, { ...cluster, end }, { until: undefined, warn: () => undefined }, read);
+    } catch (error) {
+      if (!isBroken(error) && !(error instanceof ArchiveDamaged)) throw error;
+      const consequence = "so only the safety distance protects its numbers from reuse";
+      if (failures++ === 0) notice(`part of the archive is unreadable, ${consequence}: ${error.message}`);
+      unread = unread.filter(({ index }) => index <= furthest);
+    }
+  }
+  return { replays, hasHole: failures > 0 };
+}
+
+/** The marks in the names of a cluster's newer objects, ordered by index. The last is its end. */
+async function recentMarks(target: ArchiveTarget, { id, fulls, end }: ArchivedCluster): Promise<JournalMark[]> {
+  // A leader that finds a copy's objects writes a full backup, so the search begins at the one before.
+  const recent = fulls.slice(-2);
+  const marks = [...recent, ...(await listSegments(target, id, recent[0]?.index ?? 0))].map(({ mark }) => mark);
+  const others = marks.filter(
+    ({ index, entryHash }) => index < end.index || (index === end.index && entryHash !== end.entryHash),
+  );
+  return [...others.sort((a, b) => a.index - b.index), end];
+}
+
+/** Ends a log where it breaks, so that the numbers before the break can still be read. */
+async function* upToBreak(log: AsyncIterable<ArchivedEntries>, breaks: unknown[]) {
   try {
-    return { ...(await replay(undefined)), hasHole: false };
+    yield* log;
   } catch (error) {
-    if (!isUnreadable(error)) throw error;
-    notice(
-      `part of the archive is unreadable, so only the safety distance protects its numbers from reuse: ${error.message}`,
-    );
-    const nothing = { reaches: [], skipping: undefined, time: after.time, rate: 0, unread: [] };
-    const ignore = (again: unknown) => (isUnreadable(again) ? nothing : Promise.reject(again));
-    return { ...(isBroken(error) ? await replay(error.intactUntil).catch(ignore) : nothing), hasHole: true };
+    if (!isBroken(error)) throw error;
+    breaks.push(error);
   }
 }
