@@ -23,6 +23,8 @@ export type Authorisation =
       readonly isRestricted?: true;
       /** The only sequences that the key may read or change, as prefixes or patterns. Absent: it reads all. */
       readonly readablePrefixes?: readonly string[];
+      /** The only sites that the key may change. Absent: all. */
+      readonly sites?: readonly string[];
     }
   | {
       readonly ok: false;
@@ -221,6 +223,7 @@ export class ApiKeys {
       ...(limits.callsPerMinute === 0 ? {} : { callsPerMinute: limits.callsPerMinute }),
       ...(isRestricted ? { isRestricted: true } : {}),
       ...(limits.prefixes.length === 0 ? {} : { readablePrefixes: limits.prefixes }),
+      ...(limits.sites.length === 0 ? {} : { sites: limits.sites }),
       ...(role === "administrator" ? { isAdministrator: true } : {}),
     };
     if (!isDemoted || needed !== "administrator") return requireRole(authorisation, role, needed);

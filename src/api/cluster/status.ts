@@ -28,6 +28,12 @@ const response = Type.Object({
     { principal: Type.String(), is_administrator: Type.Boolean() },
     { description: "The caller's name as it appears in the audit trail" },
   ),
+  permissions: Type.Optional(
+    Type.Object(
+      { role: Type.String(), prefixes: Type.Array(Type.String()), sites: Type.Array(Type.String()) },
+      { description: "The caller's role, and the sequences and sites that it is restricted to; empty lists mean all" },
+    ),
+  ),
   safety: Type.Optional(
     Type.Array(
       Type.Object({
@@ -141,10 +147,11 @@ export const GET_CLUSTER = defineEndpoint({
       ],
     },
   },
-  handler: async (_request, { backend, caller, features, securityWarnings }) => {
+  handler: async (_request, { backend, caller, features, reply, securityWarnings }) => {
     const view = backend.cluster();
     // A tenant learns whether the cluster works, but not where it runs or how it could be attacked.
     const isOwner = !isOfTenants(caller);
+    const permissions = reply.request.permissions();
     return {
       cluster_id: view.clusterId,
       node_id: view.nodeId,
@@ -170,6 +177,7 @@ export const GET_CLUSTER = defineEndpoint({
       ...features,
       caller: { principal: caller.principal, is_administrator: caller.isAdministrator === true },
       ...(isOwner && securityWarnings && { safety: securityWarnings().map(warningJson) }),
+      ...(permissions && { permissions }),
     };
   },
 });

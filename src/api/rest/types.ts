@@ -151,6 +151,8 @@ declare module "fastify" {
     bearer: Bearer | undefined;
     /** Whether the caller's credentials are still valid for this route. */
     isStillAuthorized(): Promise<boolean>;
+    /** The caller's highest role and its restrictions; undefined if its credentials are no longer valid. */
+    permissions(): { readonly role: Role; readonly prefixes: string[]; readonly sites: string[] } | undefined;
     /** Why the request failed; undefined if it didn't. */
     problem: Problem | undefined;
     /** Set if tracing is enabled. */

@@ -3,7 +3,7 @@ import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from 
 import { ANONYMOUS, type Authorisation, bearerToken, type CallerAccess } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
 import { budgetKey } from "../../auth/rate-limit-key.js";
-import type { Role } from "../../auth/roles.js";
+import { ROLES, type Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
 import { clientAddress } from "../request-context.js";
@@ -34,6 +34,13 @@ export async function controlAccess(
     const { config } = this.routeOptions;
     const authorisation = authorise(access, config, this);
     return authorisation.ok && restrictionProblem(config, this, authorisation) === undefined;
+  });
+  app.decorateRequest("permissions", function (this: FastifyRequest) {
+    for (const role of ROLES.toReversed()) {
+      const found = authorise(access, { access: role }, this);
+      if (found.ok) return { role, prefixes: [...(found.readablePrefixes ?? [])], sites: [...(found.sites ?? [])] };
+    }
+    return undefined;
   });
   if (tokens !== undefined) {
     // Verifying a token is asynchronous, so it runs before the routes' own synchronous hooks.
