@@ -1,9 +1,12 @@
-import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../admin/responses.js";
+import { selects } from "../sequence/tenants.js";
 import { SHOP_PAGES } from "../shop/console/pages.js";
+import { accessOf } from "./access.js";
 import { CallFailure, type Connection } from "./api/connection.js";
 import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
 import { DemosPage } from "./cluster/demos-page.js";
+import { Empty } from "./components/feedback.js";
 import { KeyDialog } from "./components/key-dialog.js";
 import { LivePage } from "./numbers/live-page.js";
 import { NumbersPage } from "./numbers/numbers-page.js";
@@ -13,6 +16,8 @@ import { ReportPage } from "./sequences/report-page.js";
 import { SequencePage } from "./sequences/sequence-page.js";
 import { SequencesPage } from "./sequences/sequences-page.js";
 import { type Shared, SharedContext, useLoaded, useShared } from "./state.js";
+import { TenantSwitcher } from "./tenants/switcher.js";
+import { useTenant } from "./tenants/tenants.js";
 
 const CLUSTER_EVERY_MS = 1000;
 const TOAST_MS = 6000;
@@ -32,18 +37,28 @@ const PAGES: readonly Page[] = [
   },
   { name: "numbers", title: "Numbers", view: ({ query }) => <NumbersPage query={query} /> },
   ...SHOP_PAGES,
-  { name: "live", title: "Live", view: () => <LivePage /> },
-  { name: "cluster", title: "Cluster", view: () => <ClusterPage /> },
+  { name: "live", title: "Live", view: ({ query }) => <LivePage query={query} /> },
+  { name: "cluster", title: "Cluster", isOffered: ({ isTenantKey }) => !isTenantKey, view: () => <ClusterPage /> },
   {
     name: "demos",
     title: "Demos",
     isServed: (cluster) => cluster.serves_demos === true,
+    isOffered: ({ may, patterns }) =>
+      may("drawer", "allSites") && patterns.some((pattern) => pattern === "" || selects(pattern, "INVOICE")),
     view: () => <DemosPage />,
   },
 ];
 
-function renderPage(address: Address) {
-  return PAGES.find(({ name }) => name === address.path[0])?.view(address) ?? <SequencesPage query={address.query} />;
+function CurrentPage({ address }: { readonly address: Address }) {
+  const shared = useShared();
+  const page = PAGES.find(({ name }) => name === address.path[0]);
+  if (page?.isOffered?.(shared) === false) return <Empty>This page isn't available for this key or tenant.</Empty>;
+  return (
+    <>
+      {shared.isSuspended && <p class="failure no-print">{shared.tenant} is suspended, so it gets no new numbers.</p>}
+      {page?.view(address) ?? <SequencesPage query={address.query} />}
+    </>
+  );
 }
 
 interface KeyQuestion {
@@ -109,16 +124,31 @@ export function App({ connection }: { readonly connection: Connection }) {
   );
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const clusterEvents = useClusterEvents(cluster);
-  const shared = useMemo<Shared>(
-    () => ({ connection, cluster, clusterEvents, withKey, showToast }),
-    [connection, cluster, clusterEvents, withKey, showToast],
-  );
+  const access = accessOf(cluster, address.tenant);
+  const { value: listed, reload: reloadTenant } = useTenant(connection, access.tenant, cluster?.caller.principal);
+  const isSuspended = listed?.tenant === access.tenant && listed.suspended;
+  const shared: Shared = {
+    ...access,
+    connection,
+    cluster,
+    clusterEvents,
+    isSuspended,
+    reloadTenant,
+    withKey,
+    showToast,
+  };
   const [current = "sequences", item] = address.path;
   useEffect(() => {
     const title = PAGES.find(({ name }) => name === current)?.title;
-    document.title = [item, title, "Folio"].filter((part) => part !== undefined).join(" · ");
-  }, [current, item]);
-  const served = PAGES.filter(({ isServed }) => isServed === undefined || (cluster !== undefined && isServed(cluster)));
+    document.title = [item ?? access.tenant, title, "Folio"].filter(Boolean).join(" · ");
+  }, [current, item, access.tenant]);
+  // What a page loads and offers depends on the key's permissions.
+  const isKnown = cluster !== undefined || error !== undefined;
+  const served = PAGES.filter(
+    ({ isServed, isOffered }) =>
+      (isServed === undefined || (cluster !== undefined && isServed(cluster))) &&
+      (isOffered === undefined || (isKnown && isOffered(access))),
+  );
   // Keep the current link in view. On a phone the navigation is wider than the screen, and grows once the served pages
   // are known.
   useEffect(() => {
@@ -132,6 +162,9 @@ export function App({ connection }: { readonly connection: Connection }) {
         <a class="brand" href={linkTo(["sequences"])}>
           Folio
         </a>
+        {(access.tenant !== "" || listed !== undefined) && (
+          <TenantSwitcher page={["numbers", "live"].includes(current) ? current : "sequences"} />
+        )}
         <nav aria-label="Pages">
           {served.map(({ name, title }) => (
             <a key={name} href={linkTo([name])} aria-current={name === current ? "page" : undefined}>
@@ -144,7 +177,7 @@ export function App({ connection }: { readonly connection: Connection }) {
           <SignedIn />
         </div>
       </header>
-      <main tabIndex={-1}>{renderPage(address)}</main>
+      <main tabIndex={-1}>{isKnown && <CurrentPage key={access.tenant} address={address} />}</main>
       <div class={`toast ${toast?.kind ?? ""}`} role="status" hidden={toast === undefined}>
         {toast?.text}
       </div>

@@ -1,5 +1,6 @@
 import type { ComponentChild } from "preact";
 import type { Cluster } from "../admin/responses.js";
+import type { Access } from "./access.js";
 import type { Address } from "./router.js";
 
 /** An entry of the navigation: the console's own, or a plugin's. */
@@ -9,6 +10,8 @@ export interface Page {
   readonly title: string;
   /** Whether the cluster serves this page. Defaults to always. */
   readonly isServed?: (cluster: Cluster) => boolean;
+  /** Whether the page is of use with this key and tenant. Defaults to always. */
+  readonly isOffered?: (access: Access) => boolean;
   readonly view: (address: Address) => ComponentChild;
 }
 

@@ -1,15 +1,26 @@
 import { useLayoutEffect, useState } from "preact/hooks";
+import { ANY, tenantOf } from "../sequence/tenants.js";
 
 /** The current route, kept in the URL fragment so that every view can be linked to under any base path. */
 export interface Address {
   /** ["sequences", "INV"] for #/sequences/INV. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
+  /** The tenant of the sequence that the route names, or else its `tenant`. "": all. */
+  readonly tenant: string;
 }
 
 function read(): Address {
-  const [path = "", query = ""] = location.hash.replace(/^#\/?/, "").split("?");
-  return { path: path.split("/").filter(Boolean).map(decoded), query: new URLSearchParams(query) };
+  const [route = "", search = ""] = location.hash.replace(/^#\/?/, "").split("?");
+  const path = route.split("/").filter(Boolean).map(decoded);
+  const query = new URLSearchParams(search);
+  const prefix = namedSequence(path, query.get("prefix"));
+  const tenant = prefix === "" ? (query.get("tenant") ?? "") : tenantOf(prefix);
+  return { path, query, tenant: tenant === ANY ? "" : tenant };
+}
+
+function namedSequence([page, item]: readonly string[], prefix: string | null | undefined): string {
+  return (page === "sequences" ? item : prefix) ?? "";
 }
 
 /** Decodes a path segment, tolerating a stray % in a typed URL. */
@@ -32,8 +43,10 @@ export function useAddress(): Address {
   return address;
 }
 
+/** A link stays with the current tenant, unless it names a sequence or another tenant. */
 export function linkTo(path: readonly string[], query: Readonly<Record<string, string | undefined>> = {}): string {
-  const given = Object.entries(query).filter((entry): entry is [string, string] => Boolean(entry[1]));
+  const tenant = namedSequence(path, query["prefix"]) === "" ? read().tenant : "";
+  const given = Object.entries({ tenant, ...query }).filter((entry): entry is [string, string] => Boolean(entry[1]));
   const search = given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
   return `#/${path.map(encodeURIComponent).join("/")}${search}`;
 }

@@ -1,6 +1,7 @@
 import { createContext } from "preact";
 import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../admin/responses.js";
+import type { Access } from "./access.js";
 import type { Connection } from "./api/connection.js";
 
 export interface ClusterEvent {
@@ -10,12 +11,15 @@ export interface ClusterEvent {
 }
 
 /** The context that all pages share. */
-export interface Shared {
+export interface Shared extends Access {
   readonly connection: Connection;
   /** Undefined until a node has responded. */
   readonly cluster: Cluster | undefined;
   /** What happened to the nodes since the console was opened, newest first. */
   readonly clusterEvents: readonly ClusterEvent[];
+  /** The chosen tenant is suspended. */
+  readonly isSuspended: boolean;
+  readonly reloadTenant: () => void;
   /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
   readonly withKey: <Value>(action: () => Promise<Value>) => Promise<Value>;
   readonly showToast: (text: string, kind?: "good" | "bad") => void;
@@ -27,6 +31,12 @@ export function useShared(): Shared {
   const shared = useContext(SharedContext);
   if (shared === undefined) throw new Error("useShared() was called outside the console's context provider");
   return shared;
+}
+
+/** Returns a function that runs an action without a dialog, and shows its failure as a toast. */
+export function useAttempt(): (action: () => Promise<void>) => Promise<void> {
+  const { withKey, showToast } = useShared();
+  return (action) => withKey(action).catch((failure: Error) => showToast(failure.message, "bad"));
 }
 
 export interface Loaded<Value> {

@@ -47,6 +47,8 @@ export function describeAction(record: AuditEntry): string {
       if (action === "dismiss")
         return "an older cluster was marked as obsolete, and this cluster resumed issuing numbers";
       return `node ${node} ${MEMBER_ACTIONS[action] ?? action}`;
+    case "tenantChanged":
+      return `tenant ${name} ${action === "suspend" ? "suspended" : "resumed"}`;
     case "commandFailed":
       return `${action} failed because of a bug and had no effect`;
     case "restoreNoted":

@@ -59,6 +59,12 @@ export class Connection {
   #bases: readonly string[];
   #apiKey = "";
 
+  /** The connection as `src/admin` reads from it. */
+  readonly reader = {
+    call: ({ path, query = {} }: { readonly path: string } & Pick<CallOptions, "query">) =>
+      this.get(`api/v1${path}`, { query }),
+  };
+
   constructor(home: string) {
     this.#home = home;
     this.#bases = [home];
@@ -81,9 +87,9 @@ export class Connection {
   /** Remembers the other members, for failover. */
   learn({ nodes }: Cluster): void {
     const { protocol, host } = new URL(this.#home);
-    const served = nodes.map((node) => node.rest_address);
+    const served = nodes.map((node) => node.rest_address).filter((address) => address !== "");
     if (!served.some((address) => isSameHost(address, host))) return;
-    const others = served.filter((address) => address !== "" && !isSameHost(address, host));
+    const others = served.filter((address) => !isSameHost(address, host));
     this.#bases = [this.#home, ...others.map((address) => `${protocol}//${address}/`)];
   }
 

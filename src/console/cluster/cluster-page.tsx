@@ -1,6 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Body, Cluster, Member } from "../../admin/responses.js";
-import { Confirm } from "../components/dialog.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Field } from "../components/field.js";
@@ -14,26 +13,10 @@ import { Keys } from "./keys.js";
 
 const EVENTS_MAX = 12;
 
-interface Action {
-  readonly title: string;
-  readonly description: string;
-  readonly buttonLabel: string;
-  readonly isDangerous?: boolean;
-  readonly run: () => Promise<{ readonly message: string }>;
-}
-
 /** Shows the nodes' current state, with the operator's actions. */
 export function ClusterPage() {
-  const { cluster, clusterEvents: events, withKey, showToast } = useShared();
-  const [action, setAction] = useState<Action>();
+  const { cluster, clusterEvents: events, may } = useShared();
   if (cluster === undefined) return <Empty>Waiting for a node to respond.</Empty>;
-  const perform = async ({ run }: Action): Promise<void> => {
-    try {
-      showToast((await withKey(run)).message);
-    } catch (error) {
-      showToast((error as Error).message, "bad");
-    }
-  };
   return (
     <>
       <div class="title">
@@ -48,7 +31,7 @@ export function ClusterPage() {
       )}
       <ul class="nodes">
         {cluster.nodes.map((node) => (
-          <Node key={node.id} node={node} cluster={cluster} onAction={setAction} />
+          <Node key={node.id} node={node} cluster={cluster} />
         ))}
       </ul>
       <NeedsAttention />
@@ -63,21 +46,10 @@ export function ClusterPage() {
             ))}
           </ol>
         )}
-        <EarlierChanges />
+        {may("administrator") && <EarlierChanges />}
       </section>
       <Backups cluster={cluster} />
-      <Keys />
-      {action !== undefined && (
-        <Confirm
-          title={action.title}
-          action={action.buttonLabel}
-          isDangerous={action.isDangerous ?? false}
-          onConfirm={() => void perform(action)}
-          onClose={() => setAction(undefined)}
-        >
-          <p>{action.description}</p>
-        </Confirm>
-      )}
+      {may("administrator") && <Keys />}
     </>
   );
 }
@@ -95,42 +67,19 @@ function EarlierChanges() {
       <Failure error={error} onRetry={reload} />
       {value?.records.length === 0 && <Empty>No changes to keys, nodes or the clock yet.</Empty>}
       <Records records={value?.records ?? []} />
-      <a href={linkTo(["numbers"], { kind: "cluster" })}>All changes</a>
+      <a href={linkTo(["numbers"], { kind: "cluster", tenant: "" })}>All changes</a>
     </>
   );
 }
 
-interface NodeProps {
-  readonly node: Member;
-  readonly cluster: Cluster;
-  readonly onAction: (action: Action) => void;
-}
-
-function Node({ node, cluster, onAction }: NodeProps) {
-  const { connection } = useShared();
+function Node({ node, cluster }: { readonly node: Member; readonly cluster: Cluster }) {
+  const { connection, may, showToast } = useShared();
   const { id, kind, role, reachable, lag } = node;
   const { leader_id: leader } = cluster;
   const isLeader = id === leader;
   const voters = cluster.nodes.filter((member) => member.kind === "voter").length;
-  const lead: Action = {
-    title: `Make node ${id} the leader`,
-    description: `Node ${leader} hands over once node ${id} has caught up. Clients wait a few milliseconds and see no error.`,
-    buttonLabel: "Hand over",
-    run: () => connection.post("api/v1/cluster/leader", { body: { id } }),
-  };
-  const promote: Action = {
-    title: `Make node ${id} a voter`,
-    description: `Node ${id} will count toward the majority. There will be ${voters + 1} voters, of which ${Math.floor((voters + 1) / 2) + 1} must be up.`,
-    buttonLabel: "Make it a voter",
-    run: () => connection.post(`api/v1/cluster/members/${id}/promote`),
-  };
-  const remove: Action = {
-    title: `Remove node ${id}`,
-    description: describeRemoval(node, voters, isLeader),
-    buttonLabel: "Remove node",
-    isDangerous: true,
-    run: () => connection.delete(`api/v1/cluster/members/${id}`),
-  };
+  const path = `api/v1/cluster/members/${id}`;
+  const report = async (call: Promise<{ readonly message: string }>) => showToast((await call).message);
   return (
     <li class={`card node ${isLeader ? "leads" : ""} ${reachable ? "" : "away"}`}>
       <h2>
@@ -144,21 +93,43 @@ function Node({ node, cluster, onAction }: NodeProps) {
         <dt>Version</dt>
         <dd>{node.version || "unknown"}</dd>
       </dl>
-      <div class="actions">
-        {kind === "voter" && !isLeader && reachable && leader !== null && (
-          <button type="button" onClick={() => onAction(lead)}>
-            Make leader
-          </button>
-        )}
-        {kind === "learner" && (
-          <button type="button" onClick={() => onAction(promote)}>
-            Promote
-          </button>
-        )}
-        <button type="button" class="quiet" onClick={() => onAction(remove)}>
-          Remove
-        </button>
-      </div>
+      {may("administrator") && (
+        <div class="actions">
+          <DialogButton
+            label="Make leader"
+            title={`Make node ${id} the leader`}
+            action="Hand over"
+            if={kind === "voter" && !isLeader && reachable && leader !== null}
+            save={() => report(connection.post("api/v1/cluster/leader", { body: { id } }))}
+          >
+            <p>
+              Node {leader} hands over once node {id} has caught up. Clients wait a few milliseconds and see no error.
+            </p>
+          </DialogButton>
+          <DialogButton
+            label="Promote"
+            title={`Make node ${id} a voter`}
+            action="Make it a voter"
+            if={kind === "learner"}
+            save={() => report(connection.post(`${path}/promote`))}
+          >
+            <p>
+              Node {id} will count toward the majority. There will be {voters + 1} voters, of which{" "}
+              {Math.floor((voters + 1) / 2) + 1} must be up.
+            </p>
+          </DialogButton>
+          <DialogButton
+            label="Remove"
+            class="quiet"
+            title={`Remove node ${id}`}
+            action="Remove node"
+            isDangerous
+            save={() => report(connection.delete(path))}
+          >
+            <p>{describeRemoval(node, voters, isLeader)}</p>
+          </DialogButton>
+        </div>
+      )}
     </li>
   );
 }
@@ -174,13 +145,13 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
 
 /** Adds a node that is already running. The cluster only admits it. */
 function AddNode() {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { id: Number(id), address, voter: true };
     showToast((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);
   };
   return (
-    <DialogButton label="Add a node" title="Add a node" action="Add node" save={add}>
+    <DialogButton label="Add a node" title="Add a node" action="Add node" if={may("administrator")} save={add}>
       <p>
         Start the new node first, with <code>JOIN</code> set. It copies all data, and becomes a voter once it has caught
         up.
@@ -242,7 +213,7 @@ function describeElection(before: Cluster, { leader_id: leader, term }: Cluster)
 const MEBIBYTE = 1024 ** 2;
 
 function Backups({ cluster: { last_backup: last, archive } }: { readonly cluster: Cluster }) {
-  const { connection } = useShared();
+  const { connection, may } = useShared();
   const save = async (): Promise<void> => {
     const day = new Date().toISOString().slice(0, "2026-12-18".length);
     saveAs(await connection.file("api/v1/cluster/backup", { consistency: "linearizable" }), `folio-${day}.backup`);
@@ -270,7 +241,13 @@ function Backups({ cluster: { last_backup: last, archive } }: { readonly cluster
         <code>folio backup FOLDER --every 24h --keep 7</code> makes and checks one every day.
       </p>
       <div class="actions">
-        <DialogButton label="Download a backup" title="Download a backup" action="Download" save={save}>
+        <DialogButton
+          label="Download a backup"
+          title="Download a backup"
+          action="Download"
+          if={may("administrator")}
+          save={save}
+        >
           <p>
             The file has every number, record and setting. It is not checked until you restore it, so it doesn't count
             as the last backup.

@@ -32,7 +32,7 @@ const DEMOS = [
 
 /** Runs demonstrations against the cluster. */
 export function DemosPage() {
-  const { cluster } = useShared();
+  const { cluster, may } = useShared();
   if (cluster?.serves_demos === false) return <Empty>Demos are turned off on this node (DEMO_ENABLED).</Empty>;
   return (
     <>
@@ -41,7 +41,7 @@ export function DemosPage() {
         <p class="aside">They draw from the sequence INVOICE.</p>
       </div>
       <ul class="demos">
-        {DEMOS.map((demo) => (
+        {DEMOS.filter(({ path }) => path !== "failover" || may("administrator")).map((demo) => (
           <Demo key={demo.path} {...demo} />
         ))}
       </ul>

@@ -1,5 +1,4 @@
 import runbook from "../../../docs/operations/alerts.md";
-import type { Reader } from "../../admin/audit-reader.js";
 import { diagnose } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { securityReport } from "../../admin/doctor/security-report.js";
@@ -30,8 +29,8 @@ export interface Attention {
 export async function loadFindings(connection: Connection): Promise<Findings> {
   const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
   // Without a majority, or with a restricted key, the nodes' own findings are still shown.
-  const overlaps = reports.some(({ cluster }) => cluster?.healthy)
-    ? await readOverlaps(toReader(connection)).catch(() => [])
+  const overlaps = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
+    ? await readOverlaps(connection.reader).catch(() => [])
     : [];
   const findings = [...diagnose(reports, Date.now()), ...overlaps].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
@@ -50,16 +49,12 @@ const TYPOS_SHOWN_MAX = 10;
 
 /** Loads the sequences that look like typos, with how many numbers each has issued. */
 export async function loadTypos(connection: Connection) {
-  const typos = await readTypos(toReader(connection));
+  const typos = await readTypos(connection.reader);
   const shown = typos.slice(0, TYPOS_SHOWN_MAX).map(async (typo) => {
     const status = await connection.get<Status>(`api/v1/status/${encodeURIComponent(typo.prefix)}`);
     return { ...typo, issued: status.total_generated, version: status.version };
   });
   return Promise.all(shown);
-}
-
-function toReader(connection: Connection): Reader {
-  return { call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) };
 }
 
 async function probe(connection: Connection, base: string): Promise<NodeReport> {

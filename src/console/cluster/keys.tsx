@@ -22,7 +22,7 @@ const DAY_SECONDS = 86_400;
 
 /** Lists and manages the API keys that the cluster stores. */
 export function Keys() {
-  const { connection, showToast } = useShared();
+  const { connection, patterns, showToast } = useShared();
   const [newKey, setNewKey] = useState<NewKey>();
   const { value, error, reload } = useLoaded<Body<"listKeys">>(
     (signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }),
@@ -96,19 +96,14 @@ export function Keys() {
         >
           <Field label="Name" name="name" required maxLength={63} placeholder="erp" />
           <ChoiceField label="Permissions" name="role" choices={ROLES} />
-          <Field label="Sequences" name="prefixes" placeholder="all, or INV, PO" />
+          <Field label="Sequences" name="prefixes" placeholder="all, or INV, PO, acme:*" defaultValue={patterns[0]} />
           {value?.keyless !== undefined && <p class="failure">{sentence(value.keyless.warning)}</p>}
         </DialogButton>
       </div>
       {newKey !== undefined && (
-        <Dialog title={`API key for ${newKey.name}`} onClose={() => setNewKey(undefined)}>
+        <Dialog title={`API key for ${newKey.name}`} dismissal="Done" onClose={() => setNewKey(undefined)}>
           <p>Copy it now. It won't be shown again.</p>
           <output class="preview">{newKey.key}</output>
-          <div class="actions">
-            <button type="button" class="primary" onClick={() => setNewKey(undefined)}>
-              Done
-            </button>
-          </div>
         </Dialog>
       )}
     </section>

@@ -1,21 +1,39 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { FormDialog, type FormDialogProps } from "./form-dialog.js";
 
-interface DialogButtonProps extends Omit<FormDialogProps, "onClose"> {
+interface ButtonProps {
   readonly label: string;
+  /** The name for screen readers, if the label needs its context. */
+  readonly name?: string;
   readonly class?: string;
+  /** false hides the button. */
+  readonly if?: boolean;
   readonly isDisabled?: boolean;
 }
 
-/** A button that opens a form dialog. */
-export function DialogButton({ label, class: kind, isDisabled = false, ...dialog }: DialogButtonProps) {
+/** A button that opens a dialog. */
+export function Opener(props: ButtonProps & { readonly children: (close: () => void) => ComponentChildren }) {
   const [isOpen, setOpen] = useState(false);
+  // Signing in from the open dialog may change what is offered.
+  if (props.if === false && !isOpen) return null;
   return (
     <>
-      <button type="button" class={kind} disabled={isDisabled} onClick={() => setOpen(true)}>
-        {label}
+      <button
+        type="button"
+        class={props.class}
+        aria-label={props.name}
+        disabled={props.isDisabled}
+        onClick={() => setOpen(true)}
+      >
+        {props.label}
       </button>
-      {isOpen && <FormDialog {...dialog} onClose={() => setOpen(false)} />}
+      {isOpen && props.children(() => setOpen(false))}
     </>
   );
+}
+
+/** A button that opens a form dialog. */
+export function DialogButton(props: ButtonProps & Omit<FormDialogProps, "onClose">) {
+  return <Opener {...props}>{(close) => <FormDialog {...props} onClose={close} />}</Opener>;
 }

@@ -3,6 +3,8 @@ import { useEffect, useRef } from "preact/hooks";
 
 interface DialogProps {
   readonly title: string;
+  /** The label of a button that closes a dialog without a form. */
+  readonly dismissal?: string;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
@@ -11,7 +13,7 @@ interface DialogProps {
  * A native modal dialog, which traps the focus and closes on Escape. The focus then returns to the element that opened
  * it.
  */
-export function Dialog({ title, onClose, children }: DialogProps) {
+export function Dialog({ title, dismissal, onClose, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   useEffect(() => {
     const dialog = element.current;
@@ -28,33 +30,14 @@ export function Dialog({ title, onClose, children }: DialogProps) {
     <dialog ref={element} aria-label={title} onCancel={onClose}>
       <h2>{title}</h2>
       {children}
+      {dismissal !== undefined && (
+        <div class="actions">
+          <button type="button" onClick={onClose}>
+            {dismissal}
+          </button>
+        </div>
+      )}
     </dialog>
-  );
-}
-
-interface ConfirmProps {
-  readonly title: string;
-  /** Describes what confirming will do. */
-  readonly children: ComponentChildren;
-  readonly action: string;
-  readonly isDangerous?: boolean;
-  readonly onConfirm: () => void;
-  readonly onClose: () => void;
-}
-
-export function Confirm({ title, children, action, isDangerous, onConfirm, onClose }: ConfirmProps) {
-  const confirm = (event: Event): void => {
-    event.preventDefault();
-    onClose();
-    onConfirm();
-  };
-  return (
-    <Dialog title={title} onClose={onClose}>
-      <form onSubmit={confirm}>
-        {children}
-        <DialogActions action={action} isDangerous={isDangerous} onClose={onClose} />
-      </form>
-    </Dialog>
   );
 }
 

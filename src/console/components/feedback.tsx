@@ -19,7 +19,7 @@ export function Failure({ error, onRetry }: { readonly error: Error | undefined;
   };
   return (
     <p class={isLocked ? "locked" : "failure"} role={isLocked ? undefined : "alert"}>
-      {isLocked ? "You need a key to see this." : error.message}
+      {isLocked && error.status === 401 ? "You need a key to see this." : error.message}
       {isLocked && (
         <button type="button" onClick={() => void signIn()}>
           Sign in

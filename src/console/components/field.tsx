@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import type { Definition } from "../../admin/responses.js";
+import { useShared } from "../state.js";
 
 interface FieldProps {
   readonly label: string;
@@ -74,14 +75,18 @@ const SCOPE_FIELDS = [
   ["document_type", "Document type", "{TYPE}"],
 ] as const;
 
-/** Shows the site, partition and type fields that the sequence counts by or prints. */
+/** Shows the site, partition and type fields that the sequence counts by or prints, or that the key needs. */
 export function ScopeFields({ definition: { scope, format_template: format } }: { readonly definition: Definition }) {
+  const { sites } = useShared();
   const used = SCOPE_FIELDS.filter(([name, , token]) => name === scope || format.includes(token));
   return (
     <>
-      {used.map(([name, label]) => (
-        <Field key={name} label={label} name={name} required placeholder="required" />
-      ))}
+      {sites.length > 0 && <ChoiceField label="Site" name="site" choices={sites.map((site) => [site, site])} />}
+      {used
+        .filter(([name]) => name !== "site" || sites.length === 0)
+        .map(([name, label]) => (
+          <Field key={name} label={label} name={name} required placeholder="required" />
+        ))}
     </>
   );
 }

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { Dialog } from "../components/dialog.js";
+import { Opener } from "../components/dialog-button.js";
 import { type Column, Table } from "../components/table.js";
 import { capitalised, instant, pluralize } from "../format.js";
 import { useShared } from "../state.js";
@@ -36,18 +37,13 @@ const SHOWN_MAX = 500;
 /** Compares an ERP's list with the issued numbers, without changing anything. */
 export function CompareList({ prefix }: { readonly prefix: string }) {
   const { connection, withKey } = useShared();
-  const [isOpen, setOpen] = useState(false);
   const [result, setResult] = useState<Comparison>();
   const read = (chosen: ChosenList) =>
     withKey(async () => (await loadLists()).compare({ connection, prefix, ...chosen }));
-  const close = (): void => setOpen(false);
   return (
-    <>
-      <button type="button" onClick={() => setOpen(true)}>
-        Compare a list
-      </button>
-      {isOpen && (
-        <Dialog title={`Compare a list with ${prefix}`} onClose={close}>
+    <Opener label="Compare a list">
+      {(close) => (
+        <Dialog title={`Compare a list with ${prefix}`} dismissal="Close" onClose={close}>
           <p>Find numbers that are in your books but were never issued by Folio, and vice versa. Nothing is changed.</p>
           <ListReader read={read} result={result} onResult={setResult} />
           {result !== undefined && (
@@ -75,13 +71,8 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
               {line.startsWith("  folio") ? <code>{line.trim()}</code> : line}
             </p>
           ))}
-          <div class="actions">
-            <button type="button" onClick={close}>
-              Close
-            </button>
-          </div>
         </Dialog>
       )}
-    </>
+    </Opener>
   );
 }

@@ -14,7 +14,7 @@ interface ImportListProps {
 
 /** Previews a list of an old system's numbers, then imports it. */
 export function ImportList({ prefix, onDone }: ImportListProps) {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const [prepared, setPrepared] = useState<PreparedImport>();
   const read = async (chosen: ChosenList) => (await loadLists()).prepareImport({ connection, prefix, ...chosen });
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
@@ -25,11 +25,17 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
       repeated > 0 && `${repeated} already existed`,
       corrected > 0 && `${pluralize(corrected, "date")} corrected`,
     ];
-    showToast(parts.filter(Boolean).join(", "));
+    showToast(`${prefix}: ${parts.filter(Boolean).join(", ")}`);
     onDone();
   };
   return (
-    <DialogButton label="Import a list" title={`Import old numbers into ${prefix}`} action="Import" save={save}>
+    <DialogButton
+      label="Import a list"
+      title={`Import old numbers into ${prefix}`}
+      action="Import"
+      if={may("operator", "allSites")}
+      save={save}
+    >
       <p>
         Folio continues after the last number of your old system, and remembers its documents. You see a preview before
         anything is written.

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
+import { useShared } from "../state.js";
 import type { Answer, ChosenList, Question } from "./lists.js";
 
 /** The command line's options as fields. `isList`: it takes several values. */
@@ -16,11 +17,12 @@ const FIELDS = [
   { name: "sheet", label: "Sheet", placeholder: "Jan; Feb", isList: true },
   { name: "encoding", label: "Encoding", placeholder: "windows-1251" },
 ];
-const LABELS = [...FIELDS.map(({ label }) => label), "Date order", "No dates", "No documents"];
 const SWITCHES = [
   ["dates", "No dates"],
   ["documents", "No documents"],
+  ["tenantColumn", "No tenant column"],
 ] as const;
+const LABELS = [...FIELDS.map(({ label }) => label), ...SWITCHES.map(([, label]) => label), "Date order"];
 const DATE_ORDERS = [
   ["", "detect"],
   ["dmy", "day, month, year (dmy)"],
@@ -43,6 +45,7 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
   onResult,
 }: ListReaderProps<Result>) {
   const chosen = useRef<ChosenList>({ files: [], options: {} });
+  const { tenant } = useShared();
   const timer = useRef(0);
   const [error, setError] = useState<Error & { readonly question?: Question }>();
   const choose = (change: Partial<ChosenList>, pauseMs = 0): void => {
@@ -62,7 +65,8 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const answer = (given: Answer): void => {
     const { options } = chosen.current;
-    const added = { ...given, ...(given.only && { only: [...(options.only ?? []), ...given.only] }) };
+    const join = (name: "only" | "skip") => given[name] && { [name]: [...(options[name] ?? []), ...given[name]] };
+    const added = { ...given, ...join("only"), ...join("skip") };
     // The fields show each answer, so that it can be changed.
     const shown = Object.entries(added).map(([name, value]) => [name, [value].flat().join("; ")]);
     setTexts({ ...texts, ...Object.fromEntries(shown) });
@@ -97,12 +101,12 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
             chosen={chosen.current.options.dateOrder ?? ""}
             onChoice={(order) => set("dateOrder", order)}
           />
-          {SWITCHES.map(([name, label]) => (
+          {SWITCHES.filter(([name]) => name !== "tenantColumn" || tenant !== "").map(([name, label]) => (
             <label key={name} class="check">
               <input
                 type="checkbox"
                 checked={chosen.current.options[name] === false}
-                onChange={(event) => answer({ [name]: !event.currentTarget.checked })}
+                onChange={(event) => answer({ [name]: event.currentTarget.checked ? false : undefined })}
               />
               {label}
             </label>

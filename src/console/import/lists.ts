@@ -1,4 +1,3 @@
-import type { Reader } from "../../admin/audit-reader.js";
 import { parseDefinition, readCurrentFormat, readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers, findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport } from "../../admin/import/plan.js";
@@ -74,7 +73,7 @@ export interface PreparedImport {
 /** @throws Error that names the file if its list can't be imported; it has a `question` if the list is ambiguous */
 export async function prepareImport(request: ListRequest): Promise<PreparedImport> {
   const { connection, prefix, options } = request;
-  const reader = toReader(connection);
+  const { reader } = connection;
   const { formats, timeZone } = await readCurrentFormat(reader, prefix);
   const [definition] = formats;
   const hasDocuments = definition.documentRequired || (await usesDocuments(reader, prefix));
@@ -125,7 +124,7 @@ export interface Comparison {
 
 /** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
 export async function compare(request: ListRequest): Promise<Comparison> {
-  const reader = toReader(request.connection);
+  const { reader } = request.connection;
   const sequence = { ...(await readFormats(reader, request.prefix)), isComparison: true };
   const list = await readFiles(request, sequence);
   const reconciliation = new Reconciliation(sequence.formats, list, {
@@ -154,8 +153,4 @@ async function readFiles({ files, options }: ListRequest, sequence: ListedSequen
     files.map(async (file) => ({ name: file.name, bytes: Buffer.from(await file.arrayBuffer()) })),
   );
   return readListFiles(read, sequence, options);
-}
-
-function toReader(connection: Connection): Reader {
-  return { call: ({ path, query = {} }) => connection.get(`api/v1${path}`, { query }) };
 }

@@ -1,11 +1,14 @@
 import type { AuditEntry, Body } from "../../admin/responses.js";
+import { inTenant } from "../access.js";
 import { describeAction, describeNumbers } from "../api/audit-record.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
+import { NumberLink } from "../components/number-link.js";
 import { type Column, Table } from "../components/table.js";
 import { callerName, capitalised, instant } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
+import { Patterns, usePattern } from "./patterns.js";
 
 const PAGE = 50;
 
@@ -32,7 +35,7 @@ const KINDS: readonly (readonly [string, string])[] = [
   ["deleted", "sequences deleted"],
   ["dateCorrected", "dates corrected"],
   ["explained", "explanations"],
-  ["cluster", "keys, nodes and the clock"],
+  ["cluster", "keys, tenants, nodes and the clock"],
 ];
 
 const COLUMNS: readonly Column<AuditEntry>[] = [
@@ -43,14 +46,12 @@ const COLUMNS: readonly Column<AuditEntry>[] = [
     class: "short",
   },
   { title: "What", cell: (record) => capitalised(describeAction(record)), sortKey: describeAction },
-  {
-    title: "Number",
-    cell: NumbersCell,
-    sortKey: ({ prefix, ...record }) => `${prefix} ${describeNumbers({ prefix, ...record })}`,
-  },
+  { title: "Sequence", cell: ({ prefix }) => prefix, sortKey: ({ prefix }) => prefix, class: "sequence" },
+  { title: "Number", cell: NumbersCell, sortKey: describeNumbers },
   {
     title: "For document",
-    cell: ({ document_ref: name = "" }) => name !== "" && <DocumentLink name={name} />,
+    cell: ({ prefix, document_ref: name = "" }) =>
+      name !== "" && <a href={linkTo(["numbers"], { document_ref: name, prefix })}>{name}</a>,
     sortKey: ({ document_ref: document = "" }) => document,
   },
   { title: "By", cell: callerName, sortKey: callerName },
@@ -59,12 +60,10 @@ const COLUMNS: readonly Column<AuditEntry>[] = [
 
 function NumbersCell(record: AuditEntry) {
   const { prefix, first_full_number: first, last_full_number: last, count = 0 } = record;
-  if (first === undefined) return [prefix, describeNumbers(record)].filter(Boolean).join(" ");
+  if (first === undefined) return describeNumbers(record);
   return (
     <>
-      <a class="full-number" href={linkTo(["numbers"], { q: first })}>
-        {first}
-      </a>
+      <NumberLink prefix={prefix} text={first} />
       {count > 1 && (
         <>
           {" to "}
@@ -73,10 +72,6 @@ function NumbersCell(record: AuditEntry) {
       )}
     </>
   );
-}
-
-function DocumentLink({ name }: { readonly name: string }) {
-  return <a href={linkTo(["numbers"], { document_ref: name })}>{name}</a>;
 }
 
 /** Converts a local day to the timestamp of its start. Other text is left for the API to reject. */
@@ -89,9 +84,11 @@ function startOfDay(text: string, daysLater: number): string {
 
 /** Shows the audit trail, filtered by the route's query. */
 export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
-  const { connection } = useShared();
+  const shared = useShared();
+  const { connection, may, tenant } = shared;
   const given = (name: string) => query.get(name) ?? "";
-  const prefix = given("prefix");
+  const prefix = usePattern(query);
+  const kinds = KINDS.filter(([kind]) => kind !== "cluster" || (may("administrator") && tenant === ""));
   const filters = {
     kind: given("kind"),
     document_ref: given("document_ref"),
@@ -103,22 +100,21 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
   const after = given("after");
   const { value, error, reload } = useLoaded<Body<"listRecords">>(
     (signal) =>
-      connection.get(prefix === "" ? "api/v1/audit" : `api/v1/audit/${encodeURIComponent(prefix)}`, {
-        query: { ...filters, after, order: "desc", limit: PAGE },
-        signal,
-      }),
+      connection.get("api/v1/audit", { query: { ...filters, prefix, after, order: "desc", limit: PAGE }, signal }),
     `${prefix} ${JSON.stringify(filters)} ${after}`,
   );
   const filter = (event: SubmitEvent): void => {
     event.preventDefault();
     const wanted = [...new FormData(event.currentTarget as HTMLFormElement)];
-    location.hash = linkTo(["numbers"], Object.fromEntries(wanted.map(([name, text]) => [name, String(text).trim()])));
+    const fields = Object.fromEntries(wanted.map(([name, text]) => [name, String(text).trim()]));
+    location.hash = linkTo(["numbers"], { ...fields, prefix: inTenant(shared, fields["prefix"] ?? "") });
   };
   return (
     <section class="card">
       <h2>Activity</h2>
+      <Patterns page="numbers" shown={prefix} />
       <form class="draw" key={query.toString()} onSubmit={filter}>
-        <ChoiceField label="What" name="kind" choices={KINDS} chosen={filters.kind} />
+        <ChoiceField label="What" name="kind" choices={kinds} chosen={filters.kind} />
         {FIELDS.map(([name, label, type]) => (
           <Field key={name} label={label} name={name} type={type} defaultValue={given(name)} />
         ))}

@@ -6,32 +6,22 @@ import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
 import { count } from "../format.js";
 import { useShared } from "../state.js";
+import { Patterns, usePattern } from "./patterns.js";
 
 const SCOPES_MAX = 12;
 
-/** Shows draws as they happen, with throughput and latency. */
-export function LivePage() {
-  const { connection } = useShared();
-  const points = useThroughput(connection);
-  const { draws, scopes, isSample, isFollowing, error } = useRecentDraws(connection);
-  const times = points.map(({ time }) => time);
-  const now = points.at(-1);
+/** Shows draws as they happen. */
+export function LivePage({ query }: { readonly query: URLSearchParams }) {
+  const prefix = usePattern(query);
+  const { draws, scopes, isSample, isFollowing, error } = useRecentDraws(useShared().connection, prefix);
   return (
     <>
       <div class="title">
         <h1>Live</h1>
+        <Patterns page="live" shown={prefix} />
       </div>
       <Failure error={error} />
-      <div class="columns">
-        <section class="card">
-          <h2>Numbers per second: {formatRate(now)}</h2>
-          <Chart label="Numbers per second" times={times} values={points.map((point) => point.numbersPerSecond)} />
-        </section>
-        <section class="card">
-          <h2>Draw latency: {now?.latencyMs == null ? "…" : `${now.latencyMs.toFixed(1)} ms`}</h2>
-          <Chart label="Draw latency in milliseconds" times={times} values={points.map((point) => point.latencyMs)} />
-        </section>
-      </div>
+      {prefix === "" && <Throughput />}
       <Scopes scopes={scopes} isSample={isSample} />
       <section class="card">
         <h2>Recent draws</h2>
@@ -39,6 +29,25 @@ export function LivePage() {
         <Records records={draws} />
       </section>
     </>
+  );
+}
+
+/** The metrics cover the whole cluster, so they are only shown with all of its draws. */
+function Throughput() {
+  const points = useThroughput(useShared().connection);
+  const times = points.map(({ time }) => time);
+  const now = points.at(-1);
+  return (
+    <div class="columns">
+      <section class="card">
+        <h2>Numbers per second: {formatRate(now)}</h2>
+        <Chart label="Numbers per second" times={times} values={points.map((point) => point.numbersPerSecond)} />
+      </section>
+      <section class="card">
+        <h2>Draw latency: {now?.latencyMs == null ? "…" : `${now.latencyMs.toFixed(1)} ms`}</h2>
+        <Chart label="Draw latency in milliseconds" times={times} values={points.map((point) => point.latencyMs)} />
+      </section>
+    </div>
   );
 }
 
@@ -91,7 +100,7 @@ export interface RecentDraws {
 const NOTHING: RecentDraws = { isFollowing: false, draws: [], scopes: new Map(), isSample: false, error: undefined };
 
 /** Follows draws as they happen. The cursor is valid on every node, so none is missed when a node dies. */
-function useRecentDraws(connection: Connection): RecentDraws {
+function useRecentDraws(connection: Connection, prefix: string): RecentDraws {
   const [recent, setRecent] = useState(NOTHING);
   useEffect(() => {
     const controller = new AbortController();
@@ -100,7 +109,7 @@ function useRecentDraws(connection: Connection): RecentDraws {
       let after = "latest";
       while (!signal.aborted) {
         try {
-          const { events, next } = await eventsAfter(after, connection, signal);
+          const { events, next } = await eventsAfter(after, prefix, connection, signal);
           // After falling behind, skip to the newest events.
           const isBehind = events.length === PAGE;
           after = isBehind ? "latest" : next;
@@ -113,16 +122,22 @@ function useRecentDraws(connection: Connection): RecentDraws {
         }
       }
     };
+    setRecent(NOTHING);
     void follow();
     return () => controller.abort();
-  }, [connection]);
+  }, [connection, prefix]);
   return recent;
 }
 
-function eventsAfter(after: string, connection: Connection, signal: AbortSignal): Promise<Body<"listEvents">> {
+function eventsAfter(
+  after: string,
+  prefix: string,
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<Body<"listEvents">> {
   // The call with `latest` only fetches the cursor to start from, so it needn't wait.
   const wait = after === "latest" ? {} : { wait_seconds: WAIT_SECONDS };
-  const query = { kind: "drawn", after, limit: PAGE, ...wait };
+  const query = { kind: "drawn", prefix, after, limit: PAGE, ...wait };
   return connection.get<Body<"listEvents">>("api/v1/events", { query, signal });
 }
 

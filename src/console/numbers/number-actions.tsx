@@ -29,16 +29,23 @@ interface NumberActionProps {
 
 /** A button that releases or voids a number. */
 export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: NumberActionProps) {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { prefix, full_number: fullNumber, message_id: messageId, reason };
     const { note } = await connection.post<Body<"release" | "void">>(`api/v1/${kind}`, { body });
-    showToast(`${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
+    showToast(`${prefix}: ${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
     onDone();
   };
   return (
-    <DialogButton label={action} title={`${action}: ${fullNumber}`} action={action} isDangerous save={settle}>
+    <DialogButton
+      label={action}
+      title={`${action} ${fullNumber} of ${prefix}`}
+      if={may("drawer")}
+      action={action}
+      isDangerous
+      save={settle}
+    >
       <p>{about}</p>
       <ReasonField example="the order was cancelled" />
     </DialogButton>
@@ -54,8 +61,8 @@ interface ExplainProps {
 
 /** Adds a note for auditors to the audit trail. */
 export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
-  const { connection, showToast } = useShared();
-  const about = documentRef || prefix;
+  const { connection, may, showToast } = useShared();
+  const about = documentRef === "" ? prefix : `${documentRef} in ${prefix}`;
   const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { reason, ...(documentRef === "" ? {} : { document_ref: documentRef }) };
     await connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body });
@@ -63,7 +70,13 @@ export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
     onDone();
   };
   return (
-    <DialogButton label="Explain" title={`Explain ${about}`} action="Save explanation" save={explain}>
+    <DialogButton
+      label="Explain"
+      title={`Explain ${about}`}
+      action="Save explanation"
+      if={may("drawer", "allSites")}
+      save={explain}
+    >
       <p>The explanation is added to the audit trail. Nothing else changes.</p>
       <ReasonField example="printed twice; the customer has the first copy" />
     </DialogButton>
@@ -78,7 +91,7 @@ interface CorrectDateProps {
 
 /** A button and dialog that correct the date of a number's document. */
 export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   /** The date whose warnings the user has seen. */
   const [warnedDate, setWarnedDate] = useState<string>();
   const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
@@ -93,13 +106,14 @@ export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
       throw new Error(`${warnings.join(". ")}. Check the date.`);
     }
     await send({});
-    showToast(`${fullNumber} is now dated ${fields["document_date"]}`);
+    showToast(`${prefix}: ${fullNumber} is now dated ${fields["document_date"]}`);
     onDone();
   };
   return (
     <DialogButton
       label="Correct the date"
-      title={`Correct the date of ${fullNumber}`}
+      title={`Correct the date of ${fullNumber} in ${prefix}`}
+      if={may("operator")}
       action={warnedDate === undefined ? "Correct it" : "Correct it anyway"}
       save={correct}
     >

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Body, FoundNumbers } from "../../admin/responses.js";
+import { inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
@@ -9,7 +10,9 @@ import { useLoaded, useShared } from "../state.js";
 import { AuditTrail } from "./audit-trail.js";
 import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 
-type Found = FoundNumbers["numbers"][number];
+/** A search of thousands of tenants takes seconds. */
+const SEARCH_TIMEOUT_MS = 60_000;
+const COUNTER = /^\d{1,15}$/;
 
 const ACTIONS = ["release", "void"] as const;
 
@@ -22,10 +25,14 @@ function isAllowed(state: string, kind: (typeof ACTIONS)[number]): boolean {
 /** Shows a number's history and the audit trail. Every view has its own URL. */
 export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
   const term = query.get("q") ?? "";
+  const shared = useShared();
+  const prefix = inTenant(shared, query.get("prefix") ?? "");
+  const patterns = prefix === "" ? shared.patterns : [prefix];
   const [text, setText] = useState(term);
   const search = (event: Event): void => {
     event.preventDefault();
-    location.hash = linkTo(["numbers"], { q: text.trim(), prefix: query.get("prefix") ?? "" });
+    // Only a counter needs the sequence. Any other text may be from another of the tenant's sequences.
+    location.hash = linkTo(["numbers"], { q: text.trim(), prefix: COUNTER.test(text.trim()) ? prefix : "" });
   };
   return (
     <>
@@ -44,68 +51,91 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
           Find
         </button>
       </form>
-      {term !== "" && <NumberHistories key={term} term={term} prefix={query.get("prefix") ?? ""} />}
+      {term !== "" && <NumberHistories key={term} term={term} patterns={patterns} />}
       <AuditTrail query={query} />
     </>
   );
 }
 
 /** A search that finds no number is tried as a document. */
-function DocumentRecords({ documentRef, hasNumbers }: { readonly documentRef: string; readonly hasNumbers: boolean }) {
+function DocumentRecords({ term, patterns, hasNumbers }: Search & { readonly hasNumbers: boolean }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<Body<"listRecords">>(
-    (signal) => connection.get("api/v1/audit", { query: { document_ref: documentRef, order: "desc" }, signal }),
-    documentRef,
-  );
+  const { value, error, reload } = useLoaded(async (signal) => {
+    const read = (prefix: string) =>
+      connection.get<Body<"listRecords">>("api/v1/audit", {
+        query: { prefix, document_ref: term, order: "desc" },
+        signal,
+      });
+    const records = (await Promise.all(patterns.map(read))).flatMap((page) => page.records);
+    return withoutRepeats(records);
+  }, `${patterns} ${term}`);
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  if (value.records.length === 0)
-    return hasNumbers ? null : <Empty>No number or document matches {documentRef}.</Empty>;
+  const where = patterns[0] === "" ? "" : ` in ${patterns.join(", ")}`;
+  if (value.length === 0) return hasNumbers ? null : <Empty>No number or document matches {term + where}.</Empty>;
   return (
     <section class="card lives">
-      <h2>{documentRef}</h2>
-      <Records records={value.records} />
+      <h2>{term}</h2>
+      <Records records={value} />
     </section>
   );
 }
 
+/** A key's patterns may overlap. */
+function withoutRepeats<Item extends { readonly message_id: string }>(items: readonly Item[]): readonly Item[] {
+  return [...new Map(items.map((item) => [item.message_id, item])).values()];
+}
+
 interface Search {
   readonly term: string;
-  /** Limits the search for a counter; "": all sequences. */
-  readonly prefix: string;
+  /** The sequences to search; "": all. */
+  readonly patterns: readonly string[];
 }
 
 /** Searches for the text as typed, then in other letter cases, then as a counter. */
-async function find(connection: Connection, { term, prefix }: Search, signal: AbortSignal): Promise<readonly Found[]> {
+async function find(connection: Connection, term: string, prefix: string, signal: AbortSignal) {
   const lower = term.toLowerCase();
   const spellings = [...new Set([term, term.toUpperCase(), lower, capitalised(lower)])];
-  const counters = /^\d{1,15}$/.test(term) ? [{ counter: Number(term), prefix }] : [];
+  const counters = COUNTER.test(term) ? [{ counter: Number(term) }] : [];
   for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
     try {
-      return (await connection.get<FoundNumbers>("api/v1/numbers", { query, signal })).numbers;
+      return await connection.get<FoundNumbers>("api/v1/numbers", {
+        query: { ...query, prefix },
+        signal,
+        timeoutMs: SEARCH_TIMEOUT_MS,
+      });
     } catch (failure) {
       if (!(failure instanceof CallFailure) || failure.status !== 404) throw failure;
     }
   }
-  return [];
+  return undefined;
+}
+
+export async function findNumbers(connection: Connection, { term, patterns }: Search, signal: AbortSignal) {
+  const results = await Promise.all(patterns.map((prefix) => find(connection, term, prefix, signal)));
+  const numbers = withoutRepeats(results.flatMap((result) => result?.numbers ?? []));
+  return { numbers, isTruncated: results.some((result) => result?.truncated) };
 }
 
 /** Shows who drew each matching number, when, and for which document. */
-function NumberHistories({ term, prefix }: Search) {
+function NumberHistories({ term, patterns }: Search) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(
-    (signal) => find(connection, { term, prefix }, signal),
-    `${prefix} ${term}`,
+    (signal) => findNumbers(connection, { term, patterns }, signal),
+    `${patterns} ${term}`,
   );
-  if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  const isExact = value.some((found) => found.full_number === term);
+  if (value === undefined) return error ? <Failure error={error} onRetry={reload} /> : <Empty>Searching …</Empty>;
+  const { numbers, isTruncated } = value;
+  const isExact = numbers.some((found) => found.full_number === term);
   return (
     <>
-      {!isExact && <DocumentRecords documentRef={term} hasNumbers={value.length > 0} />}
+      {!isExact && <DocumentRecords term={term} patterns={patterns} hasNumbers={numbers.length > 0} />}
+      {isTruncated && <Empty>There are more matches. Choose a tenant or a sequence.</Empty>}
       <ul class="lives">
-        {value.map((found) => (
+        {numbers.map((found) => (
           <li key={found.message_id} class="card">
             <h2>
-              <span class="full-number">{found.full_number}</span> <span class="aside">{found.state}</span>
+              <span class="full-number">{found.full_number}</span> of{" "}
+              <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a> <span class="aside">{found.state}</span>
             </h2>
             <p>
               Drawn on {instant(found.generated_at)} by {callerName(found)}
@@ -113,7 +143,6 @@ function NumberHistories({ term, prefix }: Search) {
               {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
             </p>
             <Records records={found.changes} />
-            <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>
             <div class="actions">
               <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
               {["issued", "confirmed"].includes(found.state) && (

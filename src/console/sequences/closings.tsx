@@ -15,7 +15,7 @@ const MONTHS_SHOWN = 12;
 
 /** Lists a sequence's closed days, with forms to review, close and reopen a period. */
 export function Closings({ prefix }: { readonly prefix: string }) {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
   const { value, error, reload } = useLoaded<Body<"listClosings">>(
     (signal) => connection.get(path, { signal }),
@@ -26,6 +26,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
     showToast(message);
     reload();
   };
+  const mayClose = may("operator", "allSites");
   const periods = periodsBefore(new Date());
   const review = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -38,7 +39,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
       <h2>Month-end closing</h2>
       <form class="draw short" onSubmit={review}>
         <Field label="Month or year" name="month" required list="periods" defaultValue={periods[0]} />
-        <button type="submit">Review and close</button>
+        <button type="submit">{mayClose ? "Review and close" : "Review"}</button>
       </form>
       <datalist id="periods">
         {periods.map((period) => (
@@ -61,6 +62,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
           label="Close or reopen a period"
           title={`Close or reopen a period of ${prefix}`}
           action="Save"
+          if={mayClose}
           save={close}
         >
           <Field label="Period" name="period" required list="periods" placeholder="2026-11, 2026-Q4 or 2026" />

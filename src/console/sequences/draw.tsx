@@ -2,9 +2,10 @@ import { useState } from "preact/hooks";
 import type { Definition, Drawn } from "../../admin/responses.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ScopeFields } from "../components/field.js";
+import { NumberLink } from "../components/number-link.js";
 import { instant } from "../format.js";
 import { NumberAction } from "../numbers/number-actions.js";
-import { linkTo } from "../router.js";
+import { useShared } from "../state.js";
 import { useDrawing } from "./use-drawing.js";
 
 const LAST_MAX = 20;
@@ -12,6 +13,12 @@ const LAST_MAX = 20;
 interface DrawProps {
   readonly definition: Definition;
   readonly onDrawn: () => void;
+}
+
+/** Returns a function that says whether the user can get new numbers from a sequence. */
+export function useCanDraw(): (definition: Definition | undefined) => boolean {
+  const { may, isSuspended } = useShared();
+  return (definition) => may("drawer") && !isSuspended && definition?.is_active === true && !definition.tenant_required;
 }
 
 /** Draws real numbers, and releases those that aren't needed. */
@@ -57,9 +64,7 @@ export function Draw({ definition, onDrawn }: DrawProps) {
       <ol class="drawn" aria-live="polite" aria-label="Numbers drawn on this page">
         {last.map((drawn) => (
           <li key={drawn.message_id}>
-            <a class="full-number" href={linkTo(["numbers"], { q: drawn.full_number })}>
-              {drawn.full_number}
-            </a>
+            <NumberLink prefix={prefix} text={drawn.full_number} />
             <span class="aside">
               {drawn.replayed ? "Already issued for this document on " : ""}
               {instant(drawn.generated_at)}

@@ -2,9 +2,9 @@ import type { Body, Gap } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
+import { NumberLink } from "../components/number-link.js";
 import { type Column, Table } from "../components/table.js";
 import { callerName, capitalised, instant, pluralize } from "../format.js";
-import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 
 interface GapsProps {
@@ -18,13 +18,17 @@ const SHOWN = 20;
 
 /** Numbers that no document carries, and why. */
 export function Gaps({ prefix, round, onSettled }: GapsProps) {
-  const { connection } = useShared();
+  const { connection, may } = useShared();
   const { value, error, reload } = useLoaded<Body<"listGaps">>(
     (signal) => connection.get(`api/v1/gaps/${encodeURIComponent(prefix)}`, { query: { limit: SHOWN }, signal }),
     `${prefix} ${round}`,
   );
   const columns: readonly Column<Gap>[] = [
-    { title: "Number", cell: (gap) => <GapNumbers gap={gap} />, sortKey: ({ first_counter: first }) => first },
+    {
+      title: "Number",
+      cell: (gap) => <GapNumbers prefix={prefix} gap={gap} />,
+      sortKey: ({ first_counter: first }) => first,
+    },
     { title: "State", cell: ({ state }) => capitalised(state), sortKey: ({ state }) => state, class: "short" },
     {
       title: "Since",
@@ -36,7 +40,8 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
     { title: "Reason", cell: ({ reason }) => reason },
     {
       title: "Actions",
-      cell: (gap) => gap.state === "reserved" && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
+      cell: (gap) =>
+        gap.state === "reserved" && may("drawer") && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
     },
   ];
   return (
@@ -61,7 +66,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
   );
 }
 
-function GapNumbers({ gap }: { readonly gap: Gap }) {
+function GapNumbers({ prefix, gap }: { readonly prefix: string; readonly gap: Gap }) {
   const { count, first_full_number: first, last_full_number: last } = gap;
   if (first === null) {
     const { first_counter: from, last_counter: to } = gap;
@@ -69,13 +74,7 @@ function GapNumbers({ gap }: { readonly gap: Gap }) {
     const of = series === "" ? "" : ` of ${series}`;
     return <>{count === 1 ? `no. ${from}${of}` : `no. ${from} to ${to}${of} (${pluralize(count, "number")})`}</>;
   }
-  if (count === 1) {
-    return (
-      <a class="full-number" href={linkTo(["numbers"], { q: first })}>
-        {first}
-      </a>
-    );
-  }
+  if (count === 1) return <NumberLink prefix={prefix} text={first} />;
   return (
     <>
       <span class="full-number">{first}</span> to <span class="full-number">{last}</span> ({pluralize(count, "number")})
@@ -90,17 +89,22 @@ function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { ga
   const settle = (action: "confirm" | "release", done: string) => async (body: Readonly<Record<string, string>>) => {
     const id = encodeURIComponent(`${prefix}~${gap.message_id}`);
     await connection.post(`api/v1/reservations/${id}/${action}`, { body });
-    showToast(`${numbers} ${done}`);
+    showToast(`${prefix}: ${numbers} ${done}`);
     onSettled();
   };
   return (
     <span class="buttons">
-      <DialogButton label="Use" title={`Use ${numbers}`} action="Use it" save={settle("confirm", "is in use")}>
+      <DialogButton
+        label="Use"
+        title={`Use ${numbers} of ${prefix}`}
+        action="Use it"
+        save={settle("confirm", "is in use")}
+      >
         <Field label="Document" name="document_ref" required maxLength={200} placeholder="the document's id" />
       </DialogButton>
       <DialogButton
         label="Release"
-        title={`Release ${numbers}`}
+        title={`Release ${numbers} of ${prefix}`}
         action="Release"
         isDangerous
         save={settle("release", "was released")}

@@ -14,7 +14,7 @@ interface NextNumberProps {
 
 /** Resets a counter so that it continues with the given number. */
 export function NextNumber({ definition, onDone }: NextNumberProps) {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const { prefix, scope, step } = definition;
   const [next, setNext] = useState("");
   const [scopeValue, setScopeValue] = useState("");
@@ -29,6 +29,7 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
       label="Set the next number"
       title={`Next number of ${prefix}`}
       action="Set number"
+      if={scope === "site" ? may("operator") : may("operator", "allSites")}
       isDangerous
       save={set}
     >
@@ -73,7 +74,7 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
       if (where[scope] === "") return undefined;
       const path = `api/v1/status/${encodeURIComponent(prefix)}`;
       const [status, { numberWriter }] = await Promise.all([
-        connection.get<Status>(path, { query: where, signal }),
+        connection.get<Status>(path, { query: { ...where, or_shared: definition.version === 0 || undefined }, signal }),
         loadLists(),
       ]);
       return { status, write: numberWriter({ config: definition, ...where }) };

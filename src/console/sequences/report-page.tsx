@@ -4,17 +4,18 @@ import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
-import { useLoaded, useShared } from "../state.js";
+import { useAttempt, useLoaded, useShared } from "../state.js";
 import { loadAuditorFile, loadReport, type Report } from "./report.js";
 
 const MODES = [
-  ["soft", "Close: only administrators can add numbers or reopen it"],
+  ["soft", "Close: only administrators can draw; operators can reopen it"],
   ["hard", "Close permanently: its numbers can never change"],
 ] as const;
 
 /** The report of a month or another period: to review, close and print. */
 export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
-  const { connection, showToast } = useShared();
+  const { connection } = useShared();
+  const attempt = useAttempt();
   const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
   // Unlike a reload, this hides the old report, so it can't be printed as the final one.
   const [closes, setCloses] = useState(0);
@@ -33,11 +34,7 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
     );
   }
   const { figures, document } = report;
-  const save = () =>
-    loadAuditorFile(connection, report).then(
-      (file) => saveAs(file, report.fileName),
-      (failure: Error) => showToast(failure.message, "bad"),
-    );
+  const save = () => attempt(async () => saveAs(await loadAuditorFile(connection, report), report.fileName));
   return (
     <>
       <div class="buttons no-print">
@@ -87,7 +84,7 @@ function Close({
   readonly report: Report;
   readonly onClosed: () => void;
 }) {
-  const { connection, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const { prefix, period } = figures;
   const isOpen = figures.mode === "open";
   const [mode, setMode] = useState(isOpen ? "soft" : "hard");
@@ -103,6 +100,7 @@ function Close({
       class={isOpen ? "primary" : ""}
       title={`Close ${periodName} of ${prefix}`}
       action="Close period"
+      if={may("operator", "allSites")}
       isDangerous={mode === "hard"}
       save={close}
     >

@@ -1,10 +1,10 @@
 import { useRef, useState } from "preact/hooks";
 import type { Body, Definition, Planned } from "../../admin/responses.js";
 import { PROFILE_NAMES } from "../../sequence/definition/definition.js";
+import { localName, withTenant } from "../../sequence/tenants.js";
 import { CallFailure } from "../api/connection.js";
-import { Dialog, DialogActions } from "../components/dialog.js";
-import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
+import { FormDialog } from "../components/form-dialog.js";
 import { fieldLabel } from "../format.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 
@@ -22,6 +22,8 @@ const RULE_DEFAULTS = {
   fiscal_year_start_day: 1,
   chronological: false,
   document_required: false,
+  per_tenant: false,
+  tenant_required: false,
 };
 
 interface Fields extends Partial<typeof RULE_DEFAULTS> {
@@ -69,13 +71,13 @@ const MAXIMUM = Number.MAX_SAFE_INTEGER;
 /** The tokens that the form offers as buttons. */
 const TOKENS = ["{PREFIX}", "{YYYY}", "{YY}", "{MM}", "{DD}", "{SEQ:4}", "{SEQ:6}", "{SITE}"];
 
-function initialFields(definition: Definition | undefined): Fields {
+function initialFields(definition: Definition | undefined, tenant: string): Fields {
   const changedRules = Object.entries(RULE_DEFAULTS)
     .map(([name, preset]) => [name, Reflect.get(definition ?? {}, name) ?? preset, preset])
     .filter(([, value, preset]) => value !== preset);
   return {
     ...Object.fromEntries(changedRules),
-    prefix: definition?.prefix ?? "",
+    prefix: definition?.prefix ?? withTenant(tenant, ""),
     format_template: definition?.format_template ?? "{PREFIX}{YYYY}-{SEQ:4}",
     reset_rule: definition?.reset_rule ?? "yearly",
     scope: definition?.scope ?? "global",
@@ -90,6 +92,7 @@ function initialFields(definition: Definition | undefined): Fields {
 
 /** Converts the fields to the API's settings. */
 function toSettings({ start, maximum, ...fields }: Fields) {
+  if (fields.per_tenant === false && fields.tenant_required) fields.tenant_required = false;
   return { ...fields, start: start === "" ? 1 : Number(start), maximum: maximum === "" ? MAXIMUM : Number(maximum) };
 }
 
@@ -101,7 +104,9 @@ function useSave(definition: Definition | undefined) {
   return async (fields: Fields, startsOnce: boolean): Promise<void> => {
     const { prefix, start, ...settings } = toSettings(fields);
     const headers =
-      saved.current?.prefix === prefix ? { "if-match": `"${saved.current.version}"` } : { "if-none-match": "*" };
+      saved.current?.prefix === prefix && saved.current.version > 0
+        ? { "if-match": `"${saved.current.version}"` }
+        : { "if-none-match": "*" };
     const body = { ...settings, start: startsOnce ? 1 : start };
     saved.current = await connection.post<Definition>(`api/v1/config/${encodeURIComponent(prefix)}`, { body, headers });
     if (!startsOnce) return;
@@ -114,87 +119,77 @@ function useSave(definition: Definition | undefined) {
 
 /** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
-  const { withKey, showToast } = useShared();
+  const { tenant, showToast } = useShared();
   const send = useSave(definition);
   const [isOnce, setOnce] = useState(true);
-  const [fields, setFields] = useState(() => initialFields(definition));
-  const [error, setError] = useState<Error>();
+  const [fields, setFields] = useState(() => initialFields(definition, tenant));
   const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
   const write = ({ currentTarget: { name, value } }: { readonly currentTarget: HTMLInputElement }) =>
     set({ [name]: value });
 
-  const save = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const { prefix } = fields;
-    try {
-      await withKey(() => send(fields, definition === undefined && isOnce && canStartOnce(fields)));
-      showToast(definition === undefined ? `${prefix} is ready` : `${prefix} was changed`);
-      onSaved();
-      onClose();
-    } catch (failure) {
-      setError(failure as Error);
-    }
+  const isNew = definition === undefined;
+  const save = async (): Promise<void> => {
+    await send(fields, isNew && isOnce && canStartOnce(fields));
+    showToast(`${fields.prefix} ${isNew ? "is ready" : "was changed"}`);
+    onSaved();
   };
+  const title = isNew ? "New sequence" : `Change ${definition.prefix}`;
   return (
-    <Dialog title={definition === undefined ? "New sequence" : `Change ${definition.prefix}`} onClose={onClose}>
-      <form onSubmit={(event) => void save(event)}>
-        {definition === undefined && (
-          <Field
-            label="Prefix"
-            name="prefix"
-            value={fields.prefix}
-            required
-            placeholder="Letters, digits, . _ -"
-            onInput={write}
+    <FormDialog title={title} action={isNew ? "Create the sequence" : "Save"} save={save} onClose={onClose}>
+      {isNew && (
+        <Field
+          label="Prefix"
+          name="prefix"
+          value={fields.prefix}
+          required
+          placeholder="Letters, digits, . _ -"
+          onInput={write}
+        />
+      )}
+      <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
+      <p class="tokens">
+        {TOKENS.map((token) => (
+          <button key={token} type="button" onClick={() => set({ format_template: fields.format_template + token })}>
+            {token}
+          </button>
+        ))}
+      </p>
+      <Preview fields={fields} />
+      <div class="columns">
+        {CHOICES.map(([name, label, choices]) => (
+          <ChoiceField
+            key={name}
+            label={label}
+            name={name}
+            choices={choices}
+            chosen={fields[name]}
+            onChoice={(value) => set({ [name]: value })}
           />
-        )}
-        <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
-        <p class="tokens">
-          {TOKENS.map((token) => (
-            <button key={token} type="button" onClick={() => set({ format_template: fields.format_template + token })}>
-              {token}
-            </button>
-          ))}
-        </p>
-        <Preview fields={fields} />
-        <div class="columns">
-          {CHOICES.map(([name, label, choices]) => (
-            <ChoiceField
-              key={name}
-              label={label}
-              name={name}
-              choices={choices}
-              chosen={fields[name]}
-              onChoice={(value) => set({ [name]: value })}
-            />
-          ))}
-          <Field
-            label="First number"
-            name="start"
-            type="number"
-            min={0}
-            value={fields.start}
-            onInput={write}
-            hint={definition && "For counters that don't exist yet, such as next year's."}
-          />
-          <Field
-            label="Last number"
-            name="maximum"
-            type="number"
-            min={1}
-            value={fields.maximum}
-            onInput={write}
-            placeholder="no limit"
-          />
-          <Field label="Time zone" name="time_zone" value={fields.time_zone} onInput={write} />
-        </div>
-        <FirstNumber fields={fields} isNew={definition === undefined} isOnce={isOnce} onChange={setOnce} />
-        <Field label="Description" name="description" value={fields.description} onInput={write} />
-        <Rules fields={fields} onChange={set} />
-        <Failure error={error} />
-        <DialogActions action={definition === undefined ? "Create the sequence" : "Save"} onClose={onClose} />
-      </form>
-    </Dialog>
+        ))}
+        <Field
+          label="First number"
+          name="start"
+          type="number"
+          min={0}
+          value={fields.start}
+          onInput={write}
+          hint={definition && "For counters that don't exist yet, such as next year's."}
+        />
+        <Field
+          label="Last number"
+          name="maximum"
+          type="number"
+          min={1}
+          value={fields.maximum}
+          onInput={write}
+          placeholder="no limit"
+        />
+        <Field label="Time zone" name="time_zone" value={fields.time_zone} onInput={write} />
+      </div>
+      <FirstNumber fields={fields} isNew={isNew} isOnce={isOnce} onChange={setOnce} />
+      <Field label="Description" name="description" value={fields.description} onInput={write} />
+      <Rules fields={fields} onChange={set} />
+    </FormDialog>
   );
 }
 
@@ -206,6 +201,8 @@ const FLAGS = [
   ["chronological", "Documents must be numbered in date order"],
   ["document_required", "Every draw must include a document reference"],
   ["is_active", "Numbers can be drawn"],
+  ["per_tenant", "Each tenant gets its own copy"],
+  ["tenant_required", "Only tenants that have been added can draw"],
 ] as const;
 
 /** The settings that restrict draws, and the fiscal year. */
@@ -217,6 +214,10 @@ function Rules({
   readonly onChange: (change: Partial<Fields>) => void;
 }) {
   const values = { ...RULE_DEFAULTS, ...fields };
+  const isHidden: Partial<Record<string, boolean>> = {
+    per_tenant: fields.prefix.includes(":"),
+    tenant_required: !values.per_tenant,
+  };
   // An old sequence's profile can be free text.
   const profiles = [...new Set(["", ...PROFILE_NAMES, values.profile])].map((name) => [name, name || "none"] as const);
   return (
@@ -244,7 +245,7 @@ function Rules({
           onChoice={(day) => onChange({ fiscal_year_start_day: Number(day) })}
         />
       </div>
-      {FLAGS.map(([name, label]) => (
+      {FLAGS.filter(([name]) => !isHidden[name]).map(([name, label]) => (
         <label key={name} class="check">
           <input
             type="checkbox"
@@ -264,7 +265,7 @@ function Preview({ fields }: { readonly fields: Fields }) {
   const settled = useDebounced(fields);
   const subject = JSON.stringify(settled);
   const { value, error } = useLoaded<Planned | undefined>(async (signal) => {
-    if (settled.prefix === "") return undefined;
+    if (localName(settled.prefix) === "") return undefined;
     const body = { sequences: [toSettings(settled)] };
     return (await connection.post<Body<"planSequences">>("api/v1/sequences/plan?preview=true", { body, signal }))
       .sequences[0];

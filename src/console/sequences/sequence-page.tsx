@@ -1,7 +1,9 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Body, Definition, Status } from "../../admin/responses.js";
-import { DialogButton } from "../components/dialog-button.js";
+import { fileStem, localName, tenantOf } from "../../sequence/tenants.js";
+import type { CallFailure } from "../api/connection.js";
+import { DialogButton, Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { ChoiceField, Field, ScopeFields } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
@@ -11,8 +13,9 @@ import { ImportList } from "../import/import-list.js";
 import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
+import { AddTenant } from "../tenants/tenant-actions.js";
 import { Closings } from "./closings.js";
-import { Draw } from "./draw.js";
+import { Draw, useCanDraw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
 import { SequenceForm } from "./sequence-form.js";
@@ -55,7 +58,7 @@ function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
   }, `${prefix} ${scope} ${drawn}`);
   const columns: readonly Column<Counter>[] = [
     { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, sortKey: ({ name }) => name },
-    { title: "Next number", cell: ({ next }) => next ?? "none left", class: "full-number" },
+    { title: "Next number", cell: ({ next }) => next ?? "none", class: "full-number" },
   ];
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   if (value.counters.length === 0) return <Empty>No {fieldLabel(scope)} has drawn a number yet.</Empty>;
@@ -77,18 +80,24 @@ const EVERY_MS = 1500;
 
 /** Shows one sequence's status, with everything that can be done to it. */
 export function SequencePage({ prefix }: { readonly prefix: string }) {
-  const { connection } = useShared();
-  const [isChanging, setChanging] = useState(false);
+  const { connection, may } = useShared();
   const [round, setRound] = useState(0);
-  const name = encodeURIComponent(prefix);
-  const {
-    value: definition,
-    error,
-    reload,
-  } = useLoaded<Definition>((signal) => connection.get(`api/v1/config/${name}`, { signal }), prefix);
-  const status = useLoaded<Status>((signal) => connection.get(`api/v1/status/${name}`, { signal }), prefix, EVERY_MS);
+  // Before its first use, a tenant's sequence is shown as the copy that it will be. Older nodes reject `or_shared`.
+  const read = <Value,>(path: string, signal: AbortSignal) =>
+    connection.get<Value>(`api/v1/${path}/${encodeURIComponent(prefix)}`, { signal }).catch((failure: CallFailure) => {
+      if (failure.status !== 404 || tenantOf(prefix) === "") throw failure;
+      return connection.get<Value>(`api/v1/${path}/${encodeURIComponent(prefix)}`, {
+        query: { or_shared: true },
+        signal,
+      });
+    });
+  const status = useLoaded((signal) => read<Status>("status", signal), prefix, EVERY_MS);
+  const { value: definition, error, reload } = useLoaded((signal) => read<Definition>("config", signal), prefix);
+  const exists = definition !== undefined && definition.version > 0;
+  const canDraw = useCanDraw()(definition);
   const scope = definition?.scope ?? "global";
   const refresh = (): void => {
+    reload();
     status.reload();
     setRound((before) => before + 1);
   };
@@ -102,39 +111,57 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
         </a>
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
-      {definition?.is_active === false && (
-        <p class="failure">This sequence is deactivated, so no numbers can be drawn.</p>
-      )}
+      {definition !== undefined && <Notes definition={definition} />}
       {status.value !== undefined && <StatusFigures status={status.value} scope={scope} />}
       {definition !== undefined && (
         <div class="tasks">
           <NextNumber definition={definition} onDone={refresh} />
-          <Reserve definition={definition} onDone={refresh} />
+          {canDraw && <Reserve definition={definition} onDone={refresh} />}
           <ImportList prefix={prefix} onDone={refresh} />
-          <CompareList prefix={prefix} />
-          <Export prefix={prefix} />
-          <button type="button" onClick={() => setChanging(true)}>
-            Settings
-          </button>
+          {exists && <CompareList prefix={prefix} />}
+          {exists && <Export prefix={prefix} />}
+          <Opener label="Settings" if={may("operator", "allSites")}>
+            {(close) => <SequenceForm definition={definition} onClose={close} onSaved={reload} />}
+          </Opener>
+          {definition.per_tenant && <AddTenant />}
         </div>
       )}
-      <section class="card">
-        <h2>Draw a number</h2>
-        {definition !== undefined && <Draw definition={definition} onDrawn={refresh} />}
-      </section>
-      {scope !== "global" && <NextNumbers prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />}
-      <Gaps prefix={prefix} round={round} onSettled={refresh} />
-      <Closings prefix={prefix} />
-      <Snippets prefix={prefix} scope={scope} />
-      {isChanging && definition !== undefined && (
-        <SequenceForm definition={definition} onClose={() => setChanging(false)} onSaved={reload} />
+      {definition !== undefined && canDraw && (
+        <section class="card">
+          <h2>Draw a number</h2>
+          <Draw definition={definition} onDrawn={refresh} />
+        </section>
+      )}
+      {exists && scope !== "global" && (
+        <NextNumbers prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />
+      )}
+      {exists && <Gaps prefix={prefix} round={round} onSettled={refresh} />}
+      {exists && <Closings prefix={prefix} />}
+      {canDraw && <Snippets prefix={prefix} scope={scope} />}
+    </>
+  );
+}
+
+function Notes({ definition }: { readonly definition: Definition }) {
+  const { prefix, version, is_active: isActive, per_tenant: isShared, tenant_required: isRequired } = definition;
+  return (
+    <>
+      {!isActive && <p class="failure">This sequence is deactivated, so no numbers can be drawn.</p>}
+      {version === 0 && (
+        <p class="locked">This copy of {localName(prefix)} is unused. Import old numbers before its first draw.</p>
+      )}
+      {isShared && (
+        <p class="locked">
+          Each tenant gets its own copy of {prefix}. Later changes only reach new tenants.
+          {isRequired && " Only tenants that have been added can draw."}
+        </p>
       )}
     </>
   );
 }
 
 function StatusFigures({ status, scope }: { readonly status: Status; readonly scope: string }) {
-  const next = <span class="full-number">{status.next_full_number ?? "none left"}</span>;
+  const next = <span class="full-number">{status.next_full_number ?? "none"}</span>;
   const figures: readonly (readonly [string, ComponentChildren])[] = [
     ["Next number", scope === "global" ? next : `one for each ${fieldLabel(scope)}`],
     ["Issued", count(status.total_generated)],
@@ -165,7 +192,7 @@ function Export({ prefix }: { readonly prefix: string }) {
   const save = async ({ format = "csv", period = "" }: Readonly<Record<string, string>>): Promise<void> => {
     saveAs(
       await connection.file(`api/v1/export/${encodeURIComponent(prefix)}`, { format, period }),
-      `${prefix}.${format}`,
+      `${fileStem(prefix)}.${format}`,
     );
   };
   return (

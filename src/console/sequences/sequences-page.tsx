@@ -1,17 +1,21 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Body } from "../../admin/responses.js";
-import { withTenant } from "../../sequence/tenants.js";
+import { ANY, withTenant } from "../../sequence/tenants.js";
+import { inTenant } from "../access.js";
 import { Dialog } from "../components/dialog.js";
+import { Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
 import { count, fieldLabel } from "../format.js";
 import { linkTo } from "../router.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
-import { Draw } from "./draw.js";
+import { Suspension } from "../tenants/tenant-actions.js";
+import { Draw, useCanDraw } from "./draw.js";
 import { SequenceForm } from "./sequence-form.js";
 
 const PAGE = 25;
+const SHARED_MAX = 1000;
 const EVERY_MS = 3000;
 const ACTIVITY_EVERY_MS = 5000;
 
@@ -26,21 +30,17 @@ interface Found extends SequencePage {
 
 /** All sequences, a page at a time: there may be very many. */
 export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
-  const { connection } = useShared();
+  const shared = useShared();
+  const { connection, may, tenant } = shared;
   const searched = query.get("starts") ?? "";
   const [search, setSearch] = useState(searched);
-  const [isCreating, setCreating] = useState(false);
   const wanted = useDebounced(search.trim());
-  const filtered = query.get("tenant") ?? "";
-  const [tenantText, setTenantText] = useState(filtered);
-  const tenant = useDebounced(tenantText.trim());
-  const hasTenants = useHasTenants();
   // A new search starts at its first page.
-  const after = wanted === searched && tenant === filtered ? (query.get("after") ?? "") : "";
+  const after = wanted === searched ? (query.get("after") ?? "") : "";
   const { value, error, reload } = useLoaded<Found>(
     async (signal) => {
       const find = async (start: string): Promise<Found> => {
-        const page = { after, starts_with: withTenant(tenant, start), limit: PAGE };
+        const page = { after, starts_with: inTenant(shared, start) || withTenant(tenant, ""), limit: PAGE };
         const query = { ...page, with_status: "true" };
         return { ...(await connection.get<SequencePage>("api/v1/sequences", { query, signal })), page };
       };
@@ -56,15 +56,6 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
     <>
       <div class="title">
         <h1>Sequences</h1>
-        {(hasTenants || tenantText !== "") && (
-          <input
-            type="search"
-            aria-label="Show only this tenant's sequences"
-            placeholder="Tenant"
-            value={tenantText}
-            onInput={(event) => setTenantText(event.currentTarget.value)}
-          />
-        )}
         <input
           type="search"
           aria-label="Search sequences by prefix"
@@ -72,43 +63,46 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
-        <button type="button" class="primary" onClick={() => setCreating(true)}>
-          New sequence
-        </button>
+        <Suspension />
+        <Opener label="New sequence" class="primary" if={may("operator", "allSites")}>
+          {(close) => <SequenceForm onClose={close} onSaved={reload} />}
+        </Opener>
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && (
-        <SequenceTable
-          sequences={value.sequences}
-          page={value.page}
-          isSearched={wanted + tenant !== ""}
-          onDrawn={reload}
-        />
+        <SequenceTable sequences={value.sequences} page={value.page} isSearched={wanted !== ""} onDrawn={reload} />
       )}
       {value !== undefined && (after !== "" || value.next !== null) && (
         <nav class="pager" aria-label="More sequences">
-          {after !== "" && <a href={linkTo(["sequences"], { starts: wanted, tenant })}>First page</a>}
-          {value.next !== null && (
-            <a href={linkTo(["sequences"], { after: value.next, starts: wanted, tenant })}>Next page</a>
-          )}
+          {after !== "" && <a href={linkTo(["sequences"], { starts: wanted })}>First page</a>}
+          {value.next !== null && <a href={linkTo(["sequences"], { after: value.next, starts: wanted })}>Next page</a>}
         </nav>
       )}
-      {isCreating && <SequenceForm onClose={() => setCreating(false)} onSaved={reload} />}
+      {tenant !== "" && wanted + after === "" && value?.next === null && <UnusedCopies used={value.sequences} />}
     </>
   );
 }
 
-const TENANTS_EVERY_MS = 30_000;
-
-/** Whether the caller can see a tenant's sequence. */
-function useHasTenants(): boolean {
-  const { connection } = useShared();
+/** Links to the shared sequences that the tenant hasn't used yet, so that its old numbers can be imported first. */
+function UnusedCopies({ used }: { readonly used: readonly Listed[] }) {
+  const { connection, tenant } = useShared();
   const { value } = useLoaded<SequencePage>(
-    (signal) => connection.get("api/v1/sequences", { query: { prefix: "*:*", limit: 1 }, signal }),
-    "tenants",
-    TENANTS_EVERY_MS,
+    (signal) => connection.get("api/v1/sequences", { query: { prefix: ANY, limit: SHARED_MAX }, signal }),
+    "shared",
   );
-  return value !== undefined && value.sequences.length > 0;
+  const copies = (value?.sequences ?? []).flatMap((one) => (one.per_tenant ? withTenant(tenant, one.prefix) : []));
+  const unused = copies.filter((copy) => !used.some(({ prefix }) => prefix === copy));
+  if (unused.length === 0) return null;
+  return (
+    <p class="buttons">
+      Not used yet:
+      {unused.map((prefix) => (
+        <a key={prefix} href={linkTo(["sequences", prefix])}>
+          {prefix}
+        </a>
+      ))}
+    </p>
+  );
 }
 
 interface TableProps {
@@ -120,6 +114,7 @@ interface TableProps {
 
 function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   const { connection } = useShared();
+  const canDraw = useCanDraw();
   // Loaded after the sequences, because the first call may have to count a whole day of draws.
   const { value: recent } = useLoaded<Body<"listActivity">>(
     (signal) => connection.get("api/v1/sequences/activity", { query: page, signal }),
@@ -128,15 +123,15 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   );
   const activity = new Map(recent?.sequences.map((sequence) => [sequence.prefix, sequence]));
   if (sequences.length === 0) {
-    return <Empty>{isSearched ? "No sequences match." : "There are no sequences yet. Create the first one."}</Empty>;
+    return <Empty>{isSearched ? "No sequences match." : "There are no sequences yet."}</Empty>;
   }
   const columns: readonly Column<Listed>[] = [
     {
       title: "Sequence",
-      cell: ({ prefix, description }) => (
+      cell: ({ prefix, description, per_tenant: isShared }) => (
         <>
           <a href={linkTo(["sequences", prefix])}>{prefix}</a>
-          <span class="aside">{description}</span>
+          <span class="aside">{[description, isShared && "copied for each tenant"].filter(Boolean).join(", ")}</span>
         </>
       ),
       sortKey: ({ prefix }) => prefix,
@@ -150,15 +145,25 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
       class: "number wide",
     },
     { title: "Restarts", cell: ({ reset_rule: rule }) => rule, sortKey: ({ reset_rule: rule }) => rule, class: "wide" },
-    { title: "Actions", cell: (one) => <DrawButton definition={one} onDrawn={onDrawn} />, class: "number" },
+    {
+      title: "Actions",
+      cell: (one) => canDraw(one) && <DrawButton definition={one} onDrawn={onDrawn} />,
+      class: "number",
+    },
   ];
   return <Table label="Sequences" rows={sequences} columns={columns} keyOf={({ prefix }) => prefix} />;
 }
 
-function nextNumberCell({ is_active: isActive, scope, status }: Listed): ComponentChildren {
+function nextNumberCell({
+  is_active: isActive,
+  scope,
+  status,
+  tenant_required: isForTenants,
+}: Listed): ComponentChildren {
   if (!isActive) return <span class="aside">deactivated</span>;
+  if (isForTenants) return <span class="aside">one for each tenant</span>;
   if (scope !== "global") return <span class="aside">one for each {fieldLabel(scope)}</span>;
-  return status?.next_full_number ?? "…";
+  return status?.next_full_number ?? <span class="aside">none</span>;
 }
 
 function Today({ activity }: { readonly activity: Activity | undefined }) {
@@ -170,31 +175,17 @@ function Today({ activity }: { readonly activity: Activity | undefined }) {
   );
 }
 
-interface DrawButtonProps {
-  readonly definition: Listed;
-  readonly onDrawn: () => void;
-}
-
 /** Explains that the number is real before it draws one. */
-function DrawButton({ definition, onDrawn }: DrawButtonProps) {
-  const { prefix, is_active: isActive } = definition;
-  const [isOpen, setOpen] = useState(false);
+function DrawButton({ definition, onDrawn }: { readonly definition: Listed; readonly onDrawn: () => void }) {
+  const title = `Draw from ${definition.prefix}`;
   return (
-    <>
-      <button type="button" disabled={!isActive} aria-label={`Draw from ${prefix}`} onClick={() => setOpen(true)}>
-        Draw
-      </button>
-      {isOpen && (
-        <Dialog title={`Draw from ${prefix}`} onClose={() => setOpen(false)}>
+    <Opener label="Draw" name={title}>
+      {(close) => (
+        <Dialog title={title} dismissal="Close" onClose={close}>
           <Draw definition={definition} onDrawn={onDrawn} />
-          <div class="actions">
-            <button type="button" onClick={() => setOpen(false)}>
-              Close
-            </button>
-          </div>
         </Dialog>
       )}
-    </>
+    </Opener>
   );
 }
 

@@ -1,7 +1,7 @@
 import { loadTypos } from "../cluster/findings.js";
 import { pluralize } from "../format.js";
 import { linkTo } from "../router.js";
-import { useLoaded, useShared } from "../state.js";
+import { useAttempt, useLoaded, useShared } from "../state.js";
 
 const EVERY_MS = 30_000;
 /** A sequence with more numbers is in real use, so one click must not stop it. */
@@ -14,15 +14,10 @@ export function useTypos() {
 
 /** Lists the sequences that a draw created with nearly the same prefix as another. */
 export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>) {
-  const { connection, withKey, showToast } = useShared();
-  const act = (call: () => Promise<unknown>, done: string): void => {
-    void withKey(call)
-      .then(
-        () => showToast(done),
-        (failure: Error) => showToast(failure.message, "bad"),
-      )
-      .then(reload);
-  };
+  const { connection, may, showToast } = useShared();
+  const attempt = useAttempt();
+  const act = (call: () => Promise<unknown>, done: string) =>
+    void attempt(() => call().then(() => showToast(done))).then(reload);
   return (
     <ul class="notes">
       {typos.map(({ prefix, meant, issued, version }) => {
@@ -41,16 +36,18 @@ export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>
               <a href={linkTo(["numbers"], { prefix })}>{pluralize(issued, "number")}</a>. If you deactivate it, its
               records stay, and further draws from {prefix} are rejected.
             </p>
-            <div class="buttons">
-              {issued <= DEACTIVATE_MAX && (
-                <button type="button" onClick={() => act(deactivate, `${prefix} was deactivated`)}>
-                  Deactivate {prefix}
+            {may("operator", "allSites") && (
+              <div class="buttons">
+                {issued <= DEACTIVATE_MAX && (
+                  <button type="button" onClick={() => act(deactivate, `${prefix} was deactivated`)}>
+                    Deactivate {prefix}
+                  </button>
+                )}
+                <button type="button" onClick={() => act(keep, `${prefix} was kept`)}>
+                  Keep {prefix}
                 </button>
-              )}
-              <button type="button" onClick={() => act(keep, `${prefix} was kept`)}>
-                Keep {prefix}
-              </button>
-            </div>
+              </div>
+            )}
           </li>
         );
       })}

@@ -7,6 +7,8 @@ import { UsersPage } from "./pages/users.js";
 import "./orders.css";
 
 const isServed: Page["isServed"] = (cluster) => cluster.serves_orders;
+/** The shop has no tenants. */
+const isOffered: Page["isOffered"] = ({ tenant, isTenantKey }) => tenant === "" && !isTenantKey;
 
 const orders: Page["view"] = ({ path: [, id], query }) => {
   if (id === undefined) return <OrdersPage query={query} />;
@@ -14,12 +16,13 @@ const orders: Page["view"] = ({ path: [, id], query }) => {
 };
 
 export const SHOP_PAGES: readonly Page[] = [
-  { name: "orders", title: "Orders", isServed, view: orders },
-  { name: "stock", title: "Stock", isServed, view: ({ query }) => <StockPage query={query} /> },
+  { name: "orders", title: "Orders", isServed, isOffered, view: orders },
+  { name: "stock", title: "Stock", isServed, isOffered, view: ({ query }) => <StockPage query={query} /> },
   {
     name: "users",
     title: "Customers",
     isServed: (cluster) => isServed(cluster) && !cluster.users_elsewhere,
+    isOffered,
     view: ({ query }) => <UsersPage query={query} />,
   },
 ];

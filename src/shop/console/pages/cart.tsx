@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
-import { Failure } from "../../../console/components/feedback.js";
+import { Opener } from "../../../console/components/dialog-button.js";
+import { Empty, Failure } from "../../../console/components/feedback.js";
 import { count, money } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
 import { newIdempotencyKey } from "../../../console/sequences/use-drawing.js";
@@ -28,11 +29,10 @@ const EMPTY: Cart = { lines: new Map(), key: newIdempotencyKey() };
 
 /** The page that builds an order from a customer and products. */
 export function CartPage() {
-  const { connection, cluster } = useShared();
+  const { connection, cluster, may } = useShared();
   const [user, setUser] = useState<Buyer>();
   const [cart, setCart] = useState(EMPTY);
   const [page, setPage] = useState(1);
-  const [isAdding, setAdding] = useState(false);
   const { value, error, reload } = useLoaded<List<Product>>(
     (signal) => connection.get("api/v1/products", { query: { page, page_size: PAGE }, signal }),
     String(page),
@@ -46,14 +46,15 @@ export function CartPage() {
     }));
   };
   const add = (product: Product) => put(product, (cart.lines.get(product.product_id)?.quantity ?? 0) + 1);
+  if (!may("drawer", "allSites")) return <Empty>Your key can't place orders.</Empty>;
   return (
     <>
       <div class="title">
         <h1>New order</h1>
         <span class="aside">Creates the order, takes the stock and draws the invoice number in one step</span>
-        <button type="button" onClick={() => setAdding(true)}>
-          New product
-        </button>
+        <Opener label="New product" if={may("operator", "everything")}>
+          {(close) => <ProductForm onClose={close} onSaved={reload} />}
+        </Opener>
       </div>
       <Failure error={error} onRetry={reload} />
       <div class="shop">
@@ -84,7 +85,6 @@ export function CartPage() {
           <CartCard cart={cart} user={user} onQuantity={put} onCart={setCart} />
         </div>
       </div>
-      {isAdding && <ProductForm onClose={() => setAdding(false)} onSaved={reload} />}
     </>
   );
 }
@@ -240,9 +240,8 @@ function UserNumber({ onChoose }: { readonly onChoose: (user: Buyer | undefined)
 
 /** Chooses an order's customer: an existing user or a new one. */
 function UserChoice({ chosen, onChoose }: UserChoiceProps) {
-  const { connection } = useShared();
+  const { connection, may } = useShared();
   const [search, setSearch] = useState("");
-  const [isAdding, setAdding] = useState(false);
   const wanted = useDebounced(search.trim());
   const { value, error, reload } = useLoaded<List<User>>(
     (signal) => connection.get("api/v1/users", { query: { search: wanted, active: "true", page_size: SHOWN }, signal }),
@@ -261,9 +260,9 @@ function UserChoice({ chosen, onChoose }: UserChoiceProps) {
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
-        <button type="button" onClick={() => setAdding(true)}>
-          New customer
-        </button>
+        <Opener label="New customer" if={may("drawer", "everything")}>
+          {(close) => <UserForm onClose={close} onSaved={onChoose} />}
+        </Opener>
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && shown.length === 0 && (
@@ -277,7 +276,6 @@ function UserChoice({ chosen, onChoose }: UserChoiceProps) {
           </span>
         </label>
       ))}
-      {isAdding && <UserForm onClose={() => setAdding(false)} onSaved={onChoose} />}
     </fieldset>
   );
 }

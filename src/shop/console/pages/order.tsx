@@ -1,13 +1,13 @@
-import { useState } from "preact/hooks";
-import type { FoundNumbers } from "../../../admin/responses.js";
 import { CallFailure } from "../../../console/api/connection.js";
+import { DialogButton } from "../../../console/components/dialog-button.js";
 import { Failure } from "../../../console/components/feedback.js";
-import { FormDialog } from "../../../console/components/form-dialog.js";
+import { ChoiceField, Field } from "../../../console/components/field.js";
 import { Records } from "../../../console/components/records.js";
 import { callerName, count, instant, money } from "../../../console/format.js";
+import { findNumbers } from "../../../console/numbers/numbers-page.js";
 import { saveAs } from "../../../console/page.js";
 import { linkTo } from "../../../console/router.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import { useAttempt, useLoaded, useShared } from "../../../console/state.js";
 import { Status } from "../parts/status.js";
 import {
   describeItems,
@@ -25,8 +25,8 @@ const CHANGES_MAX = 50;
 
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
-  const { connection, withKey, showToast } = useShared();
-  const [ending, setEnding] = useState<"cancel" | "credit">();
+  const { connection, may, showToast } = useShared();
+  const attempt = useAttempt();
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
   const { value, error, reload } = useLoaded(
     (signal) => connection.versioned<One<Order>>(path, { signal }),
@@ -36,15 +36,11 @@ export function OrderPage({ id }: { readonly id: string }) {
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   const { data: order, etag } = value;
   const isFinal = order.status === "cancelled" && order.lines !== undefined && order.invoice_number !== "";
-  const next = isFinal ? undefined : NEXT_STATUS[order.status];
+  const mayChange = may("drawer", "everything");
+  const next = isFinal || !mayChange ? undefined : NEXT_STATUS[order.status];
   const advance = async (status: OrderStatus): Promise<void> => {
-    try {
-      const { data } = await withKey(() => connection.put<One<Order>>(path, { status }, etag));
-      showToast(`Order ${id} is ${data.status}`);
-    } catch (failure) {
-      showToast((failure as Error).message, "bad");
-    }
-    reload();
+    const { data } = await connection.put<One<Order>>(path, { status }, etag);
+    showToast(`Order ${id} is ${data.status}`);
   };
   const cancel = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     const { data } = await connection.put<One<Order>>(path, { status: "cancelled", reason }, etag);
@@ -60,17 +56,11 @@ export function OrderPage({ id }: { readonly id: string }) {
     showToast(`${data.number} credits ${order.invoice_number}`);
     reload();
   };
-  const save = async (document: string, number: string): Promise<void> => {
-    try {
-      const page = await withKey(() => connection.file(`${path}/${document}`, {}, "text/html"));
-      saveAs(page, `${number}.html`);
-    } catch (failure) {
-      showToast((failure as Error).message, "bad");
-    }
-  };
+  const save = (document: string, number: string) =>
+    attempt(async () => saveAs(await connection.file(`${path}/${document}`, {}, "text/html"), `${number}.html`));
   // Once the customer has the invoice, the order is credited instead of cancelled.
   const isCredited = order.lines !== undefined && (order.status === "delivered" || order.credit_notes !== undefined);
-  const isOpen = order.status !== "cancelled" && order.fully_credited !== true;
+  const isOpen = mayChange && order.status !== "cancelled" && order.fully_credited !== true;
   return (
     <>
       <div class="title">
@@ -86,18 +76,33 @@ export function OrderPage({ id }: { readonly id: string }) {
             Save credit note {note.number}
           </button>
         ))}
-        {isOpen && !isCredited && (
-          <button type="button" onClick={() => setEnding("cancel")}>
-            Cancel the order
-          </button>
-        )}
-        {isOpen && order.invoice_number !== "" && (
-          <button type="button" onClick={() => setEnding("credit")}>
-            {isCredited ? "Credit the rest" : "Issue a credit note"}
-          </button>
-        )}
+        <DialogButton
+          label="Cancel the order"
+          title={`Cancel order ${order.id}`}
+          action="Cancel the order"
+          dismissal="Keep the order"
+          isDangerous
+          if={isOpen && !isCredited}
+          save={cancel}
+        >
+          <p>
+            {order.invoice_number !== "" && `${order.invoice_number} is voided permanently, with your reason. `}
+            Returned to stock: {describeItems(order)}. These changes are applied together or not at all.
+          </p>
+          <Field label="Reason" name="reason" required maxLength={500} placeholder="the customer changed their mind" />
+        </DialogButton>
+        <DialogButton
+          label={isCredited ? "Credit the rest" : "Issue a credit note"}
+          title={`Credit order ${order.id}`}
+          action="Credit it"
+          if={isOpen && order.invoice_number !== ""}
+          save={credit}
+        >
+          <Field label="Reason" name="reason" required maxLength={500} placeholder="the goods were returned" />
+          <ChoiceField label="Can be sold again" name="restock" choices={["yes", "no"].map((word) => [word, word])} />
+        </DialogButton>
         {next !== undefined && (
-          <button type="button" class="primary" onClick={() => void advance(next.status)}>
+          <button type="button" class="primary" onClick={() => void attempt(() => advance(next.status)).then(reload)}>
             {next.action}
           </button>
         )}
@@ -110,45 +115,6 @@ export function OrderPage({ id }: { readonly id: string }) {
         {order.invoice_number !== "" && <NumberHistory order={order} />}
         <Stock order={order} />
       </div>
-      {ending === "credit" && (
-        <FormDialog
-          title={`Credit order ${order.id}`}
-          action="Credit it"
-          save={credit}
-          onClose={() => setEnding(undefined)}
-        >
-          <label>
-            Reason
-            <input name="reason" required maxLength={500} placeholder="the goods were returned" />
-          </label>
-          <label>
-            Can be sold again
-            <select name="restock">
-              <option>yes</option>
-              <option>no</option>
-            </select>
-          </label>
-        </FormDialog>
-      )}
-      {ending === "cancel" && (
-        <FormDialog
-          title={`Cancel order ${order.id}`}
-          action="Cancel the order"
-          isDangerous
-          dismissal="Keep the order"
-          save={cancel}
-          onClose={() => setEnding(undefined)}
-        >
-          <p>
-            {order.invoice_number !== "" && `${order.invoice_number} is voided permanently, with your reason. `}
-            Returned to stock: {describeItems(order)}. These changes are applied together or not at all.
-          </p>
-          <label>
-            Reason
-            <input name="reason" required maxLength={500} placeholder="the customer changed their mind" />
-          </label>
-        </FormDialog>
-      )}
     </>
   );
 }
@@ -236,19 +202,22 @@ function History({ order: { id, updated_at: version } }: { readonly order: Order
 
 /** Shows the history of the order's invoice number. */
 function NumberHistory({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
-  const { connection } = useShared();
-  const { value, error, reload } = useLoaded<FoundNumbers>(
-    (signal) => connection.get("api/v1/numbers", { query: { full_number: invoice }, signal }),
+  const { connection, patterns } = useShared();
+  const { value, error, reload } = useLoaded(
+    (signal) => findNumbers(connection, { term: invoice, patterns }, signal),
     `${invoice} ${version}`,
   );
-  const records = value?.numbers.flatMap(({ generated_at: time, changes, ...draw }) => [
-    { ...draw, kind: "drawn", prefix: invoice, time, first_full_number: invoice, document_ref: `order ${id}` },
-    ...changes.map((change) => ({ ...change, prefix: invoice })),
+  // Tenants may have numbers with the same text.
+  const own = value?.numbers.filter(({ tenant }) => tenant === undefined);
+  const numbers = own?.length ? own : value?.numbers;
+  const records = numbers?.flatMap(({ generated_at: time, changes, ...draw }) => [
+    { ...draw, kind: "drawn", time, first_full_number: invoice, document_ref: `order ${id}` },
+    ...changes,
   ]);
   return (
     <section class="card">
       <h2>
-        Invoice <a href={linkTo(["numbers"], { q: invoice })}>{invoice}</a>
+        Invoice <a href={linkTo(["numbers"], { q: invoice, prefix: numbers?.[0]?.prefix })}>{invoice}</a>
       </h2>
       <Failure error={error} onRetry={reload} />
       <Records records={records ?? []} />

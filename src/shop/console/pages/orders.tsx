@@ -1,4 +1,5 @@
 import { Empty, Failure } from "../../../console/components/feedback.js";
+import { ChoiceField, Field } from "../../../console/components/field.js";
 import { type Column, Table } from "../../../console/components/table.js";
 import { count, instant, money } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
@@ -9,12 +10,12 @@ import { describeItems, type List, type Order, useNames } from "../shop.js";
 
 const PAGE = 20;
 const EVERY_MS = 3000;
-const STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
+const STATUSES = ["", "pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
 const FILTERS = ["status", "product_id", "user_id"] as const;
 
 /** Lists orders, newest first. The filters are in the URL, so each view can be linked to. */
 export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
-  const { connection } = useShared();
+  const { connection, may } = useShared();
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ""]));
   const params = { ...filters, cursor: query.get("cursor") ?? "", page_size: PAGE };
   const { value, error, reload } = useLoaded<List<Order>>(
@@ -33,26 +34,26 @@ export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
       <div class="title">
         <h1>Orders</h1>
         <span class="aside">{value !== undefined && count(value.meta.total_count)}</span>
-        <a class="button primary" href={linkTo(["orders", "new"])}>
-          New order
-        </a>
+        {may("drawer", "allSites") && (
+          <a class="button primary" href={linkTo(["orders", "new"])}>
+            New order
+          </a>
+        )}
       </div>
       <form class="draw filters" key={query.toString()} onSubmit={choose}>
-        <label>
-          Status
-          <select name="status">
-            <option value="">any</option>
-            {STATUSES.map((status) => (
-              <option key={status} value={status} selected={status === filters["status"]}>
-                {status}
-              </option>
-            ))}
-          </select>
-        </label>
-        <label>
-          Product
-          <input name="product_id" maxLength={200} placeholder="SKU-001" defaultValue={filters["product_id"]} />
-        </label>
+        <ChoiceField
+          label="Status"
+          name="status"
+          choices={STATUSES.map((status) => [status, status || "any"])}
+          chosen={query.get("status") ?? ""}
+        />
+        <Field
+          label="Product"
+          name="product_id"
+          maxLength={200}
+          placeholder="SKU-001"
+          defaultValue={filters["product_id"]}
+        />
         <label>
           Customer number
           <input name="user_id" inputMode="numeric" pattern="[0-9]{1,15}" defaultValue={filters["user_id"]} />

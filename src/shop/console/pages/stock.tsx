@@ -1,4 +1,5 @@
 import { useRef, useState } from "preact/hooks";
+import { Opener } from "../../../console/components/dialog-button.js";
 import { Empty, Failure } from "../../../console/components/feedback.js";
 import { Field } from "../../../console/components/field.js";
 import { FormDialog } from "../../../console/components/form-dialog.js";
@@ -16,8 +17,7 @@ const EVERY_MS = 3000;
 
 /** Lists products and stock changes. The filters are in the URL. */
 export function StockPage({ query }: { readonly query: URLSearchParams }) {
-  const { connection } = useShared();
-  const [isAdding, setAdding] = useState(false);
+  const { connection, may } = useShared();
   const [changing, setChanging] = useState<Product>();
   const [task, setTask] = useState<StockTask>();
   const cursor = query.get("cursor") ?? "";
@@ -32,9 +32,9 @@ export function StockPage({ query }: { readonly query: URLSearchParams }) {
       <div class="title">
         <h1>Stock</h1>
         <span class="aside">{value !== undefined && count(value.meta.total_count)}</span>
-        <button type="button" class="primary" onClick={() => setAdding(true)}>
-          New product
-        </button>
+        <Opener label="New product" class="primary" if={may("operator", "everything")}>
+          {(close) => <ProductForm onClose={close} onSaved={reload} />}
+        </Opener>
       </div>
       <Failure error={error} onRetry={reload} />
       {value?.meta.total_count === 0 && <NoProducts onAdded={reload} />}
@@ -48,7 +48,6 @@ export function StockPage({ query }: { readonly query: URLSearchParams }) {
         </nav>
       )}
       <History productId={query.get("product_id") ?? ""} before={query.get("before") ?? ""} />
-      {isAdding && <ProductForm onClose={() => setAdding(false)} onSaved={reload} />}
       {changing !== undefined && (
         <ProductForm product={changing} onClose={() => setChanging(undefined)} onSaved={reload} />
       )}
@@ -64,6 +63,7 @@ interface TableProps {
 }
 
 function ProductTable({ products, onTask, onChange }: TableProps) {
+  const { may } = useShared();
   const columns: readonly Column<Product>[] = [
     {
       title: "Product",
@@ -87,23 +87,26 @@ function ProductTable({ products, onTask, onChange }: TableProps) {
     { title: "Location", cell: ({ location }) => location, sortKey: ({ location }) => location },
     {
       title: "Actions",
-      cell: (product) => (
-        <span class="buttons">
-          {(["Top up", "Count"] as const).map((kind) => (
-            <button
-              key={kind}
-              type="button"
-              aria-label={`${kind} ${product.name}`}
-              onClick={() => onTask({ kind, product })}
-            >
-              {kind}
-            </button>
-          ))}
-          <button type="button" aria-label={`Change ${product.name}`} onClick={() => onChange(product)}>
-            Change
-          </button>
-        </span>
-      ),
+      cell: (product) =>
+        may("drawer", "everything") && (
+          <span class="buttons">
+            {(["Top up", "Count"] as const).map((kind) => (
+              <button
+                key={kind}
+                type="button"
+                aria-label={`${kind} ${product.name}`}
+                onClick={() => onTask({ kind, product })}
+              >
+                {kind}
+              </button>
+            ))}
+            {may("operator", "everything") && (
+              <button type="button" aria-label={`Change ${product.name}`} onClick={() => onChange(product)}>
+                Change
+              </button>
+            )}
+          </span>
+        ),
     },
   ];
   return <Table label="Products" rows={products} columns={columns} keyOf={(product) => product.product_id} />;

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { Confirm } from "../../../console/components/dialog.js";
+import { DialogButton, Opener } from "../../../console/components/dialog-button.js";
 import { Empty, Failure } from "../../../console/components/feedback.js";
 import { type Column, Table } from "../../../console/components/table.js";
 import { instant } from "../../../console/format.js";
@@ -14,11 +14,10 @@ const EVERY_MS = 3000;
 
 /** Lists customers, with a search by name or email address. */
 export function UsersPage({ query }: { readonly query: URLSearchParams }) {
-  const { connection } = useShared();
+  const { connection, may } = useShared();
   const searched = query.get("search") ?? "";
   const active = query.get("active") ?? "";
   const [search, setSearch] = useState(searched);
-  const [isAdding, setAdding] = useState(false);
   const wanted = useDebounced(search.trim());
   // A new search starts at its first page.
   const cursor = wanted === searched ? (query.get("cursor") ?? "") : "";
@@ -51,9 +50,9 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
           <option value="true">active</option>
           <option value="false">inactive</option>
         </select>
-        <button type="button" class="primary" onClick={() => setAdding(true)}>
-          New customer
-        </button>
+        <Opener label="New customer" class="primary" if={may("drawer", "everything")}>
+          {(close) => <UserForm onClose={close} onSaved={reload} />}
+        </Opener>
       </div>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && (
@@ -62,7 +61,6 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
           <Pager meta={value.meta} path="users" query={{ search: wanted, active }} />
         </>
       )}
-      {isAdding && <UserForm onClose={() => setAdding(false)} onSaved={reload} />}
     </>
   );
 }
@@ -74,16 +72,11 @@ interface TableProps {
 }
 
 function UserTable({ users, isFiltered, onChanged }: TableProps) {
-  const { connection, withKey, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const [changing, setChanging] = useState<User>();
-  const [deleting, setDeleting] = useState<User>();
   const remove = async ({ id, name }: User): Promise<void> => {
-    try {
-      await withKey(() => connection.delete(`api/v1/users/${id}`));
-      showToast(`${name} was deleted`);
-    } catch (error) {
-      showToast((error as Error).message, "bad");
-    }
+    await connection.delete(`api/v1/users/${id}`);
+    showToast(`${name} was deleted`);
     onChanged();
   };
   if (users.length === 0) {
@@ -112,16 +105,24 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
     },
     {
       title: "Actions",
-      cell: (user) => (
-        <span class="buttons">
-          <button type="button" aria-label={`Change ${user.name}`} onClick={() => setChanging(user)}>
-            Change
-          </button>
-          <button type="button" aria-label={`Delete ${user.name}`} onClick={() => setDeleting(user)}>
-            Delete
-          </button>
-        </span>
-      ),
+      cell: (user) =>
+        may("drawer", "everything") && (
+          <span class="buttons">
+            <button type="button" aria-label={`Change ${user.name}`} onClick={() => setChanging(user)}>
+              Change
+            </button>
+            <DialogButton
+              label="Delete"
+              name={`Delete ${user.name}`}
+              title={`Delete ${user.name}`}
+              action="Delete"
+              isDangerous
+              save={() => remove(user)}
+            >
+              <p>Their orders and invoices are kept. The address {user.email} can't be reused.</p>
+            </DialogButton>
+          </span>
+        ),
     },
   ];
   return (
@@ -129,17 +130,6 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
       <Table label="Customers" rows={users} columns={columns} keyOf={({ id }) => id} />
       {changing !== undefined && (
         <UserForm user={changing} onClose={() => setChanging(undefined)} onSaved={onChanged} />
-      )}
-      {deleting !== undefined && (
-        <Confirm
-          title={`Delete ${deleting.name}`}
-          action="Delete"
-          isDangerous
-          onConfirm={() => void remove(deleting)}
-          onClose={() => setDeleting(undefined)}
-        >
-          <p>Their orders and invoices are kept. The address {deleting.email} can't be reused.</p>
-        </Confirm>
       )}
     </>
   );

@@ -1,5 +1,5 @@
 import { Empty } from "../../../console/components/feedback.js";
-import { useShared } from "../../../console/state.js";
+import { useAttempt, useShared } from "../../../console/state.js";
 
 /** Samples for trying things out. */
 const SAMPLES = [
@@ -11,20 +11,17 @@ const SAMPLES = [
 
 /** The empty state of the stock page, with a button that adds samples. */
 export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
-  const { connection, withKey, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
+  const attempt = useAttempt();
   const add = async (): Promise<void> => {
-    try {
-      for (const body of SAMPLES) await withKey(() => connection.post("api/v1/products", { body }));
-      showToast(`${SAMPLES.length} products are in stock`);
-    } catch (error) {
-      showToast((error as Error).message, "bad");
-    }
-    onAdded();
+    for (const body of SAMPLES) await connection.post("api/v1/products", { body });
+    showToast(`${SAMPLES.length} products are in stock`);
   };
+  if (!may("operator", "everything")) return <Empty>There are no products yet.</Empty>;
   return (
     <div class="card">
       <Empty>There are no products yet. Create one, or add some samples.</Empty>
-      <button type="button" onClick={() => void add()}>
+      <button type="button" onClick={() => void attempt(add).then(onAdded)}>
         Add samples
       </button>
     </div>

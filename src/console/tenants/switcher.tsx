@@ -1,0 +1,75 @@
+import { useState } from "preact/hooks";
+import { Dialog } from "../components/dialog.js";
+import { Opener } from "../components/dialog-button.js";
+import { Empty, Failure } from "../components/feedback.js";
+import { linkTo } from "../router.js";
+import { useDebounced, useLoaded, useShared } from "../state.js";
+import { AddTenant } from "./tenant-actions.js";
+import { findTenants, type Tenant } from "./tenants.js";
+
+const SHOWN_MAX = 50;
+
+/** Shows whose data the pages show, and switches to another tenant. @param page where a switch leads */
+export function TenantSwitcher({ page }: { readonly page: string }) {
+  const { tenant, isFixed } = useShared();
+  const name = tenant || "All tenants";
+  if (isFixed) return <strong class="tenant">{name}</strong>;
+  return (
+    <div class="switcher">
+      <Opener label={name} name={`${name}: switch tenant`} class="tenant">
+        {(close) => <TenantList page={page} onClose={close} />}
+      </Opener>
+    </div>
+  );
+}
+
+function TenantList({ page, onClose }: { readonly page: string; readonly onClose: () => void }) {
+  const { connection, tenant: current } = useShared();
+  const [text, setText] = useState("");
+  const search = useDebounced(text.trim(), 150);
+  const { value, error, reload } = useLoaded(async (signal) => {
+    const isExact = ({ tenant }: Tenant) => tenant === search;
+    // The search goes on until it has the exact match, because "1" is part of many ids.
+    const isEnough = (found: readonly Tenant[]) => found.length > SHOWN_MAX && (search === "" || found.some(isExact));
+    const found = await findTenants(connection, { search }, isEnough, signal);
+    return [...found.filter(isExact), ...found.filter((one) => !isExact(one))];
+  }, search);
+  // The results of an earlier search must not be chosen by a quick Enter.
+  const found = search === text.trim() ? value : undefined;
+  const choices = [...(text === "" ? [{ tenant: "", suspended: false }] : []), ...(found ?? []).slice(0, SHOWN_MAX)];
+  const move = (event: KeyboardEvent): void => {
+    const stops = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>("input, a")];
+    const place = stops.indexOf(event.target as HTMLElement);
+    if (event.key === "Enter" && place === 0) stops[1]?.click();
+    else if (event.key === "ArrowDown" || event.key === "ArrowUp")
+      stops[place + (event.key === "ArrowUp" ? -1 : 1)]?.focus();
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <Dialog title="Switch tenant" dismissal="Close" onClose={onClose}>
+      <search onKeyDown={move}>
+        <input
+          type="search"
+          aria-label="Find a tenant"
+          placeholder="Find a tenant"
+          maxLength={64}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+        <ul>
+          {choices.map(({ tenant, suspended }) => (
+            <li key={tenant}>
+              <a href={linkTo([page], { tenant })} aria-current={tenant === current} onClick={onClose}>
+                {tenant || "All tenants"} {suspended && <span class="bad-text">suspended</span>}
+              </a>
+            </li>
+          ))}
+        </ul>
+      </search>
+      <Failure error={error} onRetry={reload} />
+      {found?.length === 0 && <Empty>No tenant matches.</Empty>}
+      {found !== undefined && found.length > SHOWN_MAX && <Empty>There are more. Type to find them.</Empty>}
+      <AddTenant onAdded={onClose} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,64 @@
+import { useState } from "preact/hooks";
+import type { Body } from "../../admin/responses.js";
+import { DialogButton } from "../components/dialog-button.js";
+import { Field, ReasonField } from "../components/field.js";
+import { linkTo } from "../router.js";
+import { useShared } from "../state.js";
+import { findTenants } from "./tenants.js";
+
+/** Gives a tenant its copies of the shared sequences, and switches to it. */
+export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
+  const { connection, may, reloadTenant, showToast } = useShared();
+  /** The id whose warning the user has seen. */
+  const [warned, setWarned] = useState<string>();
+  const add = async ({ tenant: id = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    const found = await findTenants(connection, { search: id }, () => false);
+    const twin = found.find(({ tenant }) => tenant !== id && tenant.toLowerCase() === id.toLowerCase());
+    if (twin !== undefined && warned !== id) {
+      setWarned(id);
+      throw new Error(`${twin.tenant} already exists. If ${id} is a different company, choose “Add tenant” again.`);
+    }
+    const { created, restarted } = await connection.post<Body<"addTenant">>(`api/v1/tenants/${encodeURIComponent(id)}`);
+    if (restarted.length > 0)
+      showToast(`${restarted.join(", ")} had been deleted. Import its old numbers, or they repeat.`, "bad");
+    else showToast(created.length === 0 ? `${id} already has every shared sequence` : `Created ${created.join(", ")}`);
+    location.hash = linkTo(["sequences"], { tenant: id });
+    reloadTenant();
+    onAdded?.();
+  };
+  return (
+    <DialogButton label="Add a tenant" title="Add a tenant" action="Add tenant" if={may("administrator")} save={add}>
+      <p>It gets its own copy of every shared sequence. Import its old numbers before its first draw.</p>
+      <Field label="Tenant id" name="tenant" required maxLength={64} hint="Letter case counts. It can't be changed." />
+    </DialogButton>
+  );
+}
+
+/** Suspends the chosen tenant, or resumes it. */
+export function Suspension() {
+  const { connection, may, tenant, isSuspended, reloadTenant, showToast } = useShared();
+  const action = isSuspended ? "Resume" : "Suspend";
+  const title = `${action} ${tenant}`;
+  const save = async (body: Readonly<Record<string, string>>): Promise<void> => {
+    await connection.post(`api/v1/tenants/${encodeURIComponent(tenant)}/${action.toLowerCase()}`, { body });
+    showToast(`${tenant} was ${isSuspended ? "resumed" : "suspended"}`);
+    reloadTenant();
+  };
+  return (
+    // The key closes the dialog if another administrator gets there first, so that it never does the opposite.
+    <DialogButton
+      key={title}
+      label={`${action} tenant`}
+      title={title}
+      action={action}
+      isDangerous={!isSuspended}
+      if={tenant !== "" && may("administrator")}
+      save={save}
+    >
+      <p>
+        {isSuspended ? "Its sequences continue where they stopped." : "It gets no new numbers until you resume it."}
+      </p>
+      <ReasonField example={isSuspended ? "the contract was renewed" : "the contract has ended"} />
+    </DialogButton>
+  );
+}
