@@ -6,8 +6,8 @@ const layers = ["lib", "raft", "sequence", "api", "client", "node", "admin", "cl
 const innerLayers = {
   api: `backend.ts auth/ schema/ observability/ endpoint/ rest/ grpc/ openapi/ audit/ events/ import/ sequences/ periods/
     numbers/ cluster/ legacy/ demo/`,
-  node: `config/ telemetry/ replica-calls.ts backend.ts monitoring-keys.ts state-machines.ts recovery/ data-dir/ join/ plugins/
-    bootstrap/ tasks/ workers/`,
+  node: `config/ telemetry/ replica-calls.ts backend.ts monitoring-keys.ts state-machines.ts archive/ recovery/ data-dir/ join/
+    plugins/ bootstrap/ tasks/ workers/`,
 };
 
 module.exports = [

@@ -20,8 +20,8 @@ import {
   type JournalMark,
   listSegments,
 } from "../archive/layout.js";
-import { loadArchived } from "../archive/replay.js";
 import type { ArchivedEntries } from "./apply-archived.js";
+import { loadArchived } from "./archived-log.js";
 import {
   type LaterHistory,
   mergeReaches,

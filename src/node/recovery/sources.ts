@@ -1,7 +1,7 @@
 import { type Archive, currentClusters, describeCluster, firstTime } from "../archive/histories.js";
 import type { ArchivedCluster, FullBackup } from "../archive/layout.js";
-import { ArchiveBroken, loadArchived } from "../archive/replay.js";
 import { DigestMismatch } from "./apply-archived.js";
+import { ArchiveBroken, loadArchived } from "./archived-log.js";
 import type { RestorePoint } from "./issued.js";
 import type { RestoreSource } from "./restore.js";
 import { ChoiceNeeded } from "./stores.js";

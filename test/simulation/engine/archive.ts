@@ -8,8 +8,8 @@ import {
   readCatalog,
   readSegment,
 } from "../../../src/node/archive/layout.js";
-import { ArchiveBroken, loadArchived } from "../../../src/node/archive/replay.js";
 import { DigestMismatch } from "../../../src/node/recovery/apply-archived.js";
+import { ArchiveBroken, loadArchived } from "../../../src/node/recovery/archived-log.js";
 import { loadState } from "../../../src/node/recovery/restore.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
 import { journalLink } from "../../../src/raft/state-machine/journal.js";

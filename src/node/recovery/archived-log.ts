@@ -1,8 +1,6 @@
 import type { Entry, LogIndex } from "../../raft/core/types.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
-import { type ArchivedEntries, DigestMismatch } from "../recovery/apply-archived.js";
-import type { RestoreSource } from "../recovery/restore.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,
@@ -11,7 +9,9 @@ import {
   listSegments,
   readSegment,
   type Segment,
-} from "./layout.js";
+} from "../archive/layout.js";
+import { type ArchivedEntries, DigestMismatch } from "./apply-archived.js";
+import type { RestoreSource } from "./restore.js";
 
 const READS_AT_ONCE = 16;
 /** Each attempt loads a whole backup. Two copies of a cluster need three, and two more if the newest backup is the other's. */
