@@ -11,7 +11,7 @@ const LIVES_MAX = 3000;
 const FROM: Readonly<Record<string, number>> = {
   "redated-key": 211,
   "joined-fills": 278,
-  "void-import": 354,
+  "void-import": 1264,
   "changed-start": 297,
   "deleted-replay": 82,
   "void-confirmed": 591,
@@ -23,6 +23,10 @@ const FROM: Readonly<Record<string, number>> = {
   "archive-ignored": 487,
   "clipped-distance": 150,
   "restored-pool": 6630,
+  "stale-copy": 239,
+  "close-revives": 127,
+  "unadded-tenant": 57,
+  "foreign-suggestion": 60,
 };
 
 for (const mutant of RULE_MUTANTS) {

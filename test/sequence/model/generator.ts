@@ -304,6 +304,11 @@ const TENANT_STEPS = {
     const more = { provenance, scope, expectedVersion };
     return shared && build.takeOver(prefix, first, { ...more, sharedVersion: shared.version - age });
   }),
+  closeDeleted: kind(3, {}, (_, fields, scene) => {
+    const { prefix } = [...scene.books.sequences.values()].findLast(({ isDeleted }) => isDeleted) ?? {};
+    if (prefix === undefined) return undefined;
+    return build.closePeriod(prefix, inYear("0-11", scene), "soft", { provenance: provenanceOf(fields) });
+  }),
   reset: { ...SEQUENCE_STEPS.reset, weight: 3 },
   close: { ...SEQUENCE_STEPS.close, weight: 2 },
   delete: { ...SEQUENCE_STEPS.delete, weight: 2 },
