@@ -85,3 +85,21 @@ t.test(
     t.equal(await draw("NEW"), 1, "a new sequence");
   },
 );
+
+t.test("one list covers all tenants, including one that was created in the lost data", async (t) => {
+  const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
+  t.match(await folio("config", "set", "INV", ...FORMAT, "--per-tenant"), { code: 0 });
+  for (const tenant of ["busy", "dormant"]) await bill(`${tenant}:INV`, LONG_AGO);
+  await bill("busy:INV");
+  await stopArchiving();
+  for (const tenant of ["busy", "lost", "lost", "returned", "returned"]) await bill(`${tenant}:INV`);
+  await restore();
+  t.same([await bill("busy:INV"), await bill("returned:INV")], [1003, 1001], "draws before the import");
+
+  for (const words of await exportList()) t.match(await folio(...words), { code: 0 }, `${words[0]}`);
+  for (const { prefix, order, counter } of invoices.slice(2)) t.equal(await draw(prefix, order), counter, order);
+  const next: Record<string, number> = {};
+  for (const tenant of ["busy", "dormant", "lost", "returned", "new"]) next[tenant] = await bill(`${tenant}:INV`);
+  t.same(next, { busy: 1004, dormant: 1002, lost: 3, returned: 1002, new: 1 });
+  t.equal(new Set(invoices.map(({ prefix, counter }) => `${prefix} ${counter}`)).size, invoices.length);
+});
