@@ -99,7 +99,7 @@ default_source() {
 
 # Runs `folio restore` on $source. A file on this machine arrives on stdin.
 folio_restore() {
-  set -- --data-dir /data --node-id 1 --address folio-1:7070 --no-next-steps -o table "$@"
+  set -- -o table "$@"
   if [ -n "$local_file" ]; then
     in_restore 'cat >/tmp/folio.backup; exec folio restore /tmp/folio.backup "$@"' sh "$@" <"$local_file"
   else
@@ -134,6 +134,7 @@ restore() {
     /* | s3://*) ;;
     *) source=/backups/$source ;;
   esac
+  # Without --data-dir: after an earlier restore it would be compared with that folder, which a running node has locked.
   folio_restore "$@" --dry-run
   [ -z "$is_dry_run" ] || exit 0
   if [ -z "$answer" ]; then
@@ -145,7 +146,8 @@ restore() {
   running=$(compose ps --quiet --status running $nodes $others)
   compose stop $nodes $others
   status=0
-  folio_restore "$@" --replace /nodes/2 /nodes/3 /nodes/4 /nodes/5 || status=$?
+  folio_restore --data-dir /data --node-id 1 --address folio-1:7070 --no-next-steps "$@" \
+    --replace /nodes/2 /nodes/3 /nodes/4 /nodes/5 || status=$?
   case $status in
     0) ;;
     # With these codes, `folio restore` has refused before it changed anything.
