@@ -145,6 +145,15 @@ groups:
           description: Draws continue, but anything not yet archived would be lost if every disk failed. Run folio doctor for the cause.
           runbook: docs/operations/alerts.md#folioarchivebehind
 
+      - alert: FolioArchiveProblem
+        expr: archive_problem{job="folio"} == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem with the archive"
+          description: The archive can't be reached, was damaged, or holds another history. Run folio doctor for the cause.
+          runbook: docs/operations/alerts.md#folioarchiveproblem
+
       - alert: FolioBackupOld
         expr: time() - max(backup_timestamp_seconds{job="folio"} > 0) > 2 * 86400 unless max(archive_enabled{job="folio"}) == 1
         for: 1h

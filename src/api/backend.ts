@@ -82,11 +82,11 @@ export interface ClusterView {
 export interface ArchiveView {
   /** The newest archived entry and its time; undefined if none is known. */
   readonly end: { readonly index: number; readonly time: number } | undefined;
-  /** How long the oldest entry that isn't archived has been waiting. */
+  /** How long the oldest entry that isn't archived has been waiting, or full backups have been failing. */
   readonly lagMs: number;
   /** When the newest full backup was taken; undefined if none is known. */
   readonly fullBackupTime: number | undefined;
-  /** What keeps the archive from working, in a sentence; "": nothing. */
+  /** What keeps the archive from working, or damage found in the last hour, in a sentence; "": nothing. */
   readonly problem: string;
 }
 

@@ -195,7 +195,7 @@ async function startOn(
 }
 
 async function createArchiver(
-  { config, logger }: NodeOptions,
+  { config, logger, archiveLimits = {} }: NodeOptions,
   state: StateStore,
   { tables }: SequenceMachine,
 ): Promise<Archiver | undefined> {
@@ -209,6 +209,7 @@ async function createArchiver(
     clock: systemClock,
     timers: systemTimers,
     notice: (level, message, details = {}) => logger[level](details, message),
+    limits: archiveLimits,
   });
 }
 

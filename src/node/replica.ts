@@ -7,6 +7,7 @@ import { systemClock, systemRandomness, systemTimers } from "../raft/system-cloc
 import type { PeerSecurity } from "../raft/transport/grpc/tls.js";
 import { GrpcTransport } from "../raft/transport/grpc/transport.js";
 import type { PeerAddress } from "../raft/transport/transport.js";
+import type { ArchiveLimits } from "./archive/limits.js";
 import type { NodeConfig } from "./config/config.js";
 import { addressAt } from "./config/parsers.js";
 import type { ClaimedStore } from "./data-dir/identity.js";
@@ -40,6 +41,8 @@ export interface NodeOptions {
    * serves, ms.
    */
   readonly loneFounderMs?: number;
+  /** For tests: shorter waits for the archive. */
+  readonly archiveLimits?: Partial<ArchiveLimits>;
   /** Aborted if the node is stopped during startup, which ends its attempts to join. */
   readonly stopping?: AbortSignal;
   /** Ends the process, because this node can no longer be trusted. Called at most once. */

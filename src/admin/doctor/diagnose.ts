@@ -208,7 +208,6 @@ function checkDocumentIds({ metrics }: NodeReport): readonly Finding[] {
 
 function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
   if (reports.every(({ cluster }) => cluster.archive === undefined)) return [];
-  const alert = "FolioArchiveBehind";
   const remedy = "see docs/operations/archive.md";
   const findings = reports.flatMap((report): readonly Finding[] => {
     const { archive, reason } = report.cluster;
@@ -225,12 +224,12 @@ function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
     // The reason for not being ready is already reported.
     return archive.problem === "" || archive.problem === reason
       ? []
-      : [{ about, problem: archive.problem, remedy, alert }];
+      : [{ about, problem: archive.problem, remedy, alert: "FolioArchiveProblem" }];
   });
   const lag = Math.max(...reports.map(({ cluster }) => (cluster.ready ? (cluster.archive?.lag_seconds ?? 0) : 0)));
   if (lag <= ARCHIVE_LAG_SECONDS_MAX) return findings;
-  const problem = `the archive is ${Math.floor(lag)} s behind, so that much data would be lost if every disk failed`;
-  return [{ about: CLUSTER, problem, remedy, alert }, ...findings];
+  const problem = `the archive is ${Math.floor(lag)} s behind, so that much data could be lost if every disk failed`;
+  return [{ about: CLUSTER, problem, remedy, alert: "FolioArchiveBehind" }, ...findings];
 }
 
 function checkSkipping({ skipping }: Cluster): readonly Finding[] {

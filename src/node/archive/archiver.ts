@@ -1,60 +1,28 @@
 import type { ArchiveView } from "../../api/backend.js";
 import { invariant } from "../../lib/assert.js";
-import type { Entry, LogIndex } from "../../raft/core/types.js";
+import type { LogIndex } from "../../raft/core/types.js";
 import type { Clock, ReplicaObserver, Timer, Timers } from "../../raft/replica/ports.js";
 import type { Replica } from "../../raft/replica/replica.js";
 import type { Closure } from "../../raft/replica/requests/gate.js";
-import { snapshotFile } from "../../raft/storage/snapshot/file.js";
-import { SnapshotDecoder } from "../../raft/storage/snapshot/stream.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
-import { chunksOf, type SnapshotResponse } from "../../raft/transport/transport.js";
+import { Backoff } from "./backoff.js";
 import { type History, markLineage, type RestoreRecord } from "./histories.js";
-import {
-  ArchiveDamaged,
-  type ArchivedCluster,
-  type ArchiveTarget,
-  type Catalog,
-  describeFailure,
-  encodeSegment,
-  type FullBackup,
-  type JournalMark,
-  markAt,
-  markUpTo,
-  nameFull,
-  nameSegment,
-  prune,
-  readCatalog,
-  readSegment,
-} from "./layout.js";
+import { FULL_BACKUP_GONE } from "./inspector.js";
+import { type ArchivedCluster, type Catalog, describeFailure, markAt, markUpTo, prune, readCatalog } from "./layout.js";
+import { ARCHIVE_LIMITS, type ArchiveLimits } from "./limits.js";
+import type { Store } from "./store.js";
+import { WatchedStore } from "./watched-store.js";
 import { bootstrapVeto, judge, type Verdict } from "./witness.js";
+import { Writer } from "./writer.js";
 
-export const ARCHIVE_LIMITS = {
-  /** The leader writes new entries this often. */
-  writeIntervalMs: 500,
-  /** How long callers of a starting node wait for the archive's response, and for the node to catch up with it. */
-  holdMs: 3000,
-  /** How often a node that is closed to callers checks whether it has caught up. */
-  gateIntervalMs: 25,
-  /** The pause between attempts while the archive keeps the node waiting, or a full backup fails. */
-  retryMs: 2000,
-  /** How often a follower with new entries checks the archive's progress. */
-  followIntervalMs: 15_000,
-  /** How often the leader checks that the archive is still there, and deletes old objects. */
-  upkeepIntervalMs: 600_000,
-  /** How long a stopping node waits for its last write. */
-  stopMs: 3000,
-  segmentBytes: 2_097_152,
-  segmentEntries: 8192,
-  /** A full backup follows a day with new entries, or this much log if that is also a quarter of the last backup's size. */
-  fullAfterMs: 86_400_000,
-  fullAfterBytes: 33_554_432,
-};
-
-const ENTRIES_PER_READ = 16;
+/** This many failures in a row are an outage, not a flaky store. */
+const OUTAGE_FAILURES = 3;
+/** A node that the archive keeps waiting pauses for this share of the time that it has waited. */
+const WAIT_PAUSE_SHARE = 1 / 30;
 
 export interface ArchiverOptions {
   readonly nodeId: number;
-  readonly target: ArchiveTarget;
+  readonly target: Store;
   readonly keepMs: number;
   readonly state: Pick<StateStore, "get">;
   /** The cluster's record of its restores and recoveries; undefined if there were none. */
@@ -62,7 +30,7 @@ export interface ArchiverOptions {
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after">;
   readonly notice: ReplicaObserver["notice"];
-  readonly limits?: Partial<typeof ARCHIVE_LIMITS>;
+  readonly limits?: Partial<ArchiveLimits>;
 }
 
 export type ArchivedReplica = Pick<
@@ -75,13 +43,20 @@ export type ArchivedReplica = Pick<
  * and the leader writes to it. No caller ever waits for a write.
  */
 export class Archiver {
-  readonly #options: ArchiverOptions;
-  readonly #limits: typeof ARCHIVE_LIMITS;
+  readonly #options: ArchiverOptions & { readonly target: WatchedStore };
+  readonly #limits: ArchiveLimits;
   #startedAt = 0;
   #replica: ArchivedReplica | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
+  /** The node has stopped waiting for the archive's first response. */
+  #hasGivenUp = false;
+  /** Each kind of work has one call in flight, and none waits for another. */
   #work: Promise<void> | undefined;
+  #checkWork: Promise<void> | undefined;
+  #pruneWork: Promise<void> | undefined;
+  readonly #steps: Backoff;
+  readonly #checks: Backoff;
   /** The last catalog that was read, with the wall time of the request. */
   #seen: { readonly catalog: Catalog; readonly wall: number } | undefined;
   #judged: { readonly catalog: Catalog; readonly index: LogIndex; readonly verdict: Verdict } | undefined;
@@ -91,20 +66,31 @@ export class Archiver {
   #requestedAt = Number.NEGATIVE_INFINITY;
   /** The cluster for which the archive has agreed with this node. */
   #agreedFor = "";
-  /** Why the last attempt to read or write failed; "" if it didn't. */
-  #failure = "";
+  /** When the leader last revisited names and deleted old objects, in monotonic ms. */
+  #upkeepAt = 0;
+  /** When the node last didn't have to wait for the archive, in monotonic ms. */
+  #openAt = 0;
+  /** When the node was last not behind the archive, in monotonic ms. */
+  #levelAt = 0;
+  /** The current term, with the applied index and the wall time when it began. */
+  #term = { term: 0, index: 0, wall: 0 };
+  /** The last damage that was found; `at` is in monotonic ms. */
+  #damage: { readonly message: string; readonly at: number } | undefined;
   #logged = "";
   #writer: Writer | undefined;
 
   constructor(options: ArchiverOptions) {
-    this.#options = options;
+    this.#options = { ...options, target: new WatchedStore(options.target, options.clock) };
     this.#limits = { ...ARCHIVE_LIMITS, ...options.limits };
+    this.#steps = new Backoff(options.clock, this.#limits.pauseFirstMs);
+    this.#checks = new Backoff(options.clock, this.#limits.retryMs);
   }
 
   /** Call this before the replica starts, so that it starts closed. */
   start(replica: ArchivedReplica): void {
     this.#replica = replica;
     this.#startedAt = this.#options.clock.monotonic();
+    this.#openAt = this.#startedAt;
     this.#tick();
   }
 
@@ -114,7 +100,12 @@ export class Archiver {
     const flush = async () => {
       await this.#work;
       if (this.#replica?.isLeader === true) await this.#step();
-      if (this.#mayWrite) await this.#writer?.finish();
+      const writer = this.#writer;
+      if (writer === undefined || !this.#mayWrite) return;
+      await writer.finish();
+      await this.#checkWork;
+      if (writer.isSuspect) await this.#check(writer, false);
+      if (this.#mayWrite) await writer.finish();
     };
     await new Promise<void>((resolve) => {
       const limit = this.#options.timers.after(this.#limits.stopMs, resolve);
@@ -141,7 +132,9 @@ export class Archiver {
     const mayBeBehind = this.#seen === undefined ? this.#isAwaitingResponse : this.#seen.catalog.clusters.length > 0;
     if (!mayBeBehind) return undefined;
     const isLacking = verdict?.kind === "behind" && (this.#replica?.core?.lastIndex ?? 0) < verdict.end.index;
-    const reason = isLacking ? verdict.reason : `The node has not caught up with the archive ${target.name} yet.`;
+    const unread = `The archive ${target.name} can't be read (${this.#failure}). The node retries before it serves without it.`;
+    const lagging = `The node has not caught up with the archive ${target.name} yet.`;
+    const reason = isLacking ? verdict.reason : this.#seen === undefined && this.#failure !== "" ? unread : lagging;
     // In a normal start this takes no longer than the election, so callers wait instead of failing.
     const isStarting = clock.monotonic() - this.#startedAt < this.#limits.holdMs;
     return isStarting ? { scope: "pause", reason } : { scope: "writes", reason, isStale: true };
@@ -158,11 +151,13 @@ export class Archiver {
   status(): ArchiveView {
     const own = this.#own;
     const end = this.#writer?.end ?? own?.end;
+    const { message = "", at = 0 } = this.#damage ?? {};
+    const isRecent = this.#options.clock.monotonic() - at < this.#limits.damageShownMs;
     return {
       end: end && { index: end.index, time: end.time },
-      lagMs: this.#lagMs(),
+      lagMs: Math.max(this.#lagMs(), this.#writer?.fullOverdueMs ?? 0),
       fullBackupTime: (this.#writer?.full ?? own?.fulls.at(-1))?.takenAt,
-      problem: this.#problem(),
+      problem: this.#problem() || (isRecent ? message : ""),
     };
   }
 
@@ -176,8 +171,19 @@ export class Archiver {
     return { clusterId, appliedIndex, state, restore: restore() };
   }
 
+  /** Why the archive can't be read or written; "" if it can. */
+  get #failure(): string {
+    const isSilent = this.#options.target.silentMs >= this.#limits.silenceMs;
+    return this.#steps.failure || this.#checks.failure || (isSilent ? "no response" : "");
+  }
+
+  /** Whether a starting node still waits for its first catalog. */
   get #isAwaitingResponse(): boolean {
-    return this.#failure === "" && this.#options.clock.monotonic() - this.#startedAt < this.#limits.holdMs;
+    const { clock, target } = this.#options;
+    const { startMs, silenceMs } = this.#limits;
+    const deadline = Math.min(this.#startedAt + startMs, Math.max(this.#startedAt, target.listedAt) + silenceMs);
+    this.#hasGivenUp ||= clock.monotonic() >= deadline;
+    return this.#seen === undefined && !this.#hasGivenUp;
   }
 
   /** undefined until the archive has responded and the node knows its cluster. */
@@ -211,43 +217,69 @@ export class Archiver {
       const isStuck = this.#options.clock.monotonic() - this.#progressAt >= this.#limits.holdMs;
       if (verdict.kind !== "behind" || isStuck) return closure.reason;
     }
-    const failure = this.#failure || (this.#writer?.fullFailure ?? "");
-    if (this.#seen === undefined && !this.#isAwaitingResponse) {
+    const failure = this.#failure;
+    if (this.#seen === undefined) {
+      if (closure !== undefined) return failure === "" ? "" : closure.reason;
       return `The archive ${name} can't be read (${failure || "no response"}). Nothing is archived, and this node can't tell whether its disk was rolled back.`;
     }
     if (failure !== "") return `The archive ${name} can't be reached or written (${failure}).`;
+    const fullFailure = this.#writer?.fullFailure ?? "";
+    if (fullFailure !== "") return `A full backup can't be written to the archive ${name} (${fullFailure}).`;
+    if (verdict?.kind === "behind" && closure === undefined && this.#isLeaderOvertaken) {
+      return `The archive ${name} has entries that this leader doesn't have, so nothing is archived. Check that no copy of the cluster runs with the same BACKUP_TO.`;
+    }
     return verdict?.kind === "foreign"
       ? `${verdict.reason} This node will reject requests after its next restart.`
       : "";
+  }
+
+  /** A deposed leader may see its successor's entries, but steps down within moments. */
+  get #isLeaderOvertaken(): boolean {
+    const ageMs = this.#options.clock.monotonic() - this.#levelAt;
+    return this.#replica?.isLeader === true && ageMs >= this.#limits.holdMs;
   }
 
   /** A follower reports the lag at the time of its last look, since the leader has probably written more since. */
   #lagMs(): number {
     const { clock, state } = this.#options;
     if (this.#seen === undefined) return clock.monotonic() - this.#startedAt;
-    const applied = this.#replica?.appliedIndex ?? 0;
-    const own = this.#own;
-    const isRestorable = this.#writer?.isRestorable ?? (own === undefined || hasBase(own));
-    const covered = isRestorable ? (this.#writer?.end ?? own?.end) : (this.#writer?.full ?? own?.fulls.at(-1))?.mark;
-    const now = this.#writer !== undefined || this.#failure !== "" ? clock.wall() : this.#seen.wall;
+    const [own, writer] = [this.#own, this.#writer];
+    const isRestorable = writer?.isRestorable ?? (own === undefined || hasBase(own));
+    const full = writer === undefined ? own?.fulls.at(-1) : writer.full;
+    const covered = isRestorable ? (writer?.end ?? own?.end) : full?.mark;
     // Without any backup, the wait began when this node started.
-    if (covered === undefined) return Math.max(0, clock.monotonic() - this.#startedAt - (clock.wall() - now));
-    for (let index = covered.index + 1; index <= applied; index++) {
-      const oldest = markAt(state, index);
-      if (oldest !== undefined) return Math.max(0, now - oldest.time);
+    let oldest = covered === undefined ? clock.wall() - (clock.monotonic() - this.#startedAt) : undefined;
+    const applied = this.#replica?.appliedIndex ?? 0;
+    for (let index = (covered?.index ?? 0) + 1; oldest === undefined && index <= applied; index++) {
+      oldest = markAt(state, index)?.time;
     }
-    return 0;
+    if (oldest === undefined) return 0;
+    if (writer !== undefined) return Math.max(0, clock.wall() - oldest);
+    // A leader that can't begin to write only knows that nothing was archived since its election.
+    const inOffice = this.#replica?.isLeader === true ? clock.wall() - Math.max(oldest, this.#term.wall) : 0;
+    return Math.max(0, this.#seen.wall - oldest, inOffice);
   }
 
   #tick(): void {
-    const { gateIntervalMs, writeIntervalMs } = this.#limits;
+    const { clock, timers } = this.#options;
+    const { gateIntervalMs, writeIntervalMs, pauseMaxMs, startPauseMaxMs } = this.#limits;
+    const { core, appliedIndex: index = 0 } = this.#replica ?? {};
+    if (core !== undefined && core.term !== this.#term.term)
+      this.#term = { term: core.term, index, wall: clock.wall() };
     const closure = this.#updateGate();
+    if (closure === undefined) this.#openAt = clock.monotonic();
+    if (this.#verdict()?.kind !== "behind") this.#levelAt = clock.monotonic();
     const intervalMs = closure === undefined ? writeIntervalMs : Math.min(gateIntervalMs, writeIntervalMs);
-    this.#timer = this.#options.timers.after(intervalMs, () => this.#tick());
+    this.#timer = timers.after(intervalMs, () => this.#tick());
     this.#report(closure);
+    this.#checkIfDue();
+    // A leader that has stepped down doesn't wait out its pause.
+    const hasSteppedDown = this.#writer !== undefined && this.#replica?.isLeader !== true;
+    if (!this.#steps.isDue && !hasSteppedDown) return;
     this.#work ??= this.#step()
       .catch((error: unknown) => {
-        this.#failure = describeFailure(error);
+        this.#steps.fail(describeFailure(error), this.#isAwaitingResponse ? startPauseMaxMs : pauseMaxMs);
+        if (this.#writer !== undefined) this.#writer.isSuspect = true;
       })
       .finally(() => {
         this.#work = undefined;
@@ -281,34 +313,61 @@ export class Archiver {
     if (term === undefined && this.#writer !== undefined) {
       const writer = this.#writer;
       this.#writer = undefined;
+      this.#checks.succeed();
       if (this.#mayWrite) await writer.finish();
       await this.#read();
+      this.#succeeded(this.#steps);
     } else if (isNewLeader || this.#isReadDue(now)) {
       await this.#read();
       await this.#takeOver(replica, term);
+      this.#succeeded(this.#steps);
     }
-    if (this.#writer === undefined || !this.#mayWrite) return;
-    if (await this.#writer.write()) this.#failure = "";
+    const writer = this.#writer;
+    if (writer === undefined || !this.#mayWrite) return;
+    if ((await writer.write()) || writer.isRestorable) this.#succeeded(this.#steps);
   }
 
+  #succeeded(attempts: Backoff): void {
+    if (attempts.count >= OUTAGE_FAILURES) this.#writer?.hurry();
+    attempts.succeed();
+  }
+
+  /** For a node that isn't writing. */
   #isReadDue(now: number): boolean {
-    const { retryMs, followIntervalMs, upkeepIntervalMs } = this.#limits;
+    const { retryMs, waitPauseMaxMs, followIntervalMs, followLagMs, upkeepIntervalMs } = this.#limits;
+    if (this.#writer !== undefined && this.#mayWrite) return false;
     const age = now - this.#requestedAt;
-    if (this.#writer !== undefined && this.#mayWrite) return age >= upkeepIntervalMs;
-    const kind = this.#verdict()?.kind;
-    const isWaiting = this.#agreedFor === "" || kind === "forked" || kind === "foreign";
-    if (isWaiting || this.#failure !== "") return age >= retryMs;
+    if (this.#steps.failure !== "" || age >= upkeepIntervalMs) return true;
+    if (this.#agreedFor === "" || this.#closure() !== undefined) {
+      return age >= Math.max(retryMs, Math.min((now - this.#openAt) * WAIT_PAUSE_SHARE, waitPauseMaxMs));
+    }
     if (age < followIntervalMs) return false;
-    const newest = markUpTo(this.#options.state, this.#replica?.appliedIndex ?? 0);
-    return age >= upkeepIntervalMs || (newest?.index ?? 0) > (this.#own?.end.index ?? 0);
+    // What a follower reports is only as fresh as its last look, so it keeps looking while that is bad news.
+    if (this.#problem() !== "" || this.#lagMs() >= followLagMs) return true;
+    const end = this.#own?.end.index ?? 0;
+    const newest = markUpTo(this.#options.state, this.#replica?.appliedIndex ?? 0)?.index ?? 0;
+    // The leader reports its own lag, unless it has no BACKUP_TO.
+    return end <= this.#term.index && newest > end;
   }
 
-  async #read(): Promise<void> {
+  async #read(): Promise<Catalog> {
     const { clock, target } = this.#options;
-    const wall = clock.wall();
-    this.#requestedAt = clock.monotonic();
-    this.#seen = { catalog: await readCatalog(target), wall };
-    this.#failure = "";
+    const [wall, requestedAt] = [clock.wall(), clock.monotonic()];
+    this.#requestedAt = requestedAt;
+    const writer = this.#writer;
+    // The current leader's own check reports the loss of a full backup.
+    const isChecked = writer !== undefined && writer.term === this.#replica?.core?.term;
+    const knownFull = isChecked ? undefined : (writer?.full ?? this.#own?.fulls.at(-1));
+    const catalog = await readCatalog(target);
+    if (this.#requestedAt !== requestedAt) return catalog;
+    // An unmounted share must not release a node that the archive holds back.
+    const wasEmptied = catalog.clusters.length === 0 && (this.#seen?.catalog.clusters.length ?? 0) > 0;
+    if (wasEmptied && this.#closure() !== undefined) {
+      throw new Error("it is suddenly empty: mount it again, or restart this node if you emptied it on purpose");
+    }
+    this.#seen = { catalog, wall };
+    if (knownFull !== undefined && this.#own?.fulls.at(-1) === undefined) this.#damaged(FULL_BACKUP_GONE);
+    return catalog;
   }
 
   /** Continues from where the archive that was just read ends, if this node leads. */
@@ -316,24 +375,84 @@ export class Archiver {
     // The catalog may predate a full backup that is being written.
     if (this.#writer?.isWritingFull === true && this.#writer.term === term) return;
     this.#writer = undefined;
+    this.#checks.succeed();
     if (term === undefined || !this.#mayWrite) return;
-    const { target, keepMs, clock, notice } = this.#options;
-    const own = this.#own;
-    await markLineage(target, this.#history, this.#seen?.catalog.clusters ?? []);
+    await this.#mark();
     const writer = new Writer({
       ...this.#options,
       limits: this.#limits,
       replica,
       term,
       mayWrite: () => this.#mayWrite,
+      damaged: (what) => this.#damaged(what),
     });
-    await writer.resume(own);
+    await writer.resume(this.#own);
     this.#writer = writer;
-    if (own === undefined) return;
-    prune(target, own, clock.wall() - keepMs).catch((error: unknown) => {
-      if (this.#isStopped) return;
-      notice("warn", `Old objects in the archive ${target.name} can't be deleted (${describeFailure(error)}).`);
-    });
+    this.#upkeepAt = this.#options.clock.monotonic();
+    this.#prune();
+  }
+
+  /** Writes the markers that the last catalog lacks. */
+  #mark(): Promise<void> {
+    return markLineage(this.#options.target, this.#history, this.#seen?.catalog.clusters ?? []);
+  }
+
+  #checkIfDue(): void {
+    const { retryMs, upkeepIntervalMs, checkPauseMaxMs } = this.#limits;
+    const writer = this.#writer;
+    if (writer === undefined || !this.#mayWrite || this.#checkWork !== undefined || !this.#checks.isDue) return;
+    const now = this.#options.clock.monotonic();
+    const age = now - this.#requestedAt;
+    const isUpkeep = now - this.#upkeepAt >= upkeepIntervalMs;
+    // Nothing tells an idle leader that its share is back, so the pauses only grow slowly after damage.
+    const isFollowUp = this.#damage !== undefined && age >= this.#requestedAt - this.#damage.at;
+    const isSuspect = (writer.isSuspect || isFollowUp) && this.#steps.failure === "" && age >= retryMs;
+    if (!isUpkeep && !isSuspect && this.#checks.failure === "") return;
+    if (isUpkeep) this.#upkeepAt = now;
+    this.#checkWork = this.#check(writer, isUpkeep)
+      .then(
+        () => this.#succeeded(this.#checks),
+        (error: unknown) => {
+          if (this.#writer === writer) this.#checks.fail(describeFailure(error), checkPauseMaxMs);
+        },
+      )
+      .finally(() => {
+        this.#checkWork = undefined;
+        this.#updateGate();
+      });
+  }
+
+  async #check(writer: Writer, isUpkeep: boolean): Promise<void> {
+    const read = async () => {
+      const catalog = await this.#read();
+      this.#updateGate();
+      if (this.#mayWrite) await this.#mark();
+      return catalog;
+    };
+    await writer.check(read, { revisits: isUpkeep });
+    if (isUpkeep) this.#prune();
+  }
+
+  #damaged(what: string): void {
+    const { target, clock, notice } = this.#options;
+    const time = new Date(clock.wall()).toISOString();
+    const message = `At ${time}, the archive ${target.name} was found to need a new full backup: ${what}.`;
+    this.#damage = { message, at: clock.monotonic() };
+    notice("error", message);
+  }
+
+  #prune(): void {
+    const { target, keepMs, clock, notice } = this.#options;
+    const own = this.#own;
+    if (own === undefined || !this.#mayWrite || this.#writer?.isRestorable !== true) return;
+    this.#pruneWork ??= prune(target, own, clock.wall() - keepMs)
+      .catch((error: unknown) => {
+        if (this.#isStopped) return;
+        notice("warn", `Old objects in the archive ${target.name} can't be deleted (${describeFailure(error)}).`);
+      })
+      .finally(() => {
+        this.#pruneWork = undefined;
+      });
   }
 }
 
@@ -341,183 +460,4 @@ export class Archiver {
 function hasBase({ fulls, lastSegment }: ArchivedCluster): boolean {
   const full = fulls.at(-1);
   return full !== undefined && (lastSegment?.base ?? 0) <= full.index;
-}
-
-interface WriterOptions extends Omit<ArchiverOptions, "limits"> {
-  readonly limits: typeof ARCHIVE_LIMITS;
-  readonly replica: ArchivedReplica;
-  readonly term: number;
-  readonly mayWrite: () => boolean;
-}
-
-/** Writes segments and full backups during one term in office. It only writes what is applied, and so committed. */
-class Writer {
-  readonly #options: WriterOptions;
-  /** The newest block in the archive. */
-  end: JournalMark | undefined;
-  /** The newest complete full backup. */
-  full: FullBackup | undefined;
-  /** Why the last full backup failed; "" if it didn't. */
-  fullFailure = "";
-  /** The archive has every entry after `base`, up to `last`; undefined: the log must start over with a full backup. */
-  #run: { readonly base: LogIndex; last: LogIndex } | undefined;
-  #fullBytes = 0;
-  #logBytes = 0;
-  #fullWork: Promise<void> | undefined;
-  #fullNotBefore = Number.NEGATIVE_INFINITY;
-
-  constructor(options: WriterOptions) {
-    this.#options = options;
-  }
-
-  get term(): number {
-    return this.#options.term;
-  }
-
-  get isWritingFull(): boolean {
-    return this.#fullWork !== undefined;
-  }
-
-  /** Whether a restore could reach `end`. */
-  get isRestorable(): boolean {
-    return this.full !== undefined && this.#run !== undefined && this.#run.base <= this.full.index;
-  }
-
-  /** Continues after what earlier leaders wrote, unless its end can't be trusted. */
-  async resume(own: ArchivedCluster | undefined): Promise<void> {
-    const { target, state, replica, notice } = this.#options;
-    this.end = own?.end;
-    this.full = own?.fulls.at(-1);
-    if (own === undefined || this.full === undefined) return;
-    const { lastSegment: last, end } = own;
-    this.#fullBytes = await target.size(this.full.key);
-    const afterFull = { base: this.full.index, last: this.full.index };
-    try {
-      for (const { index, journalHash } of [end, this.full.mark]) {
-        if (markAt(state, index)?.journalHash === journalHash) continue;
-        throw new ArchiveDamaged(
-          `Entry ${index} in ${target.name} was archived by a node whose results differ from this node's`,
-        );
-      }
-      if (last !== undefined && last.mark.index > this.full.index) await readSegment(target, last);
-    } catch (error) {
-      if (!(error instanceof ArchiveDamaged)) throw error;
-      notice("error", `${error.message}. A new full backup replaces it.`);
-      return;
-    }
-    const isInLog = last !== undefined && last.mark.index >= (replica.core?.baseIndex ?? 0);
-    const isUsable = last !== undefined && (isInLog || last.mark.index > this.full.index);
-    this.#run = isUsable ? { base: last.base, last: last.mark.index } : afterFull;
-  }
-
-  /** Writes all new entries, and starts a full backup if one is due. @returns whether it wrote anything */
-  async write(): Promise<boolean> {
-    const { replica, limits, clock } = this.#options;
-    // The log is never kept for the archive's sake.
-    if (this.#run !== undefined && this.#run.last < (replica.core?.baseIndex ?? 0)) this.#run = undefined;
-    if (this.#fullWork === undefined && clock.monotonic() >= this.#fullNotBefore && this.#isFullDue()) {
-      this.#fullWork = this.#writeFull()
-        .catch((error: unknown) => {
-          this.fullFailure = describeFailure(error);
-          this.#fullNotBefore = clock.monotonic() + limits.retryMs;
-        })
-        .finally(() => {
-          this.#fullWork = undefined;
-        });
-    }
-    const goal = replica.appliedIndex;
-    let hasWritten = false;
-    while ((this.#run?.last ?? goal) < goal && (await this.#writeSegment())) hasWritten = true;
-    return hasWritten;
-  }
-
-  /** Writes the remaining entries, after the full backup if they need one. */
-  async finish(): Promise<void> {
-    await this.write();
-    if (this.isRestorable) return;
-    await this.#fullWork;
-    await this.write();
-  }
-
-  #isFullDue(): boolean {
-    const { clock, limits } = this.#options;
-    if (this.full === undefined || !this.isRestorable) return true;
-    if ((this.end?.index ?? 0) <= this.full.index) return false;
-    if (clock.wall() - this.full.takenAt >= limits.fullAfterMs) return true;
-    return this.#logBytes >= Math.max(limits.fullAfterBytes, this.#fullBytes / 4);
-  }
-
-  /** @returns false if there was nothing to write */
-  async #writeSegment(): Promise<boolean> {
-    const { replica, state, target, mayWrite } = this.#options;
-    const run = this.#run;
-    if (run === undefined || !mayWrite()) return false;
-    const entries = this.#entriesAfter(run.last);
-    const mark = entries.length === 0 ? undefined : markAt(state, run.last + entries.length);
-    if (mark === undefined) return false;
-    const { key } = nameSegment(replica.clusterId, { first: run.last + 1, base: run.base, mark });
-    const bytes = encodeSegment(key, entries);
-    await target.write(key, [bytes]);
-    run.last = mark.index;
-    this.#logBytes += bytes.length;
-    this.#reached(mark);
-    return true;
-  }
-
-  /** The next segment's entries. They end with a command, so an election alone writes nothing. */
-  #entriesAfter(index: LogIndex): Entry[] {
-    const { replica, limits } = this.#options;
-    const entries: Entry[] = [];
-    let bytes = 0;
-    while (bytes === 0 || (bytes < limits.segmentBytes && entries.length < limits.segmentEntries)) {
-      const first = index + entries.length + 1;
-      const more = replica.appliedEntries(first, first + ENTRIES_PER_READ - 1);
-      if (more.length === 0) break;
-      for (const { body } of more) if (body.kind === "command") bytes += body.payload.length;
-      entries.push(...more);
-    }
-    return entries.slice(0, entries.findLastIndex(({ body }) => body.kind === "command") + 1);
-  }
-
-  async #writeFull(): Promise<void> {
-    const { replica, state, target, nodeId, mayWrite, notice } = this.#options;
-    if (markUpTo(state, replica.appliedIndex) === undefined) return;
-    const response = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
-    if ("refusal" in response) throw new Error(`cannot write a full backup: ${response.refusal}`);
-    try {
-      const chunks = chunksOf(response.source);
-      const { value: first } = await chunks.next();
-      const part = first === undefined ? undefined : new SnapshotDecoder().take(first);
-      invariant(first !== undefined && part?.kind === "header", "a snapshot must begin with its header");
-      const { clusterId, position, time: takenAt } = part.header;
-      const mark = markUpTo(state, position.index);
-      invariant(mark !== undefined, "the journal must not shrink");
-      const full = nameFull(clusterId, nodeId, { index: position.index, takenAt, mark });
-      // Segments continue from here while the backup is written, which may take minutes.
-      this.#run ??= { base: full.index, last: full.index };
-      const logBytes = this.#logBytes;
-      let bytes = 0;
-      const whole = async function* () {
-        yield first;
-        for await (const chunk of chunks) {
-          bytes += chunk.length;
-          yield chunk;
-        }
-        if (!mayWrite()) throw new Error("cannot write a full backup: this node's state is in doubt");
-      };
-      await target.write(full.key, snapshotFile(whole()));
-      this.full = full;
-      this.fullFailure = "";
-      this.#fullBytes = bytes;
-      this.#logBytes -= logBytes;
-      this.#reached(mark);
-      notice("info", `Wrote a full backup to ${target.name}.`, { index: full.index, bytes });
-    } finally {
-      response.source.close();
-    }
-  }
-
-  #reached(mark: JournalMark): void {
-    if (mark.index > (this.end?.index ?? 0)) this.end = mark;
-  }
 }

@@ -182,12 +182,17 @@ async function* segmentFolders(
   }
 }
 
+/** Yields the segments that end after this index, one folder at a time. */
+export async function* segmentsByFolder(target: ArchiveTarget, clusterId: string, after: LogIndex) {
+  for await (const { folder } of segmentFolders(target, clusterId, { after, isReversed: false })) {
+    yield (await listSegmentsIn(target, folder)).filter(({ mark }) => mark.index > after);
+  }
+}
+
 /** The segments that end after this index, ordered by their ends. They may overlap. */
 export async function listSegments(target: ArchiveTarget, clusterId: string, after: LogIndex): Promise<Segment[]> {
   const segments: Segment[] = [];
-  for await (const { folder } of segmentFolders(target, clusterId, { after, isReversed: false })) {
-    segments.push(...(await listSegmentsIn(target, folder)).filter(({ mark }) => mark.index > after));
-  }
+  for await (const more of segmentsByFolder(target, clusterId, after)) segments.push(...more);
   return segments;
 }
 

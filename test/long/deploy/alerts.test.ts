@@ -33,6 +33,7 @@ const WELL: Series = {
   'idempotency_keys_max{job="folio",instance="a"}': `1000x${LOOKS}`,
   'backup_timestamp_seconds{job="folio",instance="a"}': `1000000000x${LOOKS}`,
   'archive_lag_seconds{job="folio",instance="a"}': `0.4x${LOOKS}`,
+  'archive_problem{job="folio",instance="a"}': `0x${LOOKS}`,
   'archive_enabled{job="folio",instance="a"}': `0x${LOOKS}`,
   'raft_voters{job="folio",instance="a"}': `2x${LOOKS}`,
   'raft_role{job="folio",instance="a",role="leader"}': `1x${LOOKS}`,
@@ -93,6 +94,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
   FolioKeysRunOut: { series: { 'idempotency_keys{job="folio",instance="a"}': `810x${LOOKS}` } },
   FolioArchiveBehind: { series: { 'archive_lag_seconds{job="folio",instance="a"}': `0+60x${LOOKS}` } },
+  FolioArchiveProblem: { series: { 'archive_problem{job="folio",instance="a"}': `1x${LOOKS}` } },
   FolioBackupOld: {
     series: { 'backup_timestamp_seconds{job="folio",instance="a"}': `1x${LOOKS}` },
     every: "2h",

@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
+import type { ArchiveLimits } from "../../../src/node/archive/limits.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { claimNodeIdentity } from "../../../src/node/join/membership.js";
 import { startNode } from "../../../src/node/node.js";
@@ -27,7 +28,7 @@ export async function archiveWorld(t: Test) {
   });
   const path = (name: string) => join(root, name);
 
-  async function start(name: string, env: NodeJS.ProcessEnv = {}) {
+  async function start(name: string, env: NodeJS.ProcessEnv = {}, archiveLimits: Partial<ArchiveLimits> = {}) {
     const presets = { ADMIN_API_KEYS: ADMIN_KEY, ELECTION_TIMEOUT_MS: "30", HEARTBEAT_MS: "10" };
     const config = loadConfig({
       DATA_DIR: path(name),
@@ -51,6 +52,7 @@ export async function archiveWorld(t: Test) {
       logger,
       opens: { rest: env["PORT"] !== undefined, grpc: false, peers: false },
       loneFounderMs: 0,
+      archiveLimits,
       fatal: (failure) => t.fail(failure.message),
     });
     const { backend } = node;

@@ -89,7 +89,7 @@ t.test(
     const world = await archiveWorld(t);
     await drawAndStop(world, "node", 5);
     await rename(world.archive, world.path("unmounted"));
-    const [node, empty] = [await world.start("node"), await world.start("empty", IMPATIENT)];
+    const [node, empty] = [await world.start("node", {}, { silenceMs: 200 }), await world.start("empty", IMPATIENT)];
     t.equal(await node.draw("INV"), 6);
     await until(() => node.log.some((line) => /can't be read \(the folder doesn't exist\)/.test(line)));
     await empty.waitsWith(/can't be read \(the folder doesn't exist\)/);

@@ -22,7 +22,7 @@ import { Random } from "./random.js";
 import type { World, WorldNode } from "./world.js";
 
 /** One run in three has an archive. */
-export function planArchive(random: Random, chaosMs: number): ArchivePlan | undefined {
+export function planArchive(random: Random, mounts: Random, chaosMs: number): ArchivePlan | undefined {
   if (!random.chance(1 / 3)) return undefined;
   return {
     latencyMs: random.between(1, 40),
@@ -32,6 +32,9 @@ export function planArchive(random: Random, chaosMs: number): ArchivePlan | unde
       atMs: random.between(1000, chaosMs),
       forMs: random.between(500, 6000),
     })),
+    unmounts: mounts.chance(0.5)
+      ? [{ atMs: mounts.between(2000, chaosMs - 4000), forMs: mounts.between(300, 4000) }]
+      : [],
     disasterAtMs: random.between(2000, chaosMs),
     keepMs: random.pick([2000, 86_400_000]),
     limits: {
@@ -45,6 +48,8 @@ export function planArchive(random: Random, chaosMs: number): ArchivePlan | unde
 const CHECKER = "archive";
 /** How long a healed cluster may take to archive everything. */
 export const ARCHIVED_WITHIN_MS = 10_000;
+/** A run is too short to wait out longer ones. */
+const SHORT_PAUSES = { checkPauseMaxMs: 2000, fullPauseMaxMs: 2000, repairPauseMaxMs: 2000 };
 const WITNESS_OBJECTS = /differs from the one in the archive|was replaced|doesn't continue/;
 
 /** A store of objects that all nodes share, with the production archiver on each, and the checks of what they write. */
@@ -63,7 +68,18 @@ export class SimulatedArchive {
     this.#plan = plan;
     this.#random = new Random(world.plan.seed, "archive calls");
     world.later(plan.disasterAtMs, () => {
-      this.#atDisaster = new Map(this.#objects);
+      // What an unmount has lost is only back after the repair.
+      if (plan.unmounts.every(({ atMs }) => atMs > plan.disasterAtMs)) this.#atDisaster = new Map(this.#objects);
+    });
+    for (const { atMs, forMs } of plan.unmounts) world.later(atMs, () => this.#unmount(forMs));
+  }
+
+  #unmount(forMs: number): void {
+    const share = new Map(this.#objects);
+    this.#objects.clear();
+    this.#world.later(forMs, () => {
+      this.#objects.clear();
+      for (const [key, bytes] of share) this.#objects.set(key, bytes);
     });
   }
 
@@ -74,7 +90,7 @@ export class SimulatedArchive {
       nodeId: node.id,
       target: memoryTarget(this.#objects, this.#deliveryFor(node), (key, bytes) => this.#written(node, key, bytes)),
       keepMs: this.#plan.keepMs,
-      limits: this.#plan.limits,
+      limits: { ...this.#plan.limits, ...SHORT_PAUSES },
       state,
       restore: () => undefined,
       clock: node.time,

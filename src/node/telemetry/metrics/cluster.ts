@@ -36,8 +36,9 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   );
   const archiveLag = gauge(
     "archive_lag_seconds",
-    "Age of the oldest log entry that has not been archived yet; 0 if BACKUP_TO is not set.",
+    "Age of the oldest log entry that has not been archived yet, or how long full backups have been failing; 0 if BACKUP_TO is not set.",
   );
+  const archiveProblem = gauge("archive_problem", "1 if this node's status shows a problem with the archive.");
   const archiving = gauge("archive_enabled", "1 if BACKUP_TO is set on this node.");
   const match = perMember("raft_member_match_index", "Highest log index known to be replicated to the member.");
   const lag = perMember("raft_member_lag_entries", "Number of entries by which the member lags behind the leader.");
@@ -57,6 +58,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     timeAhead.set(cluster.timeAheadMs / 1000);
     backup.set((cluster.lastBackup?.time ?? 0) / 1000);
     archiveLag.set((cluster.archive?.lagMs ?? 0) / 1000);
+    archiveProblem.set(cluster.archive?.problem ? 1 : 0);
     archiving.set(cluster.archive === undefined ? 0 : 1);
   }
 

@@ -80,7 +80,7 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
     sweep: random.chance(0.6) ? { everyMs: random.between(50, 1000), rowsMax: random.integer(1, 40) } : undefined,
     autoCreate: settings.autoCreate,
     keysExpire,
-    archive: planArchive(new Random(seed, "archive"), chaosMs),
+    archive: planArchive(new Random(seed, "archive"), new Random(seed, "unmounts"), chaosMs),
     faults,
     operations: [
       ...planSeeds(random, settings, nodeCount),

@@ -45,6 +45,8 @@ export interface ArchivePlan {
   /** The share of writes that take seconds, and so may land after their leader was deposed or has died. */
   readonly lateChance: number;
   readonly outages: readonly { readonly atMs: number; readonly forMs: number }[];
+  /** Meanwhile, every node sees an empty folder, and what it writes there is lost. */
+  readonly unmounts: readonly { readonly atMs: number; readonly forMs: number }[];
   /** The archive is copied at this time, as if every disk was lost then. */
   readonly disasterAtMs: number;
   readonly keepMs: number;

@@ -1,0 +1,228 @@
+import t from "tap";
+import { ID, ScriptedNode, Site } from "./scripted-node.js";
+
+const MINUTE_MS = 60_000;
+const UPKEEP_MS = 10 * MINUTE_MS + 5000;
+const refuse = () => Promise.reject(new Error("503"));
+const hang = () => new Promise(() => undefined);
+
+async function running(script: ConstructorParameters<typeof ScriptedNode>[1] = {}) {
+  const site = new Site();
+  const node = new ScriptedNode(site, script);
+  await node.work(10);
+  return { site, node };
+}
+
+/** A node that starts with an old copy of the data, after the cluster has stopped. */
+async function rolledBack(before: Site["before"]) {
+  const { site, node } = await running();
+  const journal = new Map([...node.journal].slice(0, 5));
+  await node.archiver.stop();
+  site.before = before;
+  return { site, node: new ScriptedNode(site, { journal }) };
+}
+
+t.test("an intact archive is never repaired", async (t) => {
+  const { site, node } = await running();
+  await node.work(1300, 0.1);
+  t.match(node.status, { problem: /^$/, lagMs: 0 });
+  t.equal(site.keys(".backup").length, 1);
+});
+
+for (const [seconds, idleSeconds] of [
+  [0.5, 0],
+  [2, 0],
+  [60, 0],
+  [5, 20],
+] as const) {
+  t.test(`the archive heals after ${seconds} s of draws and ${idleSeconds} s without into a mount point`, async (t) => {
+    const { site, node } = await running({ predecessors: ["a".repeat(32)] });
+    const share = site.objects;
+    site.objects = new Map();
+    await node.work(seconds);
+    await site.pass(idleSeconds * 1000);
+    if (seconds >= 5) t.ok(site.objects.has(`${ID}/continues-${"a".repeat(32)}`), "the marker is written again");
+    site.objects = share;
+    await (idleSeconds === 0 ? node.work(10) : site.pass(MINUTE_MS));
+    t.ok(await site.canRestore(node));
+    t.match(node.status, { problem: /check that it is mounted/, lagMs: 0 });
+    t.equal(node.closure, undefined);
+    await site.pass(61 * MINUTE_MS);
+    t.equal(node.status.problem, "", "the alert ends");
+  });
+}
+
+const DAMAGE: Record<string, (site: Site) => unknown> = {
+  "a deleted segment": (site) => site.objects.delete(site.keys(".log")[3] ?? ""),
+  "a deleted last segment": (site) => site.objects.delete(site.keys(".log").at(-1) ?? ""),
+  "a damaged last segment": (site) => site.objects.set(site.keys(".log").at(-1) ?? "", Buffer.from("x")),
+  "a deleted full backup": (site) => site.objects.delete(site.keys(".backup")[0] ?? ""),
+  "an emptied folder": (site) => site.objects.clear(),
+  "a last segment in Glacier": (site) => {
+    site.before = (call) => call === "read" && refuse();
+  },
+};
+
+for (const [name, damage] of Object.entries(DAMAGE)) {
+  for (const finder of ["an idle leader", "a new leader"]) {
+    // Only its predecessor knew of that segment, so a new leader just writes it again.
+    const isNoticed = !(name === "a deleted last segment" && finder === "a new leader");
+    t.test(`${finder} repairs ${name}, once`, async (t) => {
+      const { site, node } = await running();
+      await site.pass(UPKEEP_MS);
+      damage(site);
+      const fulls = site.keys(".backup").length;
+      if (finder === "a new leader") node.role.term++;
+      await site.pass(finder === "a new leader" ? 5000 : UPKEEP_MS);
+      t.ok(await site.canRestore(node));
+      if (isNoticed) t.match(node.status.problem, /need a new full backup/);
+      await site.pass(2 * UPKEEP_MS);
+      t.equal(site.keys(".backup").length, fulls + (isNoticed ? 1 : 0));
+    });
+  }
+}
+
+t.test("a copy's segments cause an alert and one full backup while production is busy", async (t) => {
+  const { site, node } = await running();
+  const copy = new ScriptedNode(site, { journal: new Map(node.journal) });
+  await site.pass(1000);
+  for (let count = 0; count < 3; count++) copy.draw("copy");
+  await copy.archiver.stop();
+  await node.work(30);
+  t.notOk(await site.canRestore(node));
+  await node.work(1900, 0.1);
+  t.ok(await site.canRestore(node));
+  t.match(node.status.problem, /no copy of the cluster/);
+  t.equal(site.keys(".backup").length, 2);
+});
+
+t.test("a leader says so if a copy has overtaken it", async (t) => {
+  const { site, node } = await running();
+  const copy = new ScriptedNode(site, { journal: new Map(node.journal) });
+  await copy.work(5);
+  await copy.archiver.stop();
+  await site.pass(UPKEEP_MS);
+  const problems = new Set<string>();
+  for (let seconds = 0; seconds < 40; seconds++) await site.pass(1000).then(() => problems.add(node.status.problem));
+  t.match([...problems], [/entries that this leader doesn't have/]);
+});
+
+t.test("a check lists few folders, and reaches an old hole in turn", async (t) => {
+  const { site, node } = await running({ limits: { revisitedFolders: 5 } });
+  for (let folders = 0; folders < 20; folders++) {
+    for (let count = 0; count < 1000; count++) node.draw();
+    await site.pass(500);
+  }
+  await site.pass(UPKEEP_MS);
+  site.objects.delete(site.keys(".log").at(-3) ?? "");
+  site.calls.list = 0;
+  await site.pass(UPKEEP_MS);
+  t.ok(site.calls.list <= 20, `${site.calls.list} listings`);
+  await site.pass(3 * UPKEEP_MS);
+  t.ok(await site.canRestore(node));
+});
+
+t.test("segments are written while a check waits for its listings", async (t) => {
+  const { site, node } = await running();
+  site.before = (call) => call === "list" && hang();
+  await site.pass(UPKEEP_MS);
+  await node.work(5);
+  t.ok(await site.canRestore(node));
+});
+
+t.test("a failing full backup shows as a problem and as lag, and is retried less and less often", async (t) => {
+  const { site, node } = await running({ limits: { fullAfterMs: 20_000 } });
+  let attempts = 0;
+  site.before = (call, key) => call === "write" && key.endsWith(".backup") && ++attempts && refuse();
+  await node.work(300, 0.5);
+  t.match(node.status.problem, /A full backup can't be written .*503/);
+  t.ok(node.status.lagMs > 4 * MINUTE_MS);
+  t.ok(attempts <= 8, `${attempts} attempts`);
+  site.before = () => undefined;
+  await site.pass(UPKEEP_MS);
+  t.match(node.status, { problem: /^$/, lagMs: 0 });
+});
+
+t.test("an outage is retried with back-off, and the leader catches up soon after", async (t) => {
+  const { site, node } = await running();
+  site.before = refuse;
+  site.calls.write = 0;
+  await node.work(120);
+  t.ok(site.calls.write <= 30, `${site.calls.write} writes`);
+  site.before = () => undefined;
+  await site.pass(10_000);
+  t.ok(await site.canRestore(node));
+  t.match(node.status, { problem: /^$/, lagMs: 0 });
+});
+
+t.test("a hanging store shows as a problem and as lag, also for a new leader", async (t) => {
+  for (const isNew of [false, true]) {
+    const { site, node } = await running();
+    site.before = hang;
+    if (isNew) node.role.term++;
+    await node.work(70);
+    t.match(node.status.problem, /no response/);
+    t.ok(node.status.lagMs > MINUTE_MS);
+  }
+});
+
+t.test("a rolled-back node stays closed through errors and slow replies", async (t) => {
+  let site: Site | undefined;
+  const hiccups: Site["before"][] = [() => (site?.monotonic() ?? 0) < 18_500 && refuse(), () => site?.sleep(4000)];
+  for (const hiccup of hiccups) {
+    site = undefined;
+    const started = await rolledBack(hiccup);
+    site = started.site;
+    let wasOpen = false;
+    for (let steps = 0; steps < 400; steps++) {
+      await site.pass(100);
+      wasOpen ||= started.node.closure === undefined;
+    }
+    t.notOk(wasOpen);
+    t.match(started.node.closure?.reason, /rolled back/);
+  }
+});
+
+t.test("a node starts with a warning after 10 s of errors or silence, or 30 s of listings", async (t) => {
+  const cases: [Site["before"], number][] = [
+    [refuse, 10_000],
+    [hang, 10_000],
+    [(_, key) => key !== "" && refuse(), 30_000],
+  ];
+  for (const [before, waitMs] of cases) {
+    const { site, node } = await rolledBack(before);
+    await site.pass(waitMs - 100);
+    t.ok(node.closure);
+    await site.pass(200);
+    t.equal(node.closure, undefined);
+    t.match(node.status.problem, /can't tell whether its disk was rolled back/);
+  }
+});
+
+t.test("an unmount doesn't release a node that the archive holds back", async (t) => {
+  const { site, node } = await rolledBack(() => undefined);
+  await site.pass(5000);
+  site.objects = new Map();
+  await site.pass(MINUTE_MS);
+  t.match(node.closure?.reason, /rolled back/);
+  t.equal(site.objects.size, 0);
+});
+
+t.test("a follower rarely lists the archive, but follows a leader that doesn't keep up", async (t) => {
+  const { site, node: leader } = await running();
+  const follower = new ScriptedNode(site, { journal: leader.journal, isLeader: false });
+  await leader.work(30);
+  site.calls.list = 0;
+  await leader.work(500, 0.2);
+  t.equal(site.calls.list, 0);
+  t.equal(follower.status.lagMs, 0);
+
+  // The next leader has no BACKUP_TO.
+  await leader.archiver.stop();
+  follower.role.term++;
+  await leader.work(90);
+  t.ok(follower.status.lagMs > MINUTE_MS);
+  const next = new ScriptedNode(site, { journal: leader.journal });
+  await next.work(20);
+  t.ok(follower.status.lagMs < 1000, "and stops reporting the lag once it is over");
+});
