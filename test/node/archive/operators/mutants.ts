@@ -28,6 +28,27 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     "prune(target, this.#seen.catalog.clusters.find(({ id }) => own.predecessors.includes(id)) ?? own,",
   ),
   mutant(
+    "hiccup",
+    "a starting node serves after the archive's first error",
+    "archive/archiver",
+    "clock.monotonic() >= deadline",
+    'clock.monotonic() >= deadline || this.#failure !== ""',
+  ),
+  mutant(
+    "hole",
+    "the leader never checks its archive",
+    "archive/writer",
+    "!isRestorable || !mayWrite()",
+    "true",
+  ),
+  mutant(
+    "copy-stops",
+    "a restore fails where two copies have mixed their segments",
+    "recovery/archived-log",
+    "FORK_ATTEMPTS_MAX = 8",
+    "FORK_ATTEMPTS_MAX = 1",
+  ),
+  mutant(
     "both-given-up",
     "keeping a history doesn't undo its retirement",
     "archive/histories",
