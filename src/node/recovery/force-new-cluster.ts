@@ -8,6 +8,7 @@ import {
 } from "../../raft/core/types.js";
 import { readHeader } from "../../raft/state-machine/header.js";
 import type { Provenance } from "../../sequence/command.js";
+import { rulesAt } from "../../sequence/levels.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { endAt } from "../archive/histories.js";
 import { markUpTo } from "../archive/layout.js";
@@ -167,6 +168,9 @@ export async function continueAlone(
   const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
   const last = markUpTo(state, end.index);
   const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
+  const ends = [...ownEnds, ...(later?.ends ?? [])];
+  // A held level can't record ends, and its nodes wait for every history that isn't a predecessor.
+  const isUnrecorded = cluster.holdsLevel === true && !rulesAt(readHeader(state).level).restoreRecordsEnds;
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
@@ -176,8 +180,8 @@ export async function continueAlone(
       issued: beyond(issued, restored),
       skipping: ofOther(skipping),
     })),
-    predecessors,
-    ends: [...ownEnds, ...(later?.ends ?? [])],
+    predecessors: isUnrecorded ? [...predecessors, ...ends.map((one) => one.clusterId)] : predecessors,
+    ends,
     provenance,
     reason,
     window,

@@ -1,4 +1,6 @@
+import { InvariantViolation } from "../../lib/assert.js";
 import { readHeader } from "../../raft/state-machine/header.js";
+import { StorageFailure } from "../../raft/storage/log-store.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
 import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import type { HistoryEnd } from "../../sequence/state/state.js";
@@ -17,6 +19,7 @@ import {
   ArchiveDamaged,
   type ArchivedCluster,
   type ArchiveTarget,
+  describeFailure,
   type JournalMark,
   listSegments,
 } from "../archive/layout.js";
@@ -73,12 +76,15 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     const end = endAt(cluster.id, cluster.end);
     if (ends.has(endId(end)) || hasRecorded(history, cluster)) continue;
     ends.set(endId(end), end);
+    // A restore below level 10 may have missed numbers of the history that it replaced, so that is read once more.
+    // Its old holes and pending skips are no longer of interest.
     const own = catalog.clusters.find(({ id }) => id === history.clusterId);
-    if (own !== undefined && replaces(own, cluster)) continue;
-    const role = { isCurrent: currentClusters(catalog).includes(cluster), isContinued: clusters.includes(cluster.id) };
-    const read = await replayBranches(one, { ...point, history }, options);
+    const isPast = own !== undefined && replaces(own, cluster);
+    const isContinued = !isPast && clusters.includes(cluster.id);
+    const role = { isCurrent: !isPast && currentClusters(catalog).includes(cluster), isContinued };
+    const read = await replayBranches(one, { ...point, history }, { ...options, isRequired: isContinued });
     replays.push(...read.replays.map((replay) => ({ ...replay, ...role })));
-    hasHole ||= read.hasHole;
+    hasHole ||= read.hasHole && !isPast;
   }
   // A drill's last draw says nothing about what production drew after its own archive ended.
   const continued = replays.filter(({ isContinued }) => isContinued);
@@ -163,11 +169,12 @@ const FAILURES_MAX = 3;
 /**
  * Replays a cluster as far as it can, to learn the numbers that it issued after a point. If a copy of the cluster has
  * written under the same id, it replays that branch too.
+ * @param options.isRequired false: an object that the store refuses, such as an old drill's in Glacier, counts as a hole
  */
 async function replayBranches(
   { target, cluster }: Found,
   after: RestorePoint & { readonly history: History },
-  { inScratch, notice }: LaterOptions,
+  { inScratch, notice, isRequired }: LaterOptions & { readonly isRequired: boolean },
 ): Promise<{ readonly replays: readonly Replay[]; readonly hasHole: boolean }> {
   let unread = (await recentMarks(target, cluster)).filter((mark) => !hasApplied(after.history, mark));
   const replays: Replay[] = [];
@@ -188,9 +195,10 @@ async function replayBranches(
     try {
       await loadArchived(target, { ...cluster, end }, { until: undefined, warn: () => undefined }, read);
     } catch (error) {
-      if (!isBroken(error) && !(error instanceof ArchiveDamaged)) throw error;
+      const isOwnFault = error instanceof StorageFailure || error instanceof InvariantViolation;
+      if (!isBroken(error) && !(error instanceof ArchiveDamaged) && (isRequired || isOwnFault)) throw error;
       const consequence = "so only the safety distance protects its numbers from reuse";
-      if (failures++ === 0) notice(`part of the archive is unreadable, ${consequence}: ${error.message}`);
+      if (failures++ === 0) notice(`part of the archive is unreadable, ${consequence}: ${describeFailure(error)}`);
       unread = unread.filter(({ index }) => index <= furthest);
     }
   }

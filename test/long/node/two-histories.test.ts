@@ -1,4 +1,4 @@
-import { cp, mkdir, readdir, rm } from "node:fs/promises";
+import { cp, mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
@@ -76,6 +76,19 @@ t.test("markers without a position, as 0.9.0 wrote them, are compared by time", 
     if (name.startsWith("covers-")) await rm(join(world.archive, drill, name));
   }
   t.match(await world.restore(world.archive, "new", ...NO_DISTANCE), { code: 2, stderr: /has 2 histories/ });
+});
+
+t.test("an unreadable object of the other history only rules out the automatic distance", async (t) => {
+  const world = await archiveWorld(t);
+  const { production, drill } = await afterDrill(world);
+  const full = join(world.archive, (await world.objects()).find((name) => name.startsWith(`${drill}/full`)) ?? "");
+  await rm(full);
+  await symlink(world.path("nowhere"), full);
+  const restore = (distance: string) =>
+    world.restore(world.archive, "new", "--cluster", production, "--safety-distance", distance);
+  t.match(await restore("auto"), { code: 2, stderr: /part of the archive is unreadable.*pass a number/s });
+  t.match(await restore("1000"), { code: 0 });
+  t.equal(await drawAndStop(world, "new", 1), 1406);
 });
 
 t.test("a drill that is given up stays so when its log is deleted, and its numbers aren't skipped", async (t) => {

@@ -34,13 +34,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     "clock.monotonic() >= deadline",
     'clock.monotonic() >= deadline || this.#failure !== ""',
   ),
-  mutant(
-    "hole",
-    "the leader never checks its archive",
-    "archive/writer",
-    "!isRestorable || !mayWrite()",
-    "true",
-  ),
+  mutant("hole", "the leader never checks its archive", "archive/writer", "!isRestorable || !mayWrite()", "true"),
   mutant(
     "copy-stops",
     "a restore fails where two copies have mixed their segments",
