@@ -125,7 +125,7 @@ export class Archiver {
     const verdict = this.#verdict();
     // Once the archive has agreed, a node is only behind it for moments, and a newcomer must not stop a running cluster.
     const hasAgreed = verdict !== undefined && this.#agreedFor === this.#replica?.clusterId;
-    if (hasAgreed && verdict.kind !== "forked") return undefined;
+    if (hasAgreed && verdict.kind !== "forked" && !this.#isOvertakenLeader(verdict)) return undefined;
     if (verdict?.kind === "forked" || verdict?.kind === "foreign") {
       return { scope: "writes", reason: verdict.reason, isStale: true };
     }
@@ -225,18 +225,19 @@ export class Archiver {
     if (failure !== "") return `The archive ${name} can't be reached or written (${failure}).`;
     const fullFailure = this.#writer?.fullFailure ?? "";
     if (fullFailure !== "") return `A full backup can't be written to the archive ${name} (${fullFailure}).`;
-    if (verdict?.kind === "behind" && closure === undefined && this.#isLeaderOvertaken) {
-      return `The archive ${name} has entries that this leader doesn't have, so nothing is archived. Check that no copy of the cluster runs with the same BACKUP_TO.`;
-    }
     return verdict?.kind === "foreign"
       ? `${verdict.reason} This node will reject requests after its next restart.`
       : "";
   }
 
-  /** A deposed leader may see its successor's entries, but steps down within moments. */
-  get #isLeaderOvertaken(): boolean {
+  /**
+   * Whether the archive has entries that this leader never wrote: those of a copy, or its own from before a rollback
+   * that an unmounted share hid at its start. A deposed leader may see its successor's, but steps down within moments.
+   */
+  #isOvertakenLeader(verdict: Verdict): boolean {
+    if (verdict.kind !== "behind" || this.#replica?.isLeader !== true) return false;
     const ageMs = this.#options.clock.monotonic() - this.#levelAt;
-    return this.#replica?.isLeader === true && ageMs >= this.#limits.holdMs;
+    return (this.#replica.core?.lastIndex ?? 0) < verdict.end.index && ageMs >= this.#limits.holdMs;
   }
 
   /** A follower reports the lag at the time of its last look, since the leader has probably written more since. */

@@ -96,7 +96,7 @@ t.test("a copy's segments cause an alert and one full backup while production is
   t.equal(site.keys(".backup").length, 2);
 });
 
-t.test("a leader says so if a copy has overtaken it", async (t) => {
+t.test("a leader stops issuing numbers if the archive has overtaken it", async (t) => {
   const { site, node } = await running();
   const copy = new ScriptedNode(site, { journal: new Map(node.journal) });
   await copy.work(5);
@@ -104,7 +104,8 @@ t.test("a leader says so if a copy has overtaken it", async (t) => {
   await site.pass(UPKEEP_MS);
   const problems = new Set<string>();
   for (let seconds = 0; seconds < 40; seconds++) await site.pass(1000).then(() => problems.add(node.status.problem));
-  t.match([...problems], [/entries that this leader doesn't have/]);
+  t.match([...problems].at(-1), /extends to entry .* a new, empty BACKUP_TO/);
+  t.match(node.closure, { scope: "writes" });
 });
 
 t.test("a check lists few folders, and reaches an old hole in turn", async (t) => {
