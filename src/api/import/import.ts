@@ -3,11 +3,14 @@ import { invariant } from "../../lib/assert.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { TakeOver } from "../../sequence/command.js";
 import { numberRenderer } from "../../sequence/format/render.js";
+import { refused } from "../../sequence/rejection.js";
 import type { CommandResult, NumberRange } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { type SlotRange, sizeOf, within } from "../../sequence/state/slot-ranges.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { isOfTenants } from "../endpoint/restricted-keys.js";
 import { expectAnswer, expectResult } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
 import {
@@ -19,7 +22,7 @@ import {
   reasonField,
   textField,
 } from "../schema/fields.js";
-import { invalidField, Problem, toProblem } from "../schema/problem.js";
+import { invalidField, Problem, refusalProblem, toProblem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { toImportCommands } from "./parse-numbers.js";
 
@@ -165,6 +168,7 @@ export const TAKE_OVER = defineEndpoint({
   handler: async (given, { backend, caller, readOptions, writeOptions }) => {
     const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
     if (behind.length > 0 && !isDryRun) throw invalidField("behind", "omitted unless dry_run is true");
+    if (isOfTenants(caller)) await rejectSuspended(backend, tenantOf(prefix), readOptions);
     const known = await backend.query({ kind: "definition", prefix }, "linearizable");
     const { copy, sharedVersion } = known.answer.kind === "absent" ? known.answer : {};
     const definition = copy ?? expectAnswer(known.answer, "definition", prefix).definition;
@@ -187,6 +191,14 @@ export const TAKE_OVER = defineEndpoint({
     return answer;
   },
 });
+
+/** Apply accepts imports for a suspended tenant, so that the cluster's operators can import while it can't draw. */
+async function rejectSuspended(backend: Backend, tenant: string, options: ProposeOptions): Promise<void> {
+  const query = { kind: "tenants", search: "", after: "", limit: 1, patterns: [withTenant(tenant, ANY)] } as const;
+  const { tenants } = expectAnswer((await backend.query(query, "linearizable", options)).answer, "tenants", "");
+  if (tenants[0]?.suspended !== true) return;
+  throw refusalProblem(refused("CONFLICT", "prefix", "tenantSuspended", { tenant }), (field) => field);
+}
 
 const REMEDIES = {
   date: "set a reset_rule that restarts the counter as the old system did, and import again",

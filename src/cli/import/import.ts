@@ -33,6 +33,7 @@ import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../se
 import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { forEach } from "../base/many-sequences.js";
+import { checkNewSequence } from "../base/new-tenant.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
@@ -76,6 +77,8 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   }
   if (isForTenants(prefix, given)) return importTenants(prefix, [path, ...more], given);
   const client = connect(given);
+  const isNew = await checkNewSequence(client, prefix);
+  const creation = isNew ? [`This import creates ${prefix} from the shared definition.`] : [];
   const target = await readTarget(client, prefix);
   const {
     formats: [definition],
@@ -85,13 +88,13 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   const { list, options } = await readList([path, ...more], { ...target, usesDocuments: hasDocuments }, given);
   const plan = await planList(target, list, options);
   const report = (outcome: Outcome, remarks: readonly string[]) => {
-    const notes = [...list.notes, ...undatedLines(plan, today), ...documentLines(plan, list), ...remarks];
+    const notes = [...creation, ...list.notes, ...undatedLines(plan, today), ...documentLines(plan, list), ...remarks];
     if (output !== "table") writeListing(output, { prefix, ...toJson(plan, list, outcome), notes }, SERIES);
   };
   const show = (lines: readonly string[]) => {
     if (output === "table") for (const line of lines) writeLine(line);
   };
-  show(previewLines(plan, list, today));
+  show([...creation, ...previewLines(plan, list, today)]);
   const problem = findProblem(plan) ?? findMisfits(plan, options);
   if (problem !== undefined) {
     report({ isWritten: false, counts: undefined, corrections: [], closed: [] }, []);

@@ -8,9 +8,9 @@ import type { ListedNumber } from "../../admin/number-lists/number-list.js";
 import { answerFlags } from "../../admin/number-lists/question.js";
 import type { Definition } from "../../admin/responses.js";
 import { abridge, type Line } from "../../admin/spreadsheet/rows.js";
-import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { isPrefix } from "../../sequence/text.js";
+import { findMisspeltTenants } from "../base/new-tenant.js";
 import { readList } from "./list-options.js";
 
 /** One tenant's rows of a list. */
@@ -20,7 +20,7 @@ export interface TenantList {
   readonly list: JoinedList;
   /** Whether the sequence doesn't exist yet. */
   readonly isNew: boolean;
-  /** What is wrong with the tenant's id. */
+  /** Why the tenant's rows can't be used. */
   readonly problem: string | undefined;
 }
 
@@ -52,7 +52,13 @@ export async function readTenantLists<Options extends ReadOptions>(
   for await (const copy of allSequences(client, pattern)) copies.set(tenantOf(copy.prefix), copy);
   const { list, options } = await readList(paths, { ...(await readShared(client, name, copies)), ...purpose }, given);
   const { byTenant, emptyLines } = splitRows(list);
-  const problems = findIdProblems(byTenant, copies);
+  const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
+  const problems = await findIdProblems(client, byTenant, added);
+  const toCreate = purpose.isComparison ? [] : added.filter((tenant) => !problems.has(tenant));
+  for await (const prefix of deletedSequences(client, name, toCreate)) {
+    const remedy = `remove its rows, or import it by name with folio import ${prefix} and a list of all its numbers`;
+    problems.set(tenantOf(prefix), `${prefix} was deleted, and may have issued numbers that the list lacks: ${remedy}`);
+  }
   const tenants = [...byTenant].map(([tenant, rows]): TenantList => {
     const own = { ...list, each: (visit: (row: ListedNumber) => void) => rows.forEach(visit) };
     const prefix = withTenant(tenant, name);
@@ -113,15 +119,35 @@ function splitRows(list: JoinedList) {
   );
 }
 
+/** Yields the tenants' sequences of this name that were deleted. Only the error for reading one tells. */
+async function* deletedSequences(client: Reader, name: string, tenants: readonly string[]): AsyncGenerator<string> {
+  const ifDeleted = (prefix: string) =>
+    get<"getDefinition">(client, `/config/${encodeURIComponent(prefix)}`).then(
+      () => [],
+      (error: Error) => {
+        // A key that can't read the sequence can't import into it either.
+        if (!["NOT_FOUND", "FORBIDDEN"].includes(errorCode(error))) throw error;
+        return error.message.includes(`${prefix} was deleted`) ? [prefix] : [];
+      },
+    );
+  for (let start = 0; start < tenants.length; start += TENANTS_AT_ONCE) {
+    const some = tenants.slice(start, start + TENANTS_AT_ONCE);
+    yield* (await Promise.all(some.map((tenant) => ifDeleted(withTenant(tenant, name))))).flat();
+  }
+}
+
 /** A misspelt id would become a new tenant, and leave the real one without these numbers. */
-function findIdProblems(byTenant: ReadonlyMap<string, readonly ListedNumber[]>, copies: ReadonlyMap<string, unknown>) {
+async function findIdProblems(
+  client: Reader,
+  byTenant: ReadonlyMap<string, readonly ListedNumber[]>,
+  added: readonly string[],
+) {
   const located = (tenant: string) => {
     const line = byTenant.get(tenant)?.[0]?.line;
     return `${JSON.stringify(tenant.slice(0, 80))} (${line === undefined ? "in Folio" : `line ${line}`})`;
   };
   const problems = new Map<string, string>();
-  const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
-  for (const { tenant, other } of tenantFindings([...copies.keys(), ...added], added)) {
+  for (const { tenant, other } of await findMisspeltTenants(client, added)) {
     const what =
       other === undefined ? "looks like a missing value" : `and ${located(other)} differ only in letter case`;
     const problem = `tenant ${located(tenant)} ${what}: correct the list, or create each real tenant first with folio tenants add`;

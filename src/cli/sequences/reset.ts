@@ -2,6 +2,7 @@ import { Command } from "commander";
 import type { Body } from "../../admin/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
+import { checkNewSequence } from "../base/new-tenant.js";
 import { counter, version } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -29,7 +30,9 @@ export function resetCommand(): Command {
     'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
   ]).action(async (prefix: string, newValue: number, options: ResetOptions) => {
-    const body = await connect(options).call({
+    const client = connect(options);
+    await checkNewSequence(client, prefix);
+    const body = await client.call({
       method: "POST",
       path: "/reset",
       body: {

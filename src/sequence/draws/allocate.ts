@@ -255,7 +255,7 @@ export function createSequence(state: SequenceState, sequence: Sequence, rules: 
   if (rules.typoChecks) state.indexLetterCase(sequence.definition.prefix);
 }
 
-/** Every path to a new number comes through here. */
+/** Every draw of a new number comes through here. Imports don't: the API checks those for suspension. */
 function sequenceToDrawFrom(
   state: SequenceState,
   prefix: string,

@@ -136,6 +136,21 @@ t.test("a suspended tenant gets no new number, but its retries and reads work", 
   ]);
 });
 
+t.test("a suspended tenant's own key can't import, but an unrestricted operator can", async (t) => {
+  const { post, make } = await withShared(t);
+  const own = await make("portal", "operator", { prefixes: ["acme:*", "other:*"] });
+  const list = (text: string) => ({ numbers: [{ full_number: text }], ...WHY });
+  const suspended = { code: "CONFLICT", detail: /the tenant acme is suspended/ };
+  await post("/tenants/acme/suspend", WHY);
+  t.match(await post("/import/acme:INV", { ...list("INV2026-0001"), dry_run: true }, own), suspended);
+  t.match(await post("/import/acme:INV", list("INV2026-0001"), own), suspended);
+  t.match(await post("/import/other:INV", list("INV2026-0001"), own), { taken_over: 1 });
+  t.match(await post("/import/acme:INV", list("INV2026-0001"), await make("staff", "operator")), { taken_over: 1 });
+  t.match(await post("/import/acme:INV", list("INV2026-0002"), own), suspended);
+  await post("/tenants/acme/resume", WHY);
+  t.match(await post("/import/acme:INV", list("INV2026-0002"), own), { taken_over: 1 });
+});
+
 t.test("with tenant_required, only tenants that were added can draw", async (t) => {
   const { post, next, asked, get } = await withShared(t, { tenantRequired: true });
   t.match(await next("acme:INV"), { code: "NOT_FOUND", detail: /folio tenants add acme/ });
@@ -185,7 +200,10 @@ t.test("tenants are listed in pages, and a restricted key sees only its own", as
   t.match((await get("/tenants", some))["tenants"], [{ tenant: "a", sequences: 1 }, { tenant: "c" }]);
   t.same(await tenants("after=a", some), ["c"]);
   t.same(await tenants("", await make("plain", "reader", { prefixes: ["*"] })), []);
-  t.same(await tenants("search=2", await make("invoices", "reader", { prefixes: ["*:INV"] })), ["a2"]);
+  const invoices = await make("invoices", "reader", { prefixes: ["*:INV"] });
+  t.same(await tenants("search=2", invoices), ["a2"]);
+  t.same(await tenants("", invoices), ["B", "a2", "a"]);
+  t.same(await tenants("", await make("own", "reader", { prefixes: ["b:INV"] })), ["b"]);
 });
 
 t.test("the list counts tenants whose sequences span several reads", async (t) => {

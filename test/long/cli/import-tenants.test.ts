@@ -95,6 +95,45 @@ t.test("a tenant's failure names its line, and doesn't stop the others", async (
   t.same(outcomes(await script(["import", "*:INV", both, ...SPLIT, ...WRITE])), ["k1:INV done", "K1:INV done"]);
 });
 
+t.test("an import or a reset doesn't create a sequence for a misspelt tenant", async (t) => {
+  const { script, list, world, nextNumbers } = await office(t);
+  world.number("acme:CN");
+  const before = await nextNumbers();
+  t.match(await script(["import", "*:INV", list("tenant,number", "Acme,INV2026-0001"), ...SPLIT, ...WRITE]), {
+    code: 2,
+    stderr: /"Acme" \(line 2\) and "acme" \(in Folio\)/,
+  });
+  const file = list("number", "INV2026-0001");
+  const misspelt = { code: 3, stderr: /existing tenant acme: .*folio tenants add Acme/ };
+  t.match(await script(["import", "Acme:INV", file, ...WRITE]), misspelt);
+  t.match(await script("reset Acme:INV 500 --reason old"), misspelt);
+  t.match(await script("reset null:INV 500 --reason old"), { code: 3, stderr: /looks like a missing value/ });
+  t.same(await nextNumbers(), before);
+
+  const preview = async (...more: string[]) => (await script(["import", "acme:INV", file, ...more])).stdout;
+  for (const output of ["table", "json"]) t.match(await preview("-o", output), /creates acme:INV/, output);
+  t.match(await script(["import", "acme:INV", file, ...WRITE]), { code: 0 });
+  t.notMatch(await preview(), /creates acme:INV/);
+  await script(["tenants", "add", "Acme"]);
+  t.match(await script("reset Acme:INV 500 --reason old"), { code: 0 });
+});
+
+t.test("a rerun doesn't bring back a deleted sequence, but an import by name does", async (t) => {
+  const { script, list, asked, nextNumbers } = await office(t);
+  const file = list("tenant,number", "gone,INV2026-0001", "stays,INV2026-0001");
+  const words = ["import", "*:INV", file, ...SPLIT, ...WRITE];
+  await script(words);
+  await asked("POST", "/next", { prefix: "gone:INV" });
+  await asked("DELETE", "/sequences/gone:INV?force=true&reason=left");
+  const rerun = await script(words);
+  t.match(rerun, { code: 2, stderr: /gone:INV was deleted.*by name with folio import gone:INV/ });
+  t.same(outcomes(rerun), ["gone:INV failed", "stays:INV skipped"]);
+  t.same(JSON.parse(rerun.stdout).new_tenants, []);
+  t.same(await nextNumbers(), ["stays:INV INV2026-0002"]);
+  t.match(await script(["import", "gone:INV", list("number", "INV2026-0001", "INV2026-0002"), ...WRITE]), { code: 0 });
+  t.same(await nextNumbers(), ["gone:INV INV2026-0003", "stays:INV INV2026-0002"]);
+});
+
 t.test("nothing is imported if a number has no tenant, or the pattern and the column don't go together", async (t) => {
   const { script, list, nextNumbers, world } = await office(t);
   world.configured("PLAIN", {});
@@ -172,6 +211,7 @@ t.test("an import for one tenant asks if a column has its id and others, and let
   t.match(await script(["import", "k1:INV", mixed(), "--only", "org=k1", "--only", "Status=paid", ...WRITE]), {
     code: 0,
   });
+  await script(["tenants", "add", "K1"]);
   t.match(await script(["import", "K1:INV", mixed(), "--tenant-column", "org", ...WRITE]), { code: 0 });
   t.match(await types(["import", "b:INV", mixed(), "--no-documents", ...WRITE], "2\n"), {
     code: 0,

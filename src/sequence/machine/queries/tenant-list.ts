@@ -2,7 +2,7 @@ import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { RowRange } from "../../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { TenantsAnswer, TenantsQuery } from "../../query.js";
-import { ANY, selects, tenantOf } from "../../tenants.js";
+import { ANY, selects, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import { prefixOfKey, tenantRanges } from "../codec/row-keys.js";
 
@@ -35,6 +35,8 @@ async function readTenants(state: StateStore, ranges: readonly RowRange[], { pat
   const [definitions, suspensions] = slices.map(({ prefixes }) => prefixes);
   const last: string | undefined = slices.flatMap((slice) => slice.last ?? []).sort(compareTenants)[0];
   const isVisible = (prefix: string) => patterns.some((pattern) => selects(pattern, prefix));
+  // A pattern such as *:INV only reveals the tenants that have that sequence.
+  const isOwn = (tenant: string) => isVisible(withTenant(tenant, ANY)) || patterns.map(tenantOf).includes(tenant);
   const found = [...new Set(slices.flatMap(({ prefixes }) => [...prefixes.keys()]))]
     .filter((tenant) => tenant.toLowerCase().includes(search.toLowerCase()))
     .filter((tenant) => last === undefined || compareTenants(tenant, last) <= 0)
@@ -44,7 +46,10 @@ async function readTenants(state: StateStore, ranges: readonly RowRange[], { pat
       suspended: suspensions?.has(tenant) === true,
       sequences: definitions?.get(tenant)?.filter(isVisible).length ?? 0,
     }));
-  return { found: found.filter(({ suspended, sequences }) => suspended || sequences > 0), last };
+  return {
+    found: found.filter(({ tenant, suspended, sequences }) => sequences > 0 || (suspended && isOwn(tenant))),
+    last,
+  };
 }
 
 interface Slice {
