@@ -11,8 +11,20 @@ const FROM: Readonly<Record<string, number>> = {
   "drill-wins": 15,
   "wrong-place": 9,
   "drill-prunes": 18,
+  hiccup: 16,
+  hole: 4,
+  "copy-stops": 54,
   "both-given-up": 7,
 };
+
+t.test("the manual's promises hold in 100 of the operator's histories", async (t) => {
+  const failures: string[] = [];
+  for (let seed = 1; seed <= 100; seed++) {
+    const { failure } = await playHistory(seed);
+    if (failure !== undefined) failures.push(`seed ${seed}: ${failure}`);
+  }
+  t.same(failures, []);
+});
 
 for (const mutant of OPERATOR_MUTANTS) {
   t.test(`the operator's histories fail when ${mutant.name}`, async (t) => {
