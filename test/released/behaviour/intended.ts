@@ -7,12 +7,11 @@ import type { Intended } from "./differences.js";
 export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
   "682ae825": [
     {
-      // Two imports and a preview come before a tenant's first draw. The rest are reads of the two imported sequences.
+      // Two imports come before a tenant's first draw. The rest are reads of the two imported sequences.
       differences: [
         /^(POST|GET) \S+[/=](acme11:W|globex28:E)\b.*: status: 404 -> 200$/,
-        /^GET \/api\/v1\/preview\/acme28:E: status: 404 -> 200$/,
         /^GET \/api\/v1\/numbers\?prefix=(acme11:W|globex28:E)&document_ref=x: body.errors: .* -> absent$/,
-        /^GET \/api\/v1\/sequences\?with_status=true&limit=1000: body.sequences.length: 68 -> 70$/,
+        /^GET \/api\/v1\/sequences\?with_status=true&limit=1000: body.sequences.length: 64 -> 66$/,
         /^GET \/api\/v1\/validate\?limit=1000: body.series.length: 80 -> 82$/,
       ],
       explanation: "they return 404 before the tenant's first draw",
