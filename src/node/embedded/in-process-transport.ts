@@ -1,11 +1,8 @@
 import { randomUUID } from "node:crypto";
-import { isRole, ROLES, type Role } from "../../api/auth/roles.js";
-import { invalid } from "../../client/arguments.js";
 import { LoadBalancer } from "../../client/balancer.js";
 import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits, withFailover } from "../../client/failover.js";
 import { requireUnicode } from "../../client/fields.js";
-import { FolioCalls } from "../../client/folio-calls.js";
 import { Lanes } from "../../client/idempotency-lanes.js";
 import type {
   Call,
@@ -87,20 +84,6 @@ export class InProcessTransport implements Transport {
   close(): void {
     this.#balancer.close();
     this.#channel.close();
-  }
-}
-
-/** The calls of an embedded node or TestFolio. They have an administrator's role, so a soft close doesn't stop them. */
-export class InProcessCalls extends FolioCalls {
-  /** Returns a client that calls this node in another role, such as "drawer". Closing it does nothing. */
-  withRole(role: Role): FolioCalls {
-    if (!isRole(role)) throw invalid("role", `must be one of ${ROLES.join(", ")}`);
-    return new FolioCalls({
-      run: (rpc, request, call) => this.caller.run(rpc, request, { ...call, role }),
-      // Every role may read streams.
-      open: (...stream) => this.caller.open(...stream),
-      close: () => undefined,
-    });
   }
 }
 

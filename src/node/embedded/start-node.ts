@@ -2,8 +2,9 @@ import { createRequire } from "node:module";
 import { isAbsolute, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
 import { FolioError } from "../../client/error.js";
+import { InProcessCalls } from "./in-process-calls.js";
 import type { Attempt } from "./in-process-rpcs.js";
-import { type Channel, InProcessCalls, InProcessTransport } from "./in-process-transport.js";
+import { type Channel, InProcessTransport } from "./in-process-transport.js";
 import type { FromNode, NodeStart, ToNode } from "./messages.js";
 
 // The entry point "folio-numbers/node".

@@ -1,8 +1,9 @@
 import "./jsdom-globals.js";
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import type { CheckpointSigner } from "../../api/backend.js";
+import { InProcessCalls } from "./in-process-calls.js";
 import { InProcessRpcs } from "./in-process-rpcs.js";
-import { InProcessCalls, InProcessTransport } from "./in-process-transport.js";
+import { InProcessTransport } from "./in-process-transport.js";
 import { MemoryNode } from "./memory-node.js";
 
 // The entry point "folio-numbers/testing".

@@ -1,0 +1,19 @@
+import { isRole, ROLES, type Role } from "../../api/auth/roles.js";
+import { invalid } from "../../client/arguments.js";
+import { FolioCalls } from "../../client/folio-calls.js";
+
+// The package ships this file's declarations and all that they import, so it stays apart from the transport.
+
+/** The calls of an embedded node or TestFolio. They have an administrator's role, so a soft close doesn't stop them. */
+export class InProcessCalls extends FolioCalls {
+  /** Returns a client that calls this node in another role, such as "drawer". Closing it does nothing. */
+  withRole(role: Role): FolioCalls {
+    if (!isRole(role)) throw invalid("role", `must be one of ${ROLES.join(", ")}`);
+    return new FolioCalls({
+      run: (rpc, request, call) => this.caller.run(rpc, request, { ...call, role }),
+      // Every role may read streams.
+      open: (...stream) => this.caller.open(...stream),
+      close: () => undefined,
+    });
+  }
+}
