@@ -9,6 +9,7 @@ export const EXCEPTIONS = [
   "old data without BACKUP_TO",
   "old data, and the archive can't be read",
   "old data, and the archive lacks the draws",
+  "two clusters at once, hidden by a copy",
 ] as const;
 export type Exception = (typeof EXCEPTIONS)[number];
 
@@ -91,4 +92,15 @@ export function fateOf(tip: Block | undefined, draw: Block): Fate | undefined {
 export function protects(tip: Block | undefined, draw: Block): boolean {
   const kind = fateOf(tip, draw)?.kind;
   return kind === "known" || kind === "covered";
+}
+
+/**
+ * Whether the old nodes drew after a restore, on a branch that is shorter than the one of a copy under the same id. The
+ * history then still ends where the restore saw it, so nothing shows that they kept running.
+ * @param archived the end of the archived objects that have the draw
+ */
+export function isHidden(draw: Block, archived: Block, data: Block | undefined): boolean {
+  const isLonger = (end: Block) =>
+    end.clusterId === archived.clusterId && end.index > archived.index && !contains(end, draw);
+  return fateOf(data, draw) === undefined && lineOf(data).some(({ restored }) => restored?.seen.some(isLonger));
 }

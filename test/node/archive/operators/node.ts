@@ -12,7 +12,7 @@ import type { CommandResult } from "../../../../src/sequence/result.js";
 import { DAY_MS } from "../../../sequence/world.js";
 import type { Random } from "../../../simulation/engine/random.js";
 import { Directory, type OpenStores } from "../../recovery/directory.js";
-import { type Block, type Exception, type Facts, protects } from "./blocks.js";
+import { type Block, type Exception, type Facts, isHidden, protects } from "./blocks.js";
 import type { Folder, Location } from "./location.js";
 import { type Oracle, Violation } from "./oracle.js";
 import type { Time } from "./time.js";
@@ -191,7 +191,12 @@ export class Node {
     const { stored, inForce } = folder;
     const found = new Map<Block, Exception>();
     for (const draw of this.#site.oracle.draws.filter((draw) => !protects(this.disk.tip, draw))) {
-      if (inForce.some(({ tip }) => protects(tip, draw))) continue;
+      const tips = inForce.map(({ tip }) => tip).filter((tip) => protects(tip, draw));
+      if (tips.length > 0) {
+        if (tips.every((tip) => isHidden(draw, tip, this.disk.tip)))
+          found.set(draw, "two clusters at once, hidden by a copy");
+        continue;
+      }
       const isGivenUp = stored.some(({ tip }) => protects(tip, draw));
       found.set(draw, isGivenUp ? "start-afresh" : "old data, and the archive lacks the draws");
     }
