@@ -363,7 +363,9 @@ export class Archiver {
     if (this.#requestedAt !== requestedAt) return catalog;
     // An unmounted share must not release a node that the archive holds back.
     const wasEmptied = catalog.clusters.length === 0 && (this.#seen?.catalog.clusters.length ?? 0) > 0;
-    if (wasEmptied && this.#closure() !== undefined) {
+    // The mount point may hold what another cluster wrote during an earlier unmount.
+    const lostOwn = this.#own !== undefined && !catalog.clusters.some(({ id }) => id === this.#own?.id);
+    if ((wasEmptied || (lostOwn && this.#agreedFor !== "")) && this.#closure() !== undefined) {
       throw new Error("it is suddenly empty: mount it again, or restart this node if you emptied it on purpose");
     }
     this.#seen = { catalog, wall };

@@ -106,6 +106,10 @@ t.test("a leader stops issuing numbers if the archive has overtaken it", async (
   for (let seconds = 0; seconds < 40; seconds++) await site.pass(1000).then(() => problems.add(node.status.problem));
   t.match([...problems].at(-1), /extends to entry .* a new, empty BACKUP_TO/);
   t.match(node.closure, { scope: "writes" });
+
+  site.objects = new Map([...site.objects].map(([key, bytes]) => [key.replace(/^./, "d"), bytes]));
+  await site.pass(MINUTE_MS);
+  t.match(node.closure, { scope: "writes" }, "a mount point with another cluster's objects doesn't release it");
 });
 
 t.test("a check lists few folders, and reaches an old hole in turn", async (t) => {
