@@ -210,7 +210,9 @@ async function restoreOnNewMachine(cluster: Cluster): Promise<void> {
   const restore = `cluster/compose.sh restore backups/${file} --safety-distance 10000 --yes`;
   await terminal.type(restore);
   await cluster.hasVoters(THREE);
-  t.match(await terminal.attempt(restore), { code: 4, output: "nothing was restored" }, "the same restore is refused");
+  // With the archive, a second restore would skip the first one's numbers.
+  const again = await terminal.attempt(`BACKUP_TO= ${restore}`);
+  t.match(again, { code: 4, output: "nothing was restored" }, "without the archive, the same restore is refused");
   await cluster.type(/^docker compose up -d --wait$/);
   await cluster.hasVoters(THREE);
 }
