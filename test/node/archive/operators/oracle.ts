@@ -99,8 +99,10 @@ export class Oracle {
       const kept = earlier.find((fate) => fate?.kind === "known") ?? earlier.find((fate) => fate?.kind === "covered");
       if (kept !== undefined) return kept;
       const isSeen = seen.some((tip) => protects(tip, draw));
-      // Across a hole, `auto` must be refused.
-      if (isSeen && distance.isAuto) return { kind: "covered" };
+      // Across a hole, `auto` must be refused, unless an earlier restore has already crossed it with the operator's number.
+      const before = fateOf(base, draw);
+      const wasCrossed = before?.kind === "exposed" && before.isAccepted;
+      if (isSeen && distance.isAuto && !wasCrossed) return { kind: "covered" };
       const loss = lossOf(draw, base, archived);
       const isEnough = loss.distance <= distance.slots;
       if (isEnough && !loss.followsChange) return { kind: "covered" };
