@@ -7,7 +7,7 @@ export interface TenantFinding {
   readonly message: string;
 }
 
-/** What programming languages print for a missing id, alone or at the end of a template such as org_${id}. */
+/** The words that programs print for a missing id, alone or at the end of a template such as org_${id}. */
 const PLACEHOLDER = /(^|[._-])(undefined|null|NULL|None|NaN|nil)$/;
 const REMEDY = "if that is a mistake, fix the caller, suspend the wrong tenant, and set tenant_required";
 

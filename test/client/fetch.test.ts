@@ -207,7 +207,7 @@ t.test("an address may have a path and surrounding spaces", async (t) => {
   }
 });
 
-t.test("a wrong path isn't interpreted as the document having no number", async (t) => {
+t.test("an address with a wrong path is an error, not a lookup that found no number", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });
   const folio = new FolioClient({ addresses: [`${cluster.rest(1)}/api`] });
   await t.rejects(folio.find("INV", "a"), { code: "NOT_FOUND", message: /no route/ });

@@ -42,7 +42,7 @@ export interface Source {
   /** What an archive holds; undefined for a file. */
   readonly archive: ReturnType<typeof describeArchive> | undefined;
   point(): Promise<RestorePoint>;
-  /** What the archive and BACKUP_TO know beyond the state that was loaded. */
+  /** Reads the numbers in the archive and in BACKUP_TO that the loaded state lacks. */
   later(loaded: LoadedState): Promise<LaterHistory | undefined>;
   close(): void;
 }

@@ -116,7 +116,7 @@ export function endId({ clusterId, index, entryHash }: HistoryEnd): string {
   return `${clusterId}-${index}-${entryHash}`;
 }
 
-/** What `folio start-afresh` would change. */
+/** The histories and the backup file that `folio start-afresh` would give up. */
 export interface Retirement {
   readonly clusters: readonly ArchivedCluster[];
   readonly backupFile: string | undefined;

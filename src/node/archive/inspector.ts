@@ -29,7 +29,7 @@ export interface InspectorOptions {
   readonly limits: { readonly revisitedFolders: number };
 }
 
-/** What the leader knew to be in the archive before it asked for the catalog. */
+/** The objects that the leader had archived before it asked for the catalog, which must therefore list them. */
 export interface Written {
   readonly full: FullBackup;
   /** The segments have every entry after the full backup, up to this one. */

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type ArchiveTarget, describeFailure } from "./layout.js";
 
-/** What the adapters offer beyond the port. */
+/** An archive target with the extra operations of the folder and S3 adapters. */
 export interface Store extends ArchiveTarget {
   /** A bucket can't be unmounted, and charges for every request. */
   readonly isBucket?: boolean;
@@ -35,7 +35,7 @@ export function withRetries(
 ): ArchiveTarget {
   let isClosed = false;
   const explain = (key: string, verb: string, error: unknown) =>
-    // Whoever opens an archive names its root.
+    // For the root, the caller's message already names the archive.
     failure(`${key === "" ? "" : `${store.name}/${key} can't be ${verb}: `}${describeFailure(error)}`);
   const pauseOrThrow = async (key: string, error: unknown, failures: number) => {
     const pauseMs = isLasting(error) || isClosed ? undefined : pausesMs[failures];

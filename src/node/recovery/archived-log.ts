@@ -46,7 +46,7 @@ class ForkSearch {
   mismatch: DigestMismatch | undefined;
   /** The keys of segments that led earlier attempts to another end. */
   avoided = new Set<string>();
-  /** What this attempt has applied. */
+  /** The segments that this attempt has applied. */
   taken: Segment[] = [];
   /** The first segment that didn't fit in this attempt. Its writer branched off there. */
   misfit: Segment | undefined;

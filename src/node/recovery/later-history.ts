@@ -155,7 +155,7 @@ function continuedClusters(found: readonly Found[], ownIds: readonly string[], s
   ];
 }
 
-/** What one replay has learned. */
+/** The counters, pending skips and rate of draws at the end of one replay. */
 interface Replay {
   readonly reaches: readonly Reach[];
   readonly skipping: Skipping | undefined;

@@ -213,7 +213,7 @@ t.test("an unmount doesn't release a node that the archive holds back", async (t
   t.equal(site.objects.size, 0);
 });
 
-t.test("a follower rarely lists the archive, but follows a leader that doesn't keep up", async (t) => {
+t.test("a follower rarely lists the archive, but reports the lag if its leader stops archiving", async (t) => {
   const { site, node: leader } = await running();
   const follower = new ScriptedNode(site, { journal: leader.journal, isLeader: false });
   await leader.work(30);

@@ -201,7 +201,7 @@ export class SequenceQueries {
     }
   }
 
-  /** What previews and dry runs read before a tenant has the sequence. Nothing is stored. */
+  /** An unsaved copy of the shared definition, for previews and dry runs before a tenant has the sequence. */
   #copy(query: Query, prefix: string, time: number, rules: Rules): Sequence | undefined {
     const { kind } = query;
     const isDryRun = kind === "preview" || kind === "importDryRun" || kind === "otherText";

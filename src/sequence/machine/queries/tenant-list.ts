@@ -10,7 +10,7 @@ import { prefixOfKey, tenantRanges } from "../codec/row-keys.js";
 const ROWS_PER_SLICE = 1000;
 const SLICES_PER_PAGE = 20;
 
-/** Tenants have no rows of their own: they are read from the keys of definitions and suspensions. Flush first. */
+/** No table lists tenants, so this reads the keys of definitions and suspensions. Flush first. */
 export async function listTenants(state: StateStore, query: TenantsQuery, pause: Pause): Promise<TenantsAnswer> {
   const { limit, patterns } = query;
   const owners = new Set(patterns.map(tenantOf).filter((tenant) => tenant !== ""));
