@@ -6,6 +6,7 @@ import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { Backend } from "../api/backend.js";
 import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
+import { HOUR_MS } from "../lib/time.js";
 import type { Replica } from "../raft/replica/replica.js";
 import type { StateStore } from "../raft/storage/state-store.js";
 import { systemClock, systemPause, systemTimers } from "../raft/system-clock.js";
@@ -52,7 +53,6 @@ import {
 } from "./telemetry/metrics/scraped.js";
 import { startTracing } from "./tracing.js";
 
-const HOUR_MS = 3_600_000;
 /**
  * Loading the key filter slows draws, so the ports for callers open after it, or after this long. The node already votes
  * and replicates meanwhile.

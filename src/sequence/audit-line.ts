@@ -4,6 +4,7 @@ import type { AuditValues } from "./command-kind.js";
 import { publicSettingName, SETTING_NAMES } from "./definition/definition.js";
 import type { Provenance } from "./state/provenance.js";
 import type { NumberRange } from "./state/series.js";
+import { snakeCase } from "./text.js";
 
 /** A command's audit fields, before they get a record number and a time. */
 export interface AuditEntry {
@@ -41,11 +42,6 @@ export function canonicalAuditLine(
     if (value !== undefined && value !== "") text += keyPrefix + write(value);
   }
   return `${text}}`;
-}
-
-/** RFC 3339, UTC. @param time ms since the epoch */
-export function instantText(time: number): string {
-  return new Date(time).toISOString();
 }
 
 const PROVENANCE = (["principal", "clientId", "generatedBy", "correlationId", "requestId"] as const).map(
@@ -107,8 +103,4 @@ function settingsText(settings: Readonly<Record<string, unknown>>): string {
     ([name, value]) => `"${PUBLIC_NAMES.get(name)}":${JSON.stringify(value)}`,
   );
   return `{${members.sort().join(",")}}`;
-}
-
-function snakeCase(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

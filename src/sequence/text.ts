@@ -48,3 +48,8 @@ function isInvisible(unit: number): boolean {
 export function isDigit(text: string): boolean {
   return text.length === 1 && text >= "0" && text <= "9";
 }
+
+/** Converts `newValue` to `new_value`. Audit records hash these names, so they must never change. */
+export function snakeCase(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}

@@ -1,10 +1,10 @@
 import { setImmediate as settled } from "node:timers/promises";
 import t from "tap";
-import { snakeCase } from "../../src/api/schema/problem.js";
 import { LoadBalancer } from "../../src/client/balancer.js";
 import { FolioError } from "../../src/client/error.js";
 import { withFailover } from "../../src/client/failover.js";
 import { Lanes } from "../../src/client/idempotency-lanes.js";
+import { snakeCase } from "../../src/sequence/text.js";
 import { draw, fullNumbers, World } from "../sequence/world.js";
 import { Random } from "../simulation/engine/random.js";
 

@@ -1,5 +1,6 @@
 import { type UnzipFileInfo, unzipSync } from "fflate";
 import { Parser } from "saxen";
+import { DAY_MS } from "../../lib/time.js";
 import { civilFromDays, formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { ListError } from "./errors.js";
 
@@ -229,7 +230,6 @@ const DAYS_FROM_1900_TO_1904 = 1462;
 const FIRST_CORRECT_SERIAL = 60;
 /** Times are stored as fractions of a day, so midnight can be off by a rounding error. */
 const EPSILON = 1e-8;
-const DAY_MS = 86_400_000;
 
 /**
  * @param code the workbook's format code; undefined for a built-in format

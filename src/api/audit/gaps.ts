@@ -1,10 +1,10 @@
 import { type Static, Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
 import type { Gap, GapPosition } from "../../sequence/slot-query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
 import {

@@ -1,10 +1,10 @@
 import { type Static, type TSchema, Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import { AUDIT_FIELDS } from "../../sequence/audit-trail.js";
 import type { AuditValues } from "../../sequence/command-kind.js";
 import type { AuditRecord, EventRecord } from "../../sequence/query.js";
 import type { NumberRange } from "../../sequence/result.js";
-import { instantText } from "../endpoint/number-formatter.js";
-import { snakeCase } from "../schema/problem.js";
+import { snakeCase } from "../../sequence/text.js";
 import { instant } from "../schema/responses.js";
 import { changeJson } from "../schema/setting-names.js";
 

@@ -1,15 +1,16 @@
 import { createHash, randomBytes } from "node:crypto";
 import { type Static, Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import type { ChangeKey } from "../../sequence/command.js";
 import { type KeyLimits, limitsProblem } from "../../sequence/state/api-keys.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
+import { snakeCase } from "../../sequence/text.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { flagField, integer, patternField, textField, word } from "../schema/fields.js";
-import { invalidField, refusalProblem, snakeCase } from "../schema/problem.js";
+import { invalidField, refusalProblem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant, nullable } from "../schema/responses.js";
 import { DrawActivity } from "../sequences/activity-reader.js";

@@ -1,9 +1,9 @@
 import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import type { Administration, Consistency } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { consistencyField, reasonField } from "../schema/fields.js";

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import type { ClockSetBack } from "../../sequence/result.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";

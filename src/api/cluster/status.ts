@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";
 import { instant, nullableInteger } from "../schema/responses.js";
 

@@ -1,7 +1,7 @@
 import type { Command, CommandResult } from "../../sequence/command.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { Administration, Backend, CheckpointSigner, ProposeOptions, SecurityWarning } from "../backend.js";
 import { type Caller, requestProvenance } from "../schema/caller.js";
-import { snakeCase } from "../schema/problem.js";
 import { NumberFormatter } from "./number-formatter.js";
 import { expectResult, type ResultKind } from "./results.js";
 

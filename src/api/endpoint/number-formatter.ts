@@ -1,4 +1,5 @@
 import { invariant } from "../../lib/assert.js";
+import { instantText } from "../../lib/time.js";
 import { fewLeft } from "../../sequence/draws/remaining.js";
 import { NumberRenderers, type RenderNumber } from "../../sequence/format/render.js";
 import type { Drawn, NumberRange } from "../../sequence/result.js";
@@ -118,11 +119,6 @@ export function counterBounds(drawn: Drawn): NumberRange {
   const lastRange = drawn.ranges.at(-1);
   invariant(lastRange !== undefined, "a draw must have at least one range");
   return { first: firstRange(drawn).first, last: lastRange.last };
-}
-
-/** RFC 3339, UTC. @param time ms since the epoch */
-export function instantText(time: number): string {
-  return new Date(time).toISOString();
 }
 
 function firstRange(drawn: Drawn): NumberRange {

@@ -1,11 +1,11 @@
 import type { TProperties } from "typebox";
 import { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
 import { invariant } from "../../lib/assert.js";
+import { snakeCase } from "../../sequence/text.js";
 import { createContext, type EndpointContext, type EndpointDependencies } from "../endpoint/context.js";
 import type { Endpoint, Fields } from "../endpoint/endpoint.js";
 import { requestReader, toMessage } from "../endpoint/messages.js";
 import type { Rpc, RpcName } from "../endpoint/rpc.js";
-import { snakeCase } from "../schema/problem.js";
 
 export function endpointRpc(
   name: RpcName,

@@ -2,6 +2,7 @@ import { Type } from "typebox";
 import * as wire from "../../generated/sequential_id/sequential_id.js";
 import { HealthResponse_Status } from "../../generated/sequentialid/sequential_id.js";
 import type { Definition } from "../../sequence/definition/definition.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { EndpointContext, EndpointDependencies } from "../endpoint/context.js";
 import type { Fields } from "../endpoint/endpoint.js";
 import type { RpcsOf } from "../endpoint/rpc.js";
@@ -18,7 +19,6 @@ import {
   reasonField,
   settingFields,
 } from "../schema/fields.js";
-import { snakeCase } from "../schema/problem.js";
 import { authorProperties, olderAuthorProperties } from "../schema/requests.js";
 import { configureCommand, describeConfigured, findDefinition, notCreated } from "../sequences/configure.js";
 import { resetCounter } from "../sequences/reset.js";

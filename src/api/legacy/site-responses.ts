@@ -1,9 +1,9 @@
+import { instantText } from "../../lib/time.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { AuditRecord } from "../../sequence/query.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { Backend } from "../backend.js";
-import { instantText } from "../endpoint/number-formatter.js";
 
 /** Responses of the older multi-site service, with its own names and values. */
 

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import type { CorrectionAnswer } from "../../sequence/query.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer, expectResult } from "../endpoint/results.js";
@@ -15,7 +16,7 @@ import {
   reasonField,
   textField,
 } from "../schema/fields.js";
-import { invalidField, Problem, snakeCase } from "../schema/problem.js";
+import { invalidField, Problem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { resolveNumber } from "./resolve-number.js";
 

@@ -3,6 +3,7 @@ import { type Static, Type } from "typebox";
 import type { GetNextBatchResponse, GetNextResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Drawn } from "../../sequence/result.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { DrawBackend } from "../backend.js";
 import type { Fields } from "../endpoint/endpoint.js";
 import { requestReader } from "../endpoint/messages.js";
@@ -27,7 +28,7 @@ import {
   isDay,
   prefixField,
 } from "../schema/fields.js";
-import { invalidField, snakeCase } from "../schema/problem.js";
+import { invalidField } from "../schema/problem.js";
 import {
   idempotencyHeaders,
   noExtraProperties,

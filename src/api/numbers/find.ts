@@ -1,11 +1,11 @@
 import { type Static, Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import type { FoundNumber, Query } from "../../sequence/query.js";
 import { FOUND_MAX } from "../../sequence/query.js";
 import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";

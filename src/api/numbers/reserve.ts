@@ -1,6 +1,7 @@
 import { Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { createdField, instantText } from "../endpoint/number-formatter.js";
+import { createdField } from "../endpoint/number-formatter.js";
 import { requestScope } from "../schema/caller.js";
 import {
   bindingField,

@@ -6,6 +6,7 @@ import { declaresUnused } from "../../sequence/definition-checks/profiles.js";
 import { placeReader } from "../../sequence/draws/locate-number.js";
 import { rulesAt } from "../../sequence/levels.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -26,7 +27,7 @@ import {
   reservationIdField,
   textField,
 } from "../schema/fields.js";
-import { Problem, snakeCase } from "../schema/problem.js";
+import { Problem } from "../schema/problem.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";

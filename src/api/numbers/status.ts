@@ -1,8 +1,8 @@
 import { Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import { numbersLeft } from "../../sequence/draws/remaining.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { instantText } from "../../sequence/audit-line.js";
+import { instantText } from "../../lib/time.js";
 import { sealText } from "../../sequence/checkpoint-text.js";
 import { daysFromCivil } from "../../sequence/definition/civil-date.js";
 import { dayText } from "../../sequence/definition/closed-periods.js";

@@ -55,7 +55,7 @@ export interface FieldError {
 }
 
 /** How an older system's routes must report an error, if that doesn't follow from its code. */
-interface OlderForm {
+interface LegacyErrorFields {
   readonly code?: string;
   readonly status?: number;
   readonly details?: object;
@@ -63,7 +63,7 @@ interface OlderForm {
 
 export interface ProblemDetails {
   /** Ignored by Folio's own formats. */
-  readonly older?: OlderForm;
+  readonly older?: LegacyErrorFields;
   readonly errors?: readonly FieldError[];
   /** When a retry may succeed. NOT_EXECUTED has a default. */
   readonly retryAfterMs?: number | undefined;
@@ -86,7 +86,7 @@ export function keyLimitProblem(
 export class Problem extends Error {
   override readonly name = "Problem";
   readonly errors: readonly FieldError[];
-  readonly older: OlderForm;
+  readonly older: LegacyErrorFields;
   readonly principal: string | undefined;
   readonly retryAfterMs: number | undefined;
 
@@ -171,9 +171,4 @@ export function toProblem(error: unknown): Problem {
   return new Problem("INTERNAL_ERROR", "the request failed; see this node's log for the reason", {
     cause: error,
   });
-}
-
-/** Converts `newValue` to `new_value`. */
-export function snakeCase(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

@@ -6,7 +6,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { snakeCase } from "./problem.js";
+import { snakeCase } from "../../sequence/text.js";
 
 /** Settings that ConfigInfo has under other names. */
 const GRPC_ALIASES = { template: "format", start: "initialValue", maximum: "maxValue" } as const;

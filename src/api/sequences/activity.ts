@@ -1,6 +1,6 @@
 import { Type } from "typebox";
+import { instantText } from "../../lib/time.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { activityExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, patternField, prefixField, prefixStartField } from "../schema/fields.js";

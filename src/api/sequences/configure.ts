@@ -7,6 +7,7 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { definitionWarning } from "../../sequence/definition/warnings.js";
 import { rulesAt } from "../../sequence/levels.js";
 import type { Configured } from "../../sequence/result.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields, type RestContext } from "../endpoint/endpoint.js";
@@ -22,7 +23,7 @@ import {
 } from "../rest/etag.js";
 import { definitionExample, settingsExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
-import { invalidField, Problem, snakeCase } from "../schema/problem.js";
+import { invalidField, Problem } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";

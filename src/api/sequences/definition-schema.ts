@@ -1,5 +1,6 @@
 import { type Static, type TOptional, type TSchema, type TUnsafe, Type } from "typebox";
 import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
+import { instantText } from "../../lib/time.js";
 import {
   DEFINITION_SETTINGS,
   type Definition,
@@ -9,7 +10,6 @@ import {
   type SettingName,
 } from "../../sequence/definition/definition.js";
 import { definitionWarning } from "../../sequence/definition/warnings.js";
-import { instantText } from "../endpoint/number-formatter.js";
 import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";
 import { type ByRestName, type GrpcName, PUBLIC_NAMES } from "../schema/setting-names.js";

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 import type { ResetDone } from "../../sequence/result.js";
+import { snakeCase } from "../../sequence/text.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";
@@ -12,7 +13,7 @@ import {
   SAFE_INTEGER,
   versionField,
 } from "../schema/fields.js";
-import { invalidField, snakeCase } from "../schema/problem.js";
+import { invalidField } from "../schema/problem.js";
 import {
   authorProperties,
   deprecated,

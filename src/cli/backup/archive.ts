@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
+import { instantText } from "../../lib/time.js";
 import {
   type Archive,
   currentClusters,
@@ -15,7 +16,7 @@ import { restorableFrom } from "../../node/recovery/sources.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { backupTo, iso, openArchive } from "./restore-source.js";
+import { backupTo, openArchive } from "./restore-source.js";
 
 // The commands that work on an archive without restoring it.
 
@@ -84,11 +85,11 @@ async function describeHistory({ target, catalog }: Archive, cluster: ArchivedCl
     state: isRetired ? "given up" : successor === undefined ? "current" : "replaced",
     replaced_by: isRetired ? null : (successor?.id ?? null),
     restored_from: predecessors,
-    first_entry_at: iso(firstTime(cluster)),
-    last_entry_at: iso(end.time),
+    first_entry_at: instantText(firstTime(cluster)),
+    last_entry_at: instantText(end.time),
     last_index: end.index,
-    restorable_from: from === undefined ? null : iso(from),
-    restorable_until: reached === undefined ? null : iso(reached.time),
+    restorable_from: from === undefined ? null : instantText(from),
+    restorable_until: reached === undefined ? null : instantText(reached.time),
     is_complete: reached !== undefined && reached.index >= end.index,
   };
 }

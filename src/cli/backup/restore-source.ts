@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { invariant } from "../../lib/assert.js";
+import { instantText } from "../../lib/time.js";
 import { type Archive, currentClusters } from "../../node/archive/histories.js";
 import { ArchiveDamaged, type ArchiveTarget, describeFailure, readCatalog } from "../../node/archive/layout.js";
 import { withRetries } from "../../node/archive/store.js";
@@ -49,13 +50,9 @@ export interface Source {
 
 export type BackupFacts = ReturnType<typeof describeBackup>;
 
-export function iso(time: number): string {
-  return new Date(time).toISOString();
-}
-
 export function describeBackup(file: string, header: SnapshotHeader) {
   const { clusterId, position, nodeId, version, time } = header;
-  const source = { cluster_id: clusterId, node_id: nodeId, ...position, version, taken_at: iso(time) };
+  const source = { cluster_id: clusterId, node_id: nodeId, ...position, version, taken_at: instantText(time) };
   return { file, ...source, may_be_stale: mayBeStale({ path: file, header }) };
 }
 
@@ -195,15 +192,15 @@ function describeArchive({ target, asked: { id, end }, line }: ChosenHistory) {
     location: target.name,
     cluster_id: id,
     full_backups: line.flatMap(({ fulls }) => fulls).length,
-    restorable_from: from === undefined ? null : iso(from),
-    ends_at: iso(end.time),
+    restorable_from: from === undefined ? null : instantText(from),
+    ends_at: instantText(end.time),
     last_index: end.index,
   };
 }
 
 function explainArchiveError(error: unknown): unknown {
   if (isBroken(error)) {
-    const advice = `To restore up to that point, add --until ${iso(error.intactUntil)}`;
+    const advice = `To restore up to that point, add --until ${instantText(error.intactUntil)}`;
     return new CommandFailure(exitCode.unexpected, `nothing was restored: ${error.message}. ${advice}`);
   }
   return error instanceof ArchiveDamaged ? new CommandFailure(exitCode.unexpected, error.message) : error;

@@ -4,6 +4,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { makeDirectory } from "../../lib/atomic-file.js";
+import { instantText } from "../../lib/time.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
 import { findReplacedData } from "../../node/data-dir/known-files.js";
 import { isBeingRestored } from "../../node/data-dir/markers.js";
@@ -19,7 +20,7 @@ import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord }
 import { writeProperties } from "../output/tables.js";
 import { clusterReport, eventsNotice, holdsLevel, nextSteps, notice, peerAddress, writeSeries } from "./new-cluster.js";
 import { readReplaced, replaceData } from "./replaced-data.js";
-import { describeBackup, inScratchFolder, iso, openSource, type Source } from "./restore-source.js";
+import { describeBackup, inScratchFolder, openSource, type Source } from "./restore-source.js";
 
 /** The node that the restored cluster starts with. */
 interface FirstNode {
@@ -137,7 +138,7 @@ async function dryRun(source: Source, options: RestoreOptions): Promise<number |
     {
       ...describeBackup(file, report.backup),
       ...source.archive,
-      newest_entry_at: iso(report.time),
+      newest_entry_at: instantText(report.time),
       numbers_per_second: Number(report.rate.toPrecision(3)),
       proposed_safety_distance: report.proposedDistance ?? null,
     },
@@ -228,7 +229,7 @@ function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, is
   // Not the time of the backup itself: a node that was cut off lacks draws from before then.
   return (
     `Stop the nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
-    `${stale} Numbers drawn after ${iso(knownUntil)}, its newest entry, are not in the backup ${missing}.`
+    `${stale} Numbers drawn after ${instantText(knownUntil)}, its newest entry, are not in the backup ${missing}.`
   );
 }
 
@@ -240,7 +241,7 @@ interface Restored {
 
 function writeResult({ file, report, moved }: Restored, { archive }: Source, node: FirstNode, options: RestoreOptions) {
   const { rows, bytes, time } = report;
-  const backup = { ...describeBackup(file, report.backup), newest_entry_at: iso(time), rows, bytes };
+  const backup = { ...describeBackup(file, report.backup), newest_entry_at: instantText(time), rows, bytes };
   const warning = repeatWarning(report, backup.may_be_stale);
   const cluster = { ...clusterReport(report), safety_distance: report.safetyDistance };
   if (options.output === "json") return writeJson({ ...cluster, backup, archive, moved_aside: moved, warning });

@@ -18,6 +18,7 @@ import {
   X509CertificateGenerator,
 } from "@peculiar/x509";
 import { writeFileAtomic } from "../atomic-file.js";
+import { DAY_MS } from "../time.js";
 import { CertificateError } from "./certificates.js";
 import { JOINER_NAME, nodeName } from "./node-names.js";
 
@@ -102,7 +103,6 @@ async function readIfExists(path: string): Promise<string | undefined> {
 }
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
-const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3650;
 /** Certificates are backdated by this much, since clocks differ. */
 const LEEWAY_MS = 3_600_000;

@@ -3,6 +3,7 @@ import type { Logger } from "pino";
 import { Problem } from "../../api/schema/problem.js";
 import { type ExpandedZone, expandZone } from "../../api/sequences/zone-transitions.js";
 import { OperatingFailure } from "../../lib/errors.js";
+import { HOUR_MS } from "../../lib/time.js";
 import type { SeedSettings } from "../../sequence/command.js";
 import type { CommandResult } from "../../sequence/result.js";
 import { RETENTION_MS_MAX } from "../../sequence/state/settings.js";
@@ -81,8 +82,6 @@ function describeRejection(what: string, result: CommandResult | undefined): str
   if (result?.kind !== "refused") return undefined;
   return `The cluster cannot be initialized: it rejected ${what} in this node's configuration: ${result.detail}`;
 }
-
-const HOUR_MS = 3_600_000;
 
 type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idempotencyKeysMax" | "timeZone">;
 

@@ -148,7 +148,7 @@ export async function continueAlone(
   const { nodeId, address, clusterId, now, later } = cluster;
   const { log, state } = stores;
   const old = readHeader(state).configuration;
-  // The data keeps its age, which decides whether it stops a cluster that started empty.
+  // Keeps `createdAt`: a cluster that started empty stops when an older one calls.
   const createdAt = old?.history?.createdAt;
   const configuration: Configuration = {
     clusterId,

@@ -6,6 +6,7 @@ import { expectAnswer } from "../../api/endpoint/results.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { placeholderIn } from "../../client/arguments.js";
+import { DAY_MS } from "../../lib/time.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
@@ -216,7 +217,6 @@ export function watchTenants(backend: Pick<Backend, "query">, logger: Logger): (
   };
 }
 
-const DAY_MS = 86_400_000;
 /** A warning names at most this many sequences, to stay readable. */
 const NAMED_MAX = 20;
 

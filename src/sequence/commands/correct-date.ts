@@ -110,10 +110,10 @@ function applyCorrectDate(
     validityProblem(definition, date);
   if (problem !== undefined) return problem;
 
-  const life = mark?.life ?? FIRST_DRAW;
+  const drawnBy = mark?.drawnBy ?? FIRST_DRAW;
   const change = { index: context.index, ordinal: context.ordinal };
-  markSlots(state, series, { ...range, state: status, life, change, freeAt: 0 });
-  state.dates.putCorrected(series, range.first, { day, life });
+  markSlots(state, series, { ...range, state: status, drawnBy, change, freeAt: 0 });
+  state.dates.putCorrected(series, range.first, { day, drawnBy });
   state.dates.touch(oldDay);
   state.dates.touch(day);
   moveLastDay(state, found, { from: oldDay, to: day, today }, context.rules);

@@ -19,7 +19,7 @@ import { addFill, type Parts } from "../slots/fills.js";
 import { dateSkipped, frozenGapProblem, skippedDays } from "../slots/slot-dates.js";
 import { type Drawn, drawProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { noteForm, recordDraw } from "../state/ledger.js";
+import { recordDraw, recordFormat } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { NO_DAYS, type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
@@ -252,7 +252,7 @@ function importNumbers(
   }
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series with numbers must exist");
-  noteForm(sequence, series, context.rules);
+  recordFormat(sequence, series, context.rules);
   for (const fill of fresh === undefined ? added : parts.skipped) {
     addFill(state, series, fill, index);
     recordDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });

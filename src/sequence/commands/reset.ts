@@ -17,7 +17,7 @@ import { invalid, phrase, type Refused, refused } from "../rejection.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
 import type { Ledger, Sequence } from "../state/ledger.js";
-import { isFormUnused, noteForm, recordReach, reuseFloor } from "../state/ledger.js";
+import { isFormUnused, recordFormat, recordReach, reuseFloor } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import {
@@ -245,7 +245,7 @@ function skipSafetyDistance(
   const hasRoom = nextCounter(sequence.definition, series.current, NO_FLOOR) !== undefined;
   if (rules.skipsAfterRestore && hasRoom) series.restoredIndex = index;
   freezePool(state, series, steadyTime);
-  noteForm(sequence, series, rules);
+  recordFormat(sequence, series, rules);
   // Documents may be dated ahead: whatever was drawn there belongs to some day of the period.
   recordReach(sequence.ledger, { last: series.current, day: days.last });
 }

@@ -1,3 +1,4 @@
+import { instantText } from "../../lib/time.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Provenance } from "../state/provenance.js";
@@ -38,10 +39,6 @@ export const SET_CLOCK_BACK: CommandKind<SetClockBack, ClockSetBack, typeof AUDI
       from === to ? undefined : { change: { previousTime: instantText(from), time: instantText(to) }, reason },
   },
 };
-
-function instantText(time: number): string {
-  return new Date(time).toISOString();
-}
 
 function applySetBack(state: SequenceState, _command: SetClockBack, context: CommandContext): ClockSetBack {
   const { time: from, stamp: to, index, rules } = context;

@@ -1,9 +1,9 @@
 import type { Message } from "../../lib/messages.js";
+import { DAY_MS } from "../../lib/time.js";
 import { phrase } from "../rejection.js";
 import { type CivilDate, civilFromDays } from "./civil-date.js";
 import type { ZoneTransition } from "./definition.js";
 
-const DAY_MS = 86_400_000;
 const SECOND_MS = 1000;
 /** The widest offset that a day can have; real ones stay within 16 hours. */
 const OFFSET_SECONDS_MAX = 86_399;

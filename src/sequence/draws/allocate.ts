@@ -19,7 +19,7 @@ import { dateSkipped, recordDay } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
-import { noteForm, recordDraw, type Sequence } from "../state/ledger.js";
+import { recordDraw, recordFormat, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type Series } from "../state/series.js";
@@ -141,14 +141,14 @@ function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): Number
 
 /**
  * Issues the planned numbers.
- * @param standing absent for a plain draw
+ * @param initialState absent for a plain draw
  */
 export function takeNumbers(
   state: SequenceState,
   allocation: Allocation,
   wanted: NormalizedRequest,
   context: CommandContext,
-  standing?: InitialState,
+  initialState?: InitialState,
 ): Drawn {
   const { sequence, created, place, found, floor, reuse, fresh, pending } = allocation;
   const skipped = pending?.range;
@@ -173,11 +173,11 @@ export function takeNumbers(
     const startsRun = context.rules.indexesEveryReset && series.current !== series.segment?.last;
     const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time, startsRun };
     appendRange(series, fields, (run) => state.sealSegment(series, run));
-    if (standing !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, standing);
+    if (initialState !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, initialState);
   }
   recordDay(series, definition, place.day, count, context.rules);
-  noteForm(sequence, series, context.rules);
-  if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, standing);
+  recordFormat(sequence, series, context.rules);
+  if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, initialState);
   const ranges = rangesOf(reuse, fresh, definition.step);
   state.dates.touch(place.day);
   recordDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
@@ -207,12 +207,12 @@ function takeReused(
   series: Series,
   { reused, count }: Reuse,
   context: CommandContext,
-  standing: InitialState | undefined,
+  initialState: InitialState | undefined,
 ): void {
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
     takeFromPool(state, series, { first, last, step }, context.rules);
-    assignSlots(state, allocation, series, { first, last, step }, context, standing ?? ISSUED);
+    assignSlots(state, allocation, series, { first, last, step }, context, initialState ?? ISSUED);
   }
   series.issued += count;
   series.lastGenerated = context.time;
@@ -225,12 +225,12 @@ function assignSlots(
   series: Series,
   { first, last, step }: SlotRange,
   { index, ordinal, rules }: CommandContext,
-  standing: InitialState | typeof ISSUED,
+  initialState: InitialState | typeof ISSUED,
 ): void {
-  const life = { index, ordinal };
-  const slots = { first, last, step, freeAt: standing.freeAt };
-  markSlots(state, series, { ...slots, state: standing.state, life, change: life });
-  if (standing.state !== "reserved") return;
+  const drawnBy = { index, ordinal };
+  const slots = { first, last, step, freeAt: initialState.freeAt };
+  markSlots(state, series, { ...slots, state: initialState.state, drawnBy, change: drawnBy });
+  if (initialState.state !== "reserved") return;
   putIntoPool(
     state,
     series,

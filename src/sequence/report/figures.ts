@@ -1,4 +1,4 @@
-import { instantText } from "../audit-line.js";
+import { instantText } from "../../lib/time.js";
 import { type SlotRange, sizeOf } from "../state/slot-ranges.js";
 import { type DatedNumbers, stateAt } from "./numbers-by-date.js";
 import { type Change, LISTED_MAX, type PeriodRecords } from "./period-records.js";

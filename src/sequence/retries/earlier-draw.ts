@@ -153,7 +153,7 @@ function isOwn(mark: SlotMark | undefined, { record, heldAt }: EarlierDraw): boo
   if (mark === undefined) return true;
   const status = heldAt === undefined ? mark.state : stateOf(mark, heldAt);
   if (status === "released" || status === "void") return false;
-  return isSamePosition(mark.life, FIRST_DRAW) || isSamePosition(mark.life, record.place);
+  return isSamePosition(mark.drawnBy, FIRST_DRAW) || isSamePosition(mark.drawnBy, record.place);
 }
 
 /** The fields that a retry under a key must repeat: all except the provenance and the key. Short for plain draws. */

@@ -61,7 +61,7 @@ export function findNumber(state: SequenceState, named: NumberRef, rules: Rules)
   }
   const { mark } = slot;
   if (mark !== undefined && isOthers(mark, named.messageId)) {
-    return refused("CONFLICT", "messageId", "drawnAgain", { name, messageId: messageIdOf(mark.life) });
+    return refused("CONFLICT", "messageId", "drawnAgain", { name, messageId: messageIdOf(mark.drawnBy) });
   }
   const date = parseCivilDate(named.date ?? "");
   // A correction may have been applied since the API looked the date up.
@@ -109,6 +109,6 @@ export function settleNumber(
 }
 
 function isOthers(mark: SlotMark, messageId: string): boolean {
-  if (messageId === "" || isSamePosition(mark.life, FIRST_DRAW)) return false;
-  return messageIdOf(mark.life) !== messageId;
+  if (messageId === "" || isSamePosition(mark.drawnBy, FIRST_DRAW)) return false;
+  return messageIdOf(mark.drawnBy) !== messageId;
 }

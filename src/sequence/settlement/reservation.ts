@@ -203,7 +203,7 @@ function settleWhole(
   const hasRunOut = freeAt <= context.steadyTime;
   if (hasRunOut && to === "confirmed") return expiredProblem(id, freeAt, context, firstRedrawn(state, held));
   const own = ownStretches(state, held, drawn.ranges);
-  const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePosition(mark.life, drawn.place);
+  const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePosition(mark.drawnBy, drawn.place);
   const stretches = own.filter(isOpen);
   const ranges = joined(stretches, definition.step);
   const settled = { outcome: to, ranges, documentRef: holder.documentRef };
@@ -239,20 +239,20 @@ function settleOne(
   const ranges = [{ first: counter, last: counter }];
   const stretches = ownStretches(state, held, ranges);
   const mark = stretches[0]?.mark;
-  const isOwn = mark !== undefined && isSamePosition(mark.life, drawn.place);
-  const standing = isOwn ? stateOf(mark, context.steadyTime) : "released";
-  if (standing === to && (to === "released" || holder.ownsNumbers(confirmationOf(held, ranges)))) {
+  const isOwn = mark !== undefined && isSamePosition(mark.drawnBy, drawn.place);
+  const currentState = isOwn ? stateOf(mark, context.steadyTime) : "released";
+  if (currentState === to && (to === "released" || holder.ownsNumbers(confirmationOf(held, ranges)))) {
     return settlementOf(held, ranges);
   }
-  if (standing === to) {
+  if (currentState === to) {
     return refused("CONFLICT", "documentRef", "confirmedForOtherDocument", { number: render(counter) });
   }
-  if (standing === "released" && reservation.freeAt <= context.steadyTime) {
+  if (currentState === "released" && reservation.freeAt <= context.steadyTime) {
     return expiredProblem(id, reservation.freeAt, context, isOwn ? "" : render(counter));
   }
   const slots = { sequence, series, stretches, day: held.day };
   const problem =
-    standing === "released"
+    currentState === "released"
       ? refused("CONFLICT", "counter", "releasedBefore", { number: render(counter) })
       : (settlingProblem(state, slots, to, context, render) ?? holder.refusalToConfirm(reservation.prefix));
   if (problem !== undefined) return problem;
@@ -295,7 +295,7 @@ function joined(stretches: readonly Stretch[], step: number): NumberRange[] {
 /** The first number that another draw has taken; "" if there is none. */
 function firstRedrawn(state: SequenceState, held: Held): string {
   const { drawn, definition, date, reservation } = held;
-  const gone = ownStretches(state, held, drawn.ranges).find(({ mark }) => !belongsTo(mark?.life, drawn.place));
+  const gone = ownStretches(state, held, drawn.ranges).find(({ mark }) => !belongsTo(mark?.drawnBy, drawn.place));
   if (gone === undefined) return "";
   return numberRenderer(definition, date, reservation.scope)(gone.first);
 }

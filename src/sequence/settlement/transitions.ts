@@ -93,7 +93,7 @@ export function settleSlots(
         putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, rules) }, rules);
       } else series.gaps += sizeOf(slots);
     }
-    markSlots(state, series, { ...slots, state: to, life: mark?.life ?? FIRST_DRAW, change, freeAt: 0 });
+    markSlots(state, series, { ...slots, state: to, drawnBy: mark?.drawnBy ?? FIRST_DRAW, change, freeAt: 0 });
   }
   if (to !== "confirmed") {
     series.endedIndex = index;

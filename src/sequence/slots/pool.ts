@@ -146,7 +146,7 @@ function isTorn({ first, last, step }: SlotRange): boolean {
   return (last - first) % step !== 0;
 }
 
-/** Rounds up, which restores the size of a torn range. */
+/** A pool range that an old level cut between two steps (`isTorn`) ends with part of a step, which counts as a slot. */
 function countSlots(range: SlotRange): number {
   return Math.ceil(sizeOf(range));
 }

@@ -28,7 +28,7 @@ export function correctedDay(
   mark: SlotMark | undefined,
 ): number | undefined {
   const corrected = mark && state.dates.corrected(series, counter);
-  return mark && corrected && isSamePosition(corrected.life, mark.life) ? corrected.day : undefined;
+  return mark && corrected && isSamePosition(corrected.drawnBy, mark.drawnBy) ? corrected.day : undefined;
 }
 
 /** Rejects a change to slots of a hard-closed day. A slot with an unknown day may belong to any day of its series. */

@@ -147,7 +147,10 @@ function rowOf({ first, step }: Segment, counter: number): number {
 
 function areAlike(a: SlotMark, b: SlotMark): boolean {
   return (
-    a.state === b.state && a.freeAt === b.freeAt && isSamePosition(a.change, b.change) && isSamePosition(a.life, b.life)
+    a.state === b.state &&
+    a.freeAt === b.freeAt &&
+    isSamePosition(a.change, b.change) &&
+    isSamePosition(a.drawnBy, b.drawnBy)
   );
 }
 

@@ -1,3 +1,4 @@
+import { HOUR_MS } from "../../lib/time.js";
 import type { CommandPlace } from "../apply-context.js";
 import type { Draw } from "./draw-request.js";
 import type { Provenance } from "./provenance.js";
@@ -95,8 +96,6 @@ export interface KeyUsage {
   /** Like `olderKeysEnd`, for `lanes`. */
   lanelessKeysEnd?: number | undefined;
 }
-
-const HOUR_MS = 3_600_000;
 
 export function emptyKeyUsage(): KeyUsage {
   return { buckets: new Map(), total: 0, hour: 0 };

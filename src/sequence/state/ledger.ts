@@ -114,7 +114,7 @@ export function unusedForm(version: number, width: number): FormUse {
 }
 
 /** Notes that the series is about to issue numbers in the current form. Call it before `recordDraw` or `recordReach`. */
-export function noteForm({ definition, ledger: { form } }: Sequence, series: Series, rules: Rules): void {
+export function recordFormat({ definition, ledger: { form } }: Sequence, series: Series, rules: Rules): void {
   if (!rules.newSeries) return;
   if (form.highest === NOTHING_ISSUED) form.isTracked = true;
   series.lastVersion = definition.version;

@@ -1,3 +1,4 @@
+import { HOUR_MS } from "../../lib/time.js";
 import type { ZoneTransition } from "../definition/definition.js";
 
 /** The cluster-wide settings that apply reads. Replicated, and initialized once by SeedSettings. */
@@ -12,7 +13,6 @@ export interface Settings {
   readonly zoneTransitions: readonly ZoneTransition[];
 }
 
-const HOUR_MS = 3_600_000;
 export const RETENTION_MS_MAX = 366 * 24 * HOUR_MS;
 export const KEYS_MAX = 1_000_000_000;
 

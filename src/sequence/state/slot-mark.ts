@@ -15,7 +15,7 @@ export interface ChangePosition {
 export interface SlotMark extends SlotRange {
   readonly state: MarkedState;
   /** The command that drew them for their current holder. */
-  readonly life: ChangePosition;
+  readonly drawnBy: ChangePosition;
   /** The command that changed them last; its record names the one before, and so on to the first. */
   readonly change: ChangePosition;
   /** For reserved slots: the steady time at which they expire, ms. */
@@ -56,10 +56,10 @@ export interface EarliestFree {
   readonly days: Days;
 }
 
-/** A number's date after a correction, in days since 1970-01-01. It only applies to the draw `life`. */
+/** A number's date after a correction, in days since 1970-01-01. It no longer applies once the number is drawn again. */
 export interface CorrectedDate {
   readonly day: number;
-  readonly life: ChangePosition;
+  readonly drawnBy: ChangePosition;
 }
 
 /** The day that skipped slots count for, in days since 1970-01-01. */

@@ -122,11 +122,11 @@ export class StockBackend implements StockPort {
     const outcomes: Outcome[] = [];
     for (const [place, part] of parts.entries()) {
       try {
-        const carryOut = () => {
+        const execute = () => {
           const restMs = Math.max(1, endsAt - performance.now());
           return this.#propose(partOf(part), Math.min(restMs, this.#options.requestDeadlineMs), level);
         };
-        const done = await (parts.length === 1 ? carryOut() : this.#longLists.run(carryOut));
+        const done = await (parts.length === 1 ? execute() : this.#longLists.run(execute));
         outcomes.push(...(done as readonly Outcome[]));
       } catch (error) {
         if (place === 0) throw error;

@@ -27,7 +27,7 @@ function released(): Promise<void> {
   });
 }
 
-async function carryOut({ kind, dataDir }: Order): Promise<void> {
+async function execute({ kind, dataDir }: Order): Promise<void> {
   const place = { dataDir, nodeId: 1, notice: () => undefined };
   if (kind === "open") {
     const stores = await openStores(place);
@@ -52,7 +52,7 @@ async function serve(): Promise<void> {
     const order = await new Promise<Order>((resolve) => {
       process.once("message", (message) => resolve(message as Order));
     });
-    await carryOut(order).catch((error: unknown) => report({ kind: "failed", message: String(error) }));
+    await execute(order).catch((error: unknown) => report({ kind: "failed", message: String(error) }));
   }
 }
 

@@ -1,3 +1,4 @@
+import { DAY_MS } from "../../../lib/time.js";
 import { majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
@@ -148,8 +149,6 @@ export class ClockOffsets {
     return Math.abs(low) < Math.abs(high) ? low : high;
   }
 }
-
-const DAY_MS = 86_400_000;
 
 interface ClockAheadOptions {
   /** How far a leader's clock may be from the median; this node's may be as far on the other side. */

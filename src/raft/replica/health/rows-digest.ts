@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { DAY_MS } from "../../../lib/time.js";
 import type { LogIndex } from "../../core/types.js";
 import type { StateRow, StateView } from "../../storage/state-store.js";
 import type { StateDigest } from "../../transport/transport.js";
@@ -108,8 +109,6 @@ export class RowsDigest {
     for (const view of this.#views.splice(0)) view.close();
   }
 }
-
-const DAY_MS = 86_400_000;
 
 /** Whether an entry starts a new UTC day. It uses entry times, so all nodes agree. A cluster's first entry doesn't. */
 function isNextDay(previousTime: number, time: number): boolean {

@@ -1,11 +1,12 @@
 import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { StoredAuditHead, StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.js";
+import { instantText } from "../../../lib/time.js";
 import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { CommandContext } from "../../../raft/state-machine/state-machine.js";
 import { Table } from "../../../raft/state-machine/table.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import { type AuditEntry, canonicalAuditLine, instantText } from "../../audit-line.js";
+import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
 import { dayText } from "../../definition/closed-periods.js";
 import { rulesAt } from "../../levels.js";
 import type { ChainHead } from "../../query.js";

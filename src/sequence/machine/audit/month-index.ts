@@ -1,4 +1,5 @@
 import { invariant } from "../../../lib/assert.js";
+import { DAY_MS } from "../../../lib/time.js";
 import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { rulesAt } from "../../levels.js";
@@ -16,7 +17,6 @@ const ROWS_PER_SCAN = 500;
 const SHORT_SPAN = 32;
 /** The records that are read without a pause: about a millisecond. */
 const RECORDS_PER_SLICE = 64;
-const DAY_MS = 86_400_000;
 
 interface Selection {
   /** YYYY-MM, both included; absent: only the entries that affect every month. */

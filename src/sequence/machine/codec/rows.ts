@@ -219,12 +219,12 @@ export function decodeKeyUsage(bytes: Uint8Array): KeyUsage {
 /** Encodes and decodes marks, pools and reservations. A `writer` is left empty for reuse. */
 
 export function encodeMarks(marks: readonly SlotMark[], writer?: BinaryWriter): Uint8Array {
-  const stored = marks.map(({ first, last, state, life, change, freeAt }) => ({
+  const stored = marks.map(({ first, last, state, drawnBy, change, freeAt }) => ({
     first,
     last,
     state: MARKED_STATES.indexOf(state),
-    lifeIndex: life.index,
-    lifeOrdinal: life.ordinal,
+    lifeIndex: drawnBy.index,
+    lifeOrdinal: drawnBy.ordinal,
     ...change,
     freeAt,
   }));
@@ -236,8 +236,8 @@ export function decodeMarks(bytes: Uint8Array): SlotMark[] {
   return marks.map(({ first, last, state: place, lifeIndex, lifeOrdinal, index, ordinal, freeAt }) => {
     const state = MARKED_STATES[place];
     invariant(state !== undefined, () => `unknown slot state ${place}`);
-    const life = { index: lifeIndex, ordinal: lifeOrdinal };
-    return { first, last, step, state, life, change: { index, ordinal }, freeAt };
+    const drawnBy = { index: lifeIndex, ordinal: lifeOrdinal };
+    return { first, last, step, state, drawnBy, change: { index, ordinal }, freeAt };
   });
 }
 

@@ -1,5 +1,5 @@
+import { instantText } from "../../../lib/time.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import { instantText } from "../../audit-line.js";
 import { daysFromCivil } from "../../definition/civil-date.js";
 import { closingIn, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";

@@ -135,11 +135,11 @@ export class DateTable implements SlotDates {
     const bytes = this.#state.get(correctedDateKey(series, counter));
     if (bytes === undefined) return undefined;
     const { day, index, ordinal } = StoredCorrectedDate.decode(bytes);
-    return { day, life: { index, ordinal } };
+    return { day, drawnBy: { index, ordinal } };
   }
 
-  putCorrected(series: Series, counter: number, { day, life }: CorrectedDate): void {
-    this.#state.put(correctedDateKey(series, counter), StoredCorrectedDate.encode({ day, ...life }).finish());
+  putCorrected(series: Series, counter: number, { day, drawnBy }: CorrectedDate): void {
+    this.#state.put(correctedDateKey(series, counter), StoredCorrectedDate.encode({ day, ...drawnBy }).finish());
   }
 
   skipped(series: Series): SkippedDay[] {

@@ -1,12 +1,13 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { CallContext, RpcsOf } from "../../../api/endpoint/rpc.js";
 import { guardedService } from "../../../api/grpc/service-definitions.js";
 import type { PluginService } from "../../../api/grpc-server.js";
-import { invalidFields, Problem, snakeCase } from "../../../api/schema/problem.js";
+import { invalidFields, Problem } from "../../../api/schema/problem.js";
 import { fieldCheck } from "../../../api/schema/validator.js";
 import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
 import { StockServiceService, type Product as WireProduct } from "../../../generated/stock/stock.js";
+import { instantText } from "../../../lib/time.js";
+import { snakeCase } from "../../../sequence/text.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";

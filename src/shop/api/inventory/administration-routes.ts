@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { instantText } from "../../../lib/time.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { stockAuthorOf } from "../wire/field-schemas.js";

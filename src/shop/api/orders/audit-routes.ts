@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { instantText } from "../../../lib/time.js";
 import type { AuditEntry } from "../../domain/orders/pages.js";
 import { described, idParams } from "../wire/field-schemas.js";
 import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";

@@ -1,5 +1,5 @@
 import { type TProperties, Type } from "typebox";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
+import { instantText } from "../../../lib/time.js";
 import { uncreditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";

@@ -1,4 +1,4 @@
-import { instantText } from "../../../api/endpoint/number-formatter.js";
+import { instantText } from "../../../lib/time.js";
 import {
   creditedPieces,
   creditTotals,
@@ -12,14 +12,18 @@ import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
 import type { DocumentResponse, LineResponse } from "./responses.js";
 
-type Pieces = readonly CreditedLine[];
+type CreditedLines = readonly CreditedLine[];
 
 /**
  * Formats a cart's lines.
  * @param pieces the pieces to show; default: all
  * @param before the pieces credited earlier, so that the parts of a line add up to it
  */
-export function lineResponses(cart: Cart, pieces: Pieces = allOf(cart), before: Pieces = []): LineResponse[] {
+export function lineResponses(
+  cart: Cart,
+  pieces: CreditedLines = allOf(cart),
+  before: CreditedLines = [],
+): LineResponse[] {
   const { lines, currency } = cart;
   const counted = creditedPieces(cart, before);
   return pieces.flatMap(({ line: number, quantity }) => {
@@ -41,7 +45,7 @@ export function lineResponses(cart: Cart, pieces: Pieces = allOf(cart), before: 
   });
 }
 
-function allOf({ lines }: Cart): Pieces {
+function allOf({ lines }: Cart): CreditedLines {
   return lines.map(({ quantity }, index) => ({ line: index + 1, quantity }));
 }
 
@@ -92,7 +96,7 @@ function partiesOf({ id, seller = "", cart, customer: stored }: Order, customer:
   };
 }
 
-function creditedBefore({ creditNotes }: Order, note: CreditNote): Pieces {
+function creditedBefore({ creditNotes }: Order, note: CreditNote): CreditedLines {
   return creditNotes.slice(0, creditNotes.indexOf(note)).flatMap(({ lines }) => lines);
 }
 

@@ -3,7 +3,6 @@ import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { parseTime } from "../../../api/audit/filter.js";
 import { defineEndpoint } from "../../../api/endpoint/endpoint.js";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { readIdempotencyKey, untilClosed } from "../../../api/rest/request-context.js";
 import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -15,6 +14,7 @@ import {
   WAIT_SECONDS_MAX,
 } from "../../../api/schema/fields.js";
 import { invalidField, Problem } from "../../../api/schema/problem.js";
+import { instantText } from "../../../lib/time.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, PastChange } from "../../domain/inventory/history.js";
 import { CHANGE_KEY_TTL_MS } from "../../domain/inventory/keyed-request.js";

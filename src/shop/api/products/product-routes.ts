@@ -1,9 +1,9 @@
 import { type Static, type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { lostChanges, withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import { instantText } from "../../../lib/time.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import {
   byName,

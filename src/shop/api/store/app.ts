@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { FastifyReply } from "fastify";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
 import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
+import { instantText } from "../../../lib/time.js";
 import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access.js";
 import { plainApp, rejectOtherMethods } from "../inventory/base-app.js";
 import { formatProblem, JSON_LINE } from "../inventory/responses.js";

@@ -1,9 +1,9 @@
 import type { FastifyRequest } from "fastify";
 import { Type } from "typebox";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { OperatingFailure } from "../../../lib/errors.js";
+import { instantText } from "../../../lib/time.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import {
   type ChangeBody,

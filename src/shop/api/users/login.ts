@@ -1,10 +1,10 @@
 import { Type } from "typebox";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
-import { instantText } from "../../../api/endpoint/number-formatter.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import { instantText } from "../../../lib/time.js";
 import { RESPONSES } from "../orders/responses.js";
 import { described } from "../wire/field-schemas.js";
 import type { LoginTokens } from "./token-issuer.js";
