@@ -74,7 +74,7 @@ t.test("docs/reference/access.md lists who may call each route and RPC", async (
   const path = join(root, "docs/reference/access.md");
   const page = readFileSync(path, "utf8");
   const [rest, grpc] = [await restReach(t), grpcReach()];
-  t.ok(rest.length > 50 && grpc.length > 30, "they were found");
+  t.ok(rest.length > 50 && grpc.length > 30, "the test found the routes and RPCs");
   const rows = ["anybody", ...ROLES].map((role) => {
     const calls = (reach: readonly Reach[]) =>
       reach
@@ -90,7 +90,7 @@ t.test("docs/reference/access.md lists who may call each route and RPC", async (
     t.equal(
       table.exec(page)?.[0],
       rows.join(""),
-      "FOLIO_WRITE_DOCS=1 node dist/test/api/access-table.test.js writes the table",
+      "the table is up to date; regenerate it with FOLIO_WRITE_DOCS=1 node dist/test/api/access-table.test.js",
     );
 });
 

@@ -17,7 +17,7 @@ t.test("importing the endpoint definitions loads neither gRPC nor the server", a
     packages: "external",
   });
   const modules = Object.values(metafile.inputs).flatMap(({ imports }) => imports.map(({ path }) => path));
-  t.ok(modules.includes("typebox"), "their schemas are loaded");
+  t.ok(modules.includes("typebox"), "the import list includes the schema library");
   t.same(
     modules.filter((path) => /^@?(?:grpc|fastify)|\/generated\/|\/server\.js$/.test(path)),
     [],

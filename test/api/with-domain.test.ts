@@ -151,13 +151,13 @@ t.test("a retry doesn't draw a second number after API keys are enabled, named a
   const [first, second] = ["first", "second"].map((key) => ({ name: "erp", key }));
   if (first === undefined || second === undefined) throw new Error("there are two");
   t.equal(await retry([], ""), "SG000001");
-  t.equal(await retry(["first"], "first"), "SG000001", "switched on");
-  t.equal(await retry([first], "first"), "SG000001", "named");
-  t.equal(await retry([first, second], "second"), "SG000001", "rotating");
+  t.equal(await retry(["first"], "first"), "SG000001", "the retry is recognized after keys are enabled");
+  t.equal(await retry([first], "first"), "SG000001", "the retry is recognized after the key is named");
+  t.equal(await retry([first, second], "second"), "SG000001", "the retry is recognized with the rotated key");
   t.equal(
     await retry([first, second, "other"], "other"),
     "SG000001",
-    "what nobody's key drew is whoever's asks for it",
+    "any caller can retry a draw that was made without a key",
   );
 });
 
@@ -171,6 +171,6 @@ t.test("a named caller's retry is recognized with any of its API keys", async (t
     return answer.body["full_number"];
   };
   t.equal(await draw(clients.slice(0, 1), "first"), "SG000001");
-  t.equal(await draw(clients.slice(1), "second"), "SG000001", "the first key has ended");
+  t.equal(await draw(clients.slice(1), "second"), "SG000001", "the retry is recognized after the first key is removed");
   t.equal(await draw([...clients, "other"], "other"), "SG000002");
 });

@@ -136,7 +136,7 @@ t.test("a plot shows only each system's measured points, without interpolating b
     ],
   });
   t.strictSame(processor?.lines[0]?.ys, [200, 200]);
-  t.strictSame(more, [], "what was not measured has no plot");
+  t.strictSame(more, [], "a metric that wasn't measured has no plot");
   t.end();
 });
 

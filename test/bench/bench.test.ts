@@ -140,7 +140,7 @@ t.test(
     t.equal(arrivals.failed, 0);
     await server.stop();
     for (const load of [http2Load, streamLoad]) {
-      await t.rejects(load.run(plan), { code: "ECONNREFUSED" }, "a server that is gone is an error, not a zero");
+      await t.rejects(load.run(plan), { code: "ECONNREFUSED" }, "the load fails instead of reporting zero throughput");
     }
   },
 );

@@ -76,7 +76,7 @@ t.test("the seed determines the fault schedule, which can affect any node but ne
   t.same(
     seeds.filter((seed) => kinds(seed).size < FAULT_KINDS.length),
     [],
-    "a default run has every kind",
+    "a default run includes every kind of fault",
   );
   const hits = seeds
     .flatMap((seed) => schedule(`--seed ${seed} --nodes 5 --faults partition`))

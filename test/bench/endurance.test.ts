@@ -28,13 +28,21 @@ t.test("the longest pause in a time window is the longest time that any caller w
     drawn(2, 20, 140, 5),
     drawn(3, 500, 510, 6),
   ]);
-  t.equal(answers.longestPauseMs({ from: 35, to: 100 }), 120, "the second caller's, from 20 to 140");
-  t.equal(answers.longestPauseMs({ from: 0, to: 25 }), 120, "a gap that begins in the stretch counts whole");
-  t.equal(answers.longestPauseMs({ from: 400, to: 600 }), 470, "whoever got nothing any more waits still");
-  t.equal(answers.typicalGapMs({ from: 0, to: 130 }), 60, "between 20 and 100");
+  t.equal(
+    answers.longestPauseMs({ from: 35, to: 100 }),
+    120,
+    "the longest pause is the second caller's, from 20 to 140",
+  );
+  t.equal(answers.longestPauseMs({ from: 0, to: 25 }), 120, "a pause that starts in the window counts in full");
+  t.equal(
+    answers.longestPauseMs({ from: 400, to: 600 }),
+    470,
+    "a caller that gets no further response counts as still waiting",
+  );
+  t.equal(answers.typicalGapMs({ from: 0, to: 130 }), 60, "the typical gap is the median of 20 and 100");
   t.equal(answers.perSecond({ from: 0, to: 100 }), 30);
   t.equal(median([3, 1, 2]), 2);
-  t.ok(Number.isNaN(median([])), "nothing measured fulfils no target");
+  t.ok(Number.isNaN(median([])), "the median of no samples is NaN, so it can't meet a target");
   t.end();
 });
 
@@ -53,7 +61,11 @@ t.test("time during which the host machine stalled is subtracted from a measured
   ];
   t.equal(stalledMs({ from: 0, to: 100 }, stalls), 41);
   t.equal(answers.longestPauseMs({ from: 0, to: 100 }, stalls), 59);
-  t.equal(answers.longestPauseMs({ from: 0, to: 100 }, [{ from: 0, to: 58 }]), 42, "then another pause is the longest");
+  t.equal(
+    answers.longestPauseMs({ from: 0, to: 100 }, [{ from: 0, to: 58 }]),
+    42,
+    "the longest pause is chosen after stalls are subtracted",
+  );
   t.end();
 });
 
@@ -71,7 +83,11 @@ t.test("a leadership handover is scored by the longest client pause it causes, e
   const misses = (resumed: number, stalls: readonly Stretch[] = []) =>
     figuresOf({ handOvers, draws: drawsUntil(resumed), stalls, clients: 1 }).misses;
   t.same(misses(1100), []);
-  t.same(misses(1500), ["the longest pause is 480.0 ms, and should be 100 ms at most"], "29 short ones excuse nothing");
+  t.same(
+    misses(1500),
+    ["the longest pause is 480.0 ms, and should be 100 ms at most"],
+    "one long pause misses the target despite 29 short ones",
+  );
   t.same(misses(1500, [{ from: 1050, to: 1450 }]), []);
   t.same(misses(1500, [{ from: 1050, to: 1090 }]), ["the longest pause is 440.0 ms, and should be 100 ms at most"]);
   const [table] = figuresOf({
@@ -111,7 +127,7 @@ t.test("injected file corruption is deterministic for a seed and matches its des
   const file = join("log", "1.ldb");
   const read = () => readFileSync(join(folder, file));
   inflictDamage(folder, { harm: "flip", file, at: 5, bit: 0 });
-  t.equal(read().indexOf("y"), 5, "x and y differ in one bit");
+  t.equal(read().indexOf("y"), 5, "flipping one bit turns x into y");
   inflictDamage(folder, { harm: "blank", file, at: 1000, bit: 0 });
   t.same([read()[999], read()[1000], read()[1511], read()[1512]], [120, 0, 0, 120]);
   inflictDamage(folder, { harm: "truncate", file, at: 7, bit: 0 });

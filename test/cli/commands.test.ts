@@ -167,8 +167,8 @@ t.test("folio audit shows one page of records, the active filters, and how to ge
   );
   t.match(page.stdout, /Z │ drawn +│ SG +│ SG000001/, page.stderr);
   t.match(page.stdout, /more: --after 2-0/);
-  t.notOk(page.stdout.includes("\u001b"), "stored text cannot drive the terminal");
-  t.match(page.stdout, "\\u202ered", "nor turn a line around");
+  t.notOk(page.stdout.includes("\u001b"), "terminal escape sequences in stored text aren't printed");
+  t.match(page.stdout, "\\u202ered", "a right-to-left override is escaped");
   t.match(backend.queries[0]?.query, {
     kind: "audit",
     prefix: "SG",

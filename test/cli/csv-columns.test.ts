@@ -170,7 +170,7 @@ t.test("every audit field, setting and product field has a column", async (t) =>
   t.strictSame(
     missing(fields, `prefix,${EXPORT}`).sort(),
     ["filled", "remaining"],
-    "these two are left out on purpose",
+    "only these two fields are omitted on purpose",
   );
   const settings = Object.values(PUBLIC_NAMES).map(({ rest }) => rest);
   t.strictSame(missing(settings, DEFINITIONS), []);

@@ -18,8 +18,8 @@ t.test("dates are parsed in all common notations", (t) => {
   ]) {
     t.equal(day(text), "2026-12-18", text);
   }
-  t.equal(day("3.4.2026"), "2026-04-03", "with dots the day comes first");
-  t.equal(day("04/04/2026"), "2026-04-04", "both readings are one day");
+  t.equal(day("3.4.2026"), "2026-04-03", "in a date with dots, the day comes first");
+  t.equal(day("04/04/2026"), "2026-04-04", "a date that is the same in both orders is accepted");
   t.end();
 });
 
@@ -53,7 +53,7 @@ t.test("a date range includes its last day; timestamps are used as given", (t) =
   t.equal(until("31.12.2026"), new Date(2027, 0, 1).toISOString());
   for (const time of ["2026-12-18 14:30", "2026-12-18T14:30:00", "18.12.2026  14:30"]) {
     t.equal(from(time), new Date(2026, 11, 18, 14, 30).toISOString(), time);
-    t.equal(until(time), from(time), "a moment has no length");
+    t.equal(until(time), from(time), "a timestamp isn't extended to the end of its day");
   }
   t.equal(until("2026-12-18T14:30:00.5+01:00"), "2026-12-18T14:30:00.5+01:00");
   t.throws(() => from("18.12.2026 24:30"), /Expected a time/);

@@ -13,7 +13,7 @@ t.test("without --server, commands use the running local cluster, whatever its p
   await mkdir(folder, { recursive: true });
   const shape = { nodes: 3, portOffset: Number(new URL(url).port) - 8080, ids: [1], joined: [] };
   await writeFile(join(folder, "cluster.json"), JSON.stringify(shape));
-  t.same(localServers(folder).servers, [usual, ...others], "it has been stopped");
+  t.same(localServers(folder).servers, [usual, ...others], "a stopped cluster's ports aren't used");
   await writeFile(join(folder, "control.json"), "{}");
   t.same(localServers(folder).servers, [url]);
   const { code, stderr } = await folioProcess("next SG", {}, `cd '${t.testdirName}'`);

@@ -85,7 +85,11 @@ t.test("a data store is locked by opening its lock file exclusively", async (t) 
   t.equal(held, true);
   await lock?.release();
   t.equal(held, false);
-  t.equal(await openExclusively("LOCK", () => Promise.reject(refusal("EBUSY"))), undefined, "a node has it open");
+  t.equal(
+    await openExclusively("LOCK", () => Promise.reject(refusal("EBUSY"))),
+    undefined,
+    "the lock isn't acquired while a node has the file open",
+  );
   await t.rejects(
     openExclusively("LOCK", () => Promise.reject(refusal("EACCES"))),
     { code: "EACCES" },
@@ -108,5 +112,5 @@ t.test("start.cmd behaves like npm start, and reports a missing Node.js", async 
   t.match(script, `\r\n${scripts.start.replaceAll("/", "\\")} %*\r\n`);
   t.match(script, /^for %%n in \(node\.exe\) do if "%%~\$PATH:n"=="" goto missing\r$/m);
   t.match(script, /^:missing\r\necho Folio needs Node\.js .*\r\npause\r$/m);
-  t.notMatch(script, /[^\r]\n/, "cmd finds its labels by whole lines");
+  t.notMatch(script, /[^\r]\n/, "every line ends with CRLF, which cmd needs to find labels");
 });

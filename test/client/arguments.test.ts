@@ -101,7 +101,7 @@ async function outcomeOf(folio: FolioCalls, call: string, values: readonly unkno
 
 t.test("a wrong type or misspelled option in any client call is rejected before a request is sent", async (t) => {
   const methods = [PlainCalls, FolioCalls].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
-  t.same(new Set(methods), new Set([...Object.keys(CALLS), "constructor", "close"]), "the test knows every call");
+  t.same(new Set(methods), new Set([...Object.keys(CALLS), "constructor", "close"]), "the test covers every call");
   const folio = new Unconnected();
   for (const [call, parameters] of Object.entries(CALLS)) {
     const values = parameters.map(valid);

@@ -247,5 +247,5 @@ t.test("the fetch client bundles for a browser in at most 30 kB", async (t) => {
   const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, write: false, format: "esm" });
   const { text = "" } = outputFiles[0] ?? {};
   t.ok(text.length <= 30_000, `${text.length} bytes`);
-  t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "it uses no Node APIs");
+  t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "the bundle uses no Node APIs");
 });

@@ -83,14 +83,14 @@ t.test("status returns the next number, or indicates that none is left", async (
   t.equal(exhausted.nextFullNumber, undefined);
   backend.answer = async () => ({ ...statusAnswer, nextFullNumber: undefined });
   const nowhere = await folio.status("SG");
-  t.equal(nowhere.nextFullNumber, undefined, "it cannot be written without a site");
+  t.equal(nowhere.nextFullNumber, undefined, "there is no next number to show if the format needs a site");
   t.equal(nowhere.nextCounter, 13);
   backend.answer = async () => ({ ...statusAnswer, currentCounter: -1, nextCounter: 0, nextFullNumber: undefined });
   const fresh = await folio.status("SG");
   t.match(
     fresh,
     { currentCounter: -1, nextCounter: 0 },
-    "a sequence from 0 that is numbered by site is not at its end",
+    "a per-site sequence that starts at 0 isn't reported as exhausted",
   );
 });
 

@@ -66,7 +66,7 @@ t.test("a call rejected before execution is retried on another node with the sam
   t.equal((await client.next("SG")).counter, 1);
   const keys = nodes.flatMap((node) => node.draws.map((draw) => draw.idempotencyKey));
   t.equal(keys.length, 3);
-  t.equal(new Set(keys).size, 1, "one logical call, one key");
+  t.equal(new Set(keys).size, 1, "all attempts use the same key");
   t.match(keys[0], /^~[\w-]{16}\.1~1~\w{12}$/);
 });
 
@@ -125,7 +125,7 @@ t.test("a draw with an idempotency key fails over to another node when its conne
     for (const node of nodes) node.stop();
   });
   for (let count = 0; count < 4; count += 1) t.equal((await client.next("SG")).counter, 1);
-  t.equal(nodes[0]?.draws.length, 1, "the broken node was asked once");
+  t.equal(nodes[0]?.draws.length, 1, "the broken node was tried only once");
 });
 
 t.test("a draw without an idempotency key fails over to another node if it never connected", async (t) => {
@@ -176,7 +176,7 @@ t.test("the outcome stays unknown if a retry fails with FORBIDDEN, RATE_LIMIT_EX
   for (const [step, code] of script) {
     const { client, nodes } = await world(t, [["unknown", step]]);
     const error = await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
-    t.equal(error.idempotencyKey, nodes[0]?.draws[0]?.idempotencyKey, "so the key is not lost");
+    t.equal(error.idempotencyKey, nodes[0]?.draws[0]?.idempotencyKey, "the error includes the idempotency key");
     t.match(error.message, code, "the message includes the last error");
   }
 });

@@ -44,7 +44,7 @@ t.test("concurrent draws share a stream, and each gets its own number", async (t
   t.equal(await answered("GetNext"), 8);
   t.equal(await answered("StreamNext"), 492);
   t.equal((await client.next("SG")).counter, 501);
-  t.equal(await answered("GetNext"), 9, "a single one is a unary call");
+  t.equal(await answered("GetNext"), 9, "a single draw uses a unary call");
 });
 
 t.test("an open stream doesn't keep the process alive unless a draw is in flight", async (t) => {

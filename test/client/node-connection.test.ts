@@ -46,7 +46,7 @@ t.test("a connection is replaced only after an attempt gets no response", async 
     t.rejects(connection.attempt(() => Promise.reject(new FolioError(code, "so it ended", { isUnanswered }))));
   await end("OUTCOME_UNKNOWN", false);
   await end("NOT_EXECUTED", false);
-  t.equal(connection.channel, channel, "the node itself said so");
+  t.equal(connection.channel, channel, "an error response from the node keeps the connection");
   await end("NOT_EXECUTED", true);
   t.not(connection.channel, channel);
 });

@@ -34,7 +34,11 @@ t.test(
     const { idempotencyKey = "" } = made;
     t.match(idempotencyKey, /^[0-9a-f-]{36}$/);
     t.match(made.message, idempotencyKey);
-    t.match(backend.commands.slice(-2), [{ idempotencyKey }, { idempotencyKey }], "it is the key of all attempts");
+    t.match(
+      backend.commands.slice(-2),
+      [{ idempotencyKey }, { idempotencyKey }],
+      "every attempt used the reported key",
+    );
   },
 );
 

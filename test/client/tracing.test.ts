@@ -24,6 +24,10 @@ t.test("with OpenTelemetry's gRPC instrumentation, each draw is in its own reque
   const { stdout } = await promisify(execFile)(process.execPath, [program, address]);
   const traces = JSON.parse(stdout) as Readonly<Record<"sequential" | "concurrent", string[]>>;
   t.equal(new Set(received).size, 36);
-  t.strictSame(received.slice(0, 6), traces.sequential, "even if a stream was open before tracing started");
-  t.strictSame(received.slice(6).sort(), traces.concurrent.sort(), "and while the client is busy");
+  t.strictSame(
+    received.slice(0, 6),
+    traces.sequential,
+    "sequential draws are traced, even if a stream was open before tracing started",
+  );
+  t.strictSame(received.slice(6).sort(), traces.concurrent.sort(), "concurrent draws are traced");
 });

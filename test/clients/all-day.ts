@@ -55,7 +55,11 @@ async function drawsAll(t: Test, cluster: LocalCluster, driver: Driver, prefix: 
   await driver.run("close", {});
   t.same(errors.slice(0, 3), [], "no draw failed");
   const counters = answers.map(({ counter }) => Number(counter)).sort((one, other) => one - other);
-  t.equal(counters.filter((counter, place) => counter === place + 1).length, NUMBERS, "each number once, none missing");
+  t.equal(
+    counters.filter((counter, place) => counter === place + 1).length,
+    NUMBERS,
+    "the numbers have no duplicates or gaps",
+  );
   for (const id of cluster.ids) t.equal((await statusOf(cluster, id, prefix)).total_generated, NUMBERS);
   const metrics = await (await fetch(`${cluster.rest(1)}/metrics`)).text();
   t.match(metrics, new RegExp(`^idempotency_keys_max\\S* ${KEYS_MAX}$`, "m"));

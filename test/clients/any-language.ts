@@ -77,7 +77,8 @@ export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAl
   const bases = [8080, 8081, 8082].map((port) => `http://127.0.0.1:${port}`);
   for (const { language, text } of buildSnippets({ bases, grpcAddresses: [], prefix: "INV", scope: "global" })) {
     const fence = TOOLCHAINS[language]?.fence;
-    if (fence !== undefined) t.same(codeIn(page, fence), [`${text}\n`], `the page has the console's ${language}`);
+    if (fence !== undefined)
+      t.same(codeIn(page, fence), [`${text}\n`], `the page shows the same ${language} program as the console`);
   }
 
   let refusals = 0;
@@ -116,7 +117,7 @@ export async function testAnyLanguage(t: Test, cluster: LocalCluster, mustHaveAl
       );
       const body = { prefix, document_ref: document };
       const again = await admin.call({ method: "POST", path: "/next", body, repeatability: "keyed" });
-      t.match(again, { full_number: number, replayed: true }, "for exactly that document");
+      t.match(again, { full_number: number, replayed: true }, "the number belongs to the program's document");
     }
   }
   for (const { language, draw } of programs) {

@@ -99,13 +99,13 @@ async function isInOrder(t: Test, workbench: Workbench, cluster: LocalCluster): 
   for (const [name, judge] of Object.entries(workbench.linters)) {
     t.match(await outputOf(judge), judge.says ?? /^$/, name);
   }
-  t.not(workbench.examples.length, 0, "there are examples");
+  t.not(workbench.examples.length, 0, "the test found the examples");
   for (const example of workbench.examples) {
     const source = example.replace(/127\.0\.0\.1:909\d/g, cluster.grpc(1));
     t.equal(
       await outputOf(await workbench.example(source)),
       "INV000001\n",
-      "one document, one number, in any language",
+      "every example gets the same number for the same document",
     );
   }
 }

@@ -104,7 +104,7 @@ const CASES: Readonly<Record<string, Case>> = {
     t.match(await next(), { answer: { counter: 3, replayed: false } });
     t.match(keys.slice(2), [/~3~/, /~1~/]);
     t.match(await next({ idempotency_key: keys[1] }), { error: { code: "OUTCOME_UNKNOWN", field: "idempotency_key" } });
-    t.equal(keys.length, 5, "a caller's key that comes too late is neither retried nor replaced");
+    t.equal(keys.length, 5, "a caller's expired key is neither retried nor replaced");
   },
 
   "a retry that comes too late draws no second number": async (t, { world, next, keys, faults }) => {

@@ -63,7 +63,7 @@ export async function testPythonPrograms(t: Test, python: Command, { open, guard
     t.same(
       drawn.map(({ counter }) => counter).sort((one, other) => one - other),
       drawn.map((_, index) => index + 1),
-      "no number twice, and no gap",
+      "the numbers have no duplicates or gaps",
     );
   });
 }

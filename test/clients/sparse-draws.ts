@@ -182,13 +182,13 @@ const CASES: Readonly<Record<string, Case>> = {
   "sparse draws fall back to unary calls on an older node": async (t, { connectThroughProxy, expectNext }) => {
     const proxy = await connectThroughProxy({ streams: "unknown" });
     await expectNext();
-    t.equal(proxy.asked(), 5, "four draws and one stream");
+    t.equal(proxy.asked(), 5, "the proxy saw four unary draws and one stream");
   },
 
   "sparse draws fall back to unary calls if a proxy stalls streams": async (t, { connectThroughProxy, expectNext }) => {
     const proxy = await connectThroughProxy({ streams: "hang" });
     await expectNext();
-    t.equal(proxy.asked(), 5, "four draws and one stream");
+    t.equal(proxy.asked(), 5, "the proxy saw four unary draws and one stream");
   },
 
   "a client keeps drawing when the node ends its stream to make room": async (t, fixture) => {
@@ -201,7 +201,7 @@ const CASES: Readonly<Record<string, Case>> = {
       t.teardown(() => other.close());
       for (let draws = 0; draws < 3; draws++) await other.next("DN");
     }
-    t.match(await idle, [{ code: 0 }], "the node has ended a younger stream than the client's");
+    t.match(await idle, [{ code: 0 }], "the node closed a stream that is newer than the client's");
     await fixture.expectNext();
   },
 

@@ -60,7 +60,8 @@ export async function testTokens(t: Test, driver: Driver, usesRest: boolean): Pr
     const outcomes: Outcome[] = [];
     while (outcomes.length < 7) outcomes.push(await driver.run("next", { prefix: "acme:B" }));
     t.same(outcomes.map(summary), [1, 2, 3, 4, "UNAUTHENTICATED", "FORBIDDEN", 5]);
-    for (const token of [expired, globex]) t.notOk(JSON.stringify(outcomes).includes(token), "no error has the token");
+    for (const token of [expired, globex])
+      t.notOk(JSON.stringify(outcomes).includes(token), "no error contains the token");
   });
 
   await t.test("a retry keeps its call's token", async (t) => {

@@ -135,7 +135,11 @@ t.test("invalid requests and node shutdowns", async (t) => {
         "POST /api/v1/next HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{",
       );
       t.same(await everythingWrong(cluster, id), [], `node ${id}`);
-      t.equal((await ask(`${cluster.rest(id)}/api/v1/status/BAD`)).status, 404, "no call brought it to life");
+      t.equal(
+        (await ask(`${cluster.rest(id)}/api/v1/status/BAD`)).status,
+        404,
+        "no invalid request created the sequence",
+      );
       slow.destroy();
     }
     for (const id of cluster.ids) t.equal((await ask(`${cluster.rest(id)}/livez`)).status, 200);
@@ -180,9 +184,13 @@ t.test("invalid requests and node shutdowns", async (t) => {
     t.match((await draw(cluster, leader, { prefix: "QUO2" })).body, { status: 503, code: "NOT_EXECUTED" });
     t.match((await ask(`${api}/status/QUO2`)).body, { status: 503, code: "NOT_EXECUTED" });
     t.match((await ask(`${api}/status/QUO2?consistency=local`)).body, { cluster_healthy: false, leader_id: null });
-    t.equal(await grpcStatus(cluster.grpc(leader), framed([0x0a, 1, 0x51])), "14", "UNAVAILABLE");
+    t.equal(await grpcStatus(cluster.grpc(leader), framed([0x0a, 1, 0x51])), "14", "the gRPC status is UNAVAILABLE");
     await Promise.all(others.map((id) => cluster.restart(id)));
-    t.equal((await draw(cluster, leader, { prefix: "QUO2" })).status, 200, "it recovers by itself");
+    t.equal(
+      (await draw(cluster, leader, { prefix: "QUO2" })).status,
+      200,
+      "the cluster recovers once the quorum is back",
+    );
 
     const executed = new Map<string, number>();
     const { total_generated: total } = await statusOf(cluster, leader, "QUO2");
@@ -199,7 +207,7 @@ t.test("invalid requests and node shutdowns", async (t) => {
       if (status === 200) return executed.get(id) !== body["counter"];
       return body["code"] === "NOT_EXECUTED" ? executed.has(id) : body["code"] !== "OUTCOME_UNKNOWN";
     });
-    t.same(lies, [], "numbers stand, and what was NOT_EXECUTED was not");
+    t.same(lies, [], "every returned number is recorded, and no NOT_EXECUTED call was executed");
   });
 });
 

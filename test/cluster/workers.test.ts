@@ -77,7 +77,7 @@ t.test(
       t.match(
         await asked("/api/v1/next/SG", "key-of-ops", keyed),
         { body: { full_number: "SG000003" } },
-        "another caller's key",
+        "idempotency keys are scoped to the caller",
       );
       const batch = {
         method: "POST",
@@ -146,7 +146,7 @@ t.test(
     const toldAt = performance.now();
     node.signal("SIGTERM");
     t.equal((await node.exited).code, 0);
-    t.match(await seen, "id: ", "whoever follows events is let go in order");
+    t.match(await seen, "id: ", "the event stream ends cleanly at shutdown");
     t.comment(`stopped after ${Math.round(performance.now() - toldAt)} ms`);
     await t.rejects(fetch(`${origin}/livez`));
   },

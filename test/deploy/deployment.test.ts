@@ -50,8 +50,8 @@ for (const { title, nodes, size } of clusters) {
       const config = loadConfig(environmentOf(node));
       t.equal(config.nodeId, place + 1);
       t.strictSame(config.peers, members, `${name} knows all members`);
-      t.equal(config.advertiseAddress, name, "the others reach it by its name");
-      t.equal(config.host, "0.0.0.0", "a published port needs more than loopback");
+      t.equal(config.advertiseAddress, name, "the node advertises its service name");
+      t.equal(config.host, "0.0.0.0", "the node listens on all interfaces, as a published port requires");
       t.equal(config.peerPort, 7070);
       t.equal(config.dataDir, "/data");
     }
@@ -90,7 +90,7 @@ for (const { title, nodes, size } of clusters) {
   t.test(`${title}: each node has its own volume, a stop grace period and a readiness check`, (t) => {
     for (const [name, node] of nodes) {
       t.strictSame(node.volumes, [`${name}:/data`, "archive:/archive", "/tmp", "/tls"]);
-      t.equal(node.read_only, true, "nothing else is written");
+      t.equal(node.read_only, true, "the root file system is read-only");
       t.ok(name in three.volumes, "the volume is declared");
       t.match(node.stop_grace_period, /^[1-9]\d+s$/);
       t.equal(node.restart, "unless-stopped");
@@ -112,7 +112,7 @@ t.test(
     const { stock: centre, metrics } = inventoryPorts(0);
     const stores = [1, 2, 3, 4].flatMap((place) => Object.values(storePorts(place, 0)));
     t.strictSame(published(stock), [centre, metrics, ...stores]);
-    t.equal(new Set(published(all)).size, published(all).length, "nobody has the port of another one");
+    t.equal(new Set(published(all)).size, published(all).length, "no port is published twice");
     for (const [name, node] of stock) {
       const { join, voter, stock: settings, store } = loadConfig(environmentOf(node));
       t.strictSame(
@@ -128,7 +128,7 @@ t.test(
       t.strictSame(
         node.volumes,
         [`${name}:/data`, "archive:/archive", "/tmp", "/tls"],
-        "what a store sold outlives its container",
+        "a store keeps its data in a named volume",
       );
     }
     t.end();
@@ -144,7 +144,7 @@ t.test("daily backups run a valid folio command against all initial members and 
   await command.parseAsync([folder, ...options], { from: "user" });
   t.match(command.opts(), { every: 24 * 3_600_000, keep: 7 });
   t.strictSame(service?.volumes, [`backups:${folder}`, "/tmp", "/tls/ca.crt"]);
-  t.equal(folder, imageEnvironment()["DATA_DIR"], "there the image's user may write");
+  t.equal(folder, imageEnvironment()["DATA_DIR"], "backups go to a folder that the image's user can write to");
   const { port } = loadConfig({});
   const founders = startedBy(three, undefined).map(([founder]) => `${founder}:${port}`);
   t.equal(service?.environment["FOLIO_SERVER"], founders.join(","));
@@ -180,21 +180,25 @@ const container = () => ({ eth0: [{ address: "172.18.0.7", internal: false }] })
 
 t.test("--scale learner=N starts learners that join through any initial member and leave when stopped", (t) => {
   if (learner === undefined) throw new Error("there is a service of learners");
-  t.equal(learner.deploy?.replicas, 0, "without --scale there is none");
+  t.equal(learner.deploy?.replicas, 0, "no learner starts without --scale");
   const config = loadConfig(environmentOf(learner), container);
   const founders = startedBy(three, undefined).map(([name]) => name);
   t.match(config, { nodeId: "auto", peers: [], voter: false, leave: true, host: "0.0.0.0", dataDir: "/data" });
   t.strictSame(
     config.join,
     founders.map((name) => `${name}:7070`),
-    "the names are the services', found by DNS",
+    "learners join by service name",
   );
-  t.equal(config.advertiseAddress, "172.18.0.7", "the container's own address: its name means all of them");
-  t.strictSame(learner.depends_on, founders, "they stop before those who remove them");
+  t.equal(
+    config.advertiseAddress,
+    "172.18.0.7",
+    "a learner advertises its IP address, because all learners share the service name",
+  );
+  t.strictSame(learner.depends_on, founders, "learners stop before the members that remove them");
   t.strictSame(
     learner.volumes,
     ["archive:/archive", "/tmp", "/tls"],
-    "a named volume for data would be shared by all of them",
+    "learners have no named data volume, which they would all share",
   );
   t.match(learner.stop_grace_period, /^[1-9]\d+s$/);
   t.strictSame(unreadVariables(learner), []);
@@ -260,8 +264,12 @@ t.test("all nodes and the restore service share one archive, unless .env overrid
   t.same(targets({ BACKUP_TO: "s3://a/b" }), Array(12).fill("s3://a/b"));
   t.same(targets({ FOLIO_BACKUP_TO: "s3://a/b" }), Array(12).fill("s3://a/b"));
   t.same(targets({ BACKUP_TO: "" }), Array(12).fill(""));
-  t.equal(three.volumes["archive"], null, "`down --volumes` deletes it");
-  t.match(instructions("RUN").join("\n"), /install -d -o node .* \/archive/, "the image's user may write there");
+  t.equal(three.volumes["archive"], null, "the archive is an ordinary volume, which `down --volumes` deletes");
+  t.match(
+    instructions("RUN").join("\n"),
+    /install -d -o node .* \/archive/,
+    "the image's user can write to the archive",
+  );
 });
 
 t.test(
@@ -321,9 +329,9 @@ t.test("a single always-enabled service builds the image that all services run",
 });
 
 t.test("the image only copies files that exist and that .dockerignore allows", (t) => {
-  t.equal(startedBy(three, undefined)[0]?.[1].build, ".", "with the Dockerfile at the top");
+  t.equal(startedBy(three, undefined)[0]?.[1].build, ".", "the build context is the repository's root");
   const ignore = read(".dockerignore").split("\n");
-  t.ok(ignore.includes("*"), "everything is left out but what is named");
+  t.ok(ignore.includes("*"), ".dockerignore excludes everything by default");
   const copied = instructions("COPY").filter((line) => !line.startsWith("--from"));
   const sources = copied.flatMap((line) => line.split(/\s+/).slice(0, -1));
   t.ok(sources.length > 10);
@@ -332,7 +340,7 @@ t.test("the image only copies files that exist and that .dockerignore allows", (
   t.strictSame(absent, [], "npm sbom finds every workspace");
   for (const source of sources) {
     t.ok(existsSync(join(root, source)), `${source} exists`);
-    t.ok(ignore.includes(`!${source}`), `${source} is let through`);
+    t.ok(ignore.includes(`!${source}`), `.dockerignore allows ${source}`);
   }
   t.end();
 });
@@ -373,12 +381,16 @@ t.test("the image runs `folio node` unprivileged, stops on SIGTERM and stores da
     readonly license: string;
   };
   const images = instructions("FROM");
-  t.strictSame(images, ["node:24-bookworm-slim AS build", "debian:bookworm-slim"], "npm and compilers stay behind");
+  t.strictSame(
+    images,
+    ["node:24-bookworm-slim AS build", "debian:bookworm-slim"],
+    "the final image has neither npm nor compilers",
+  );
   t.match(instructions("COPY").join("\n"), "--from=build /usr/local/bin/node /usr/local/bin/node");
   t.strictSame(instructions("ENTRYPOINT"), ['["folio"]']);
   t.match(instructions("RUN").join("\n"), `exec node --no-memory-reducer /folio/${bin.folio} "$@"`);
   t.strictSame(instructions("CMD"), ['["node"]']);
-  t.strictSame(instructions("USER"), ["1000"], "Kubernetes verifies numbers alone");
+  t.strictSame(instructions("USER"), ["1000"], "the user is numeric, so Kubernetes can verify that it isn't root");
   t.strictSame(instructions("STOPSIGNAL"), ["SIGTERM"]);
   t.strictSame(instructions("VOLUME"), [`${imageEnvironment()["DATA_DIR"]} /tmp`]);
   t.match(instructions("HEALTHCHECK")[0], "/livez'");
@@ -398,7 +410,7 @@ const FIXED_UNTIL: Readonly<Record<string, string>> = { 24: "2028-04-30" };
 
 t.test("the image's Node version still gets security fixes (upgrade it when this fails)", (t) => {
   const [, major = ""] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
-  t.ok(Date.parse(FIXED_UNTIL[major] ?? "") > Date.now(), `Node ${major} has reached its end`);
+  t.ok(Date.parse(FIXED_UNTIL[major] ?? "") > Date.now(), `Node ${major} still gets security fixes`);
   t.end();
 });
 

@@ -121,9 +121,9 @@ async function check(
   await untilAll(serving, serves);
   const status = async (path: string, key?: string) =>
     (await fetch(`${origin(1)}/api/v1/${path}`, { headers: key === undefined ? {} : { "x-api-key": key } })).status;
-  t.equal(await status("next/SG", CLIENT_KEY), 200, "it issues a number");
+  t.equal(await status("next/SG", CLIENT_KEY), 200, "a client key can draw");
   t.equal(await status("next/SG"), 401, "draws need a key");
-  t.equal(await status("next/SG", ADMIN_KEY), 200, "it knows the administrator's key");
+  t.equal(await status("next/SG", ADMIN_KEY), 200, "an administrator's key can draw");
 }
 
 function skipWithout(commit: string, ...program: readonly [string, ...string[]]): string | false {

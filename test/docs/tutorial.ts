@@ -51,7 +51,7 @@ export async function followTutorial(t: Test, cluster: PageEnvironment): Promise
     commands.forEach(({ line, shown }, place) => {
       const { code, output = "" } = outcomes[place] ?? {};
       t.equal(code, 0, line, { output });
-      t.equal(difference(shown, output), undefined, `the page shows what comes: ${line}`, { output });
+      t.equal(difference(shown, output), undefined, `the output matches the page: ${line}`, { output });
       // If the page abbreviates the output, each part must occur.
       const parts = shown.includes("…") ? shown.split("…") : [];
       for (const part of parts) t.ok(likened(output).includes(likened(part.trim())), part, { output });
@@ -85,7 +85,7 @@ async function buy(t: Test, cwd: string, shop: string): Promise<void> {
     });
   const step = async (url: string, name: string) => (await fetch(`${url}/${name}`, { method: "POST" })).text();
   const [first, second] = await Promise.all([order("1"), order("1")]);
-  t.equal(first.url, second.url, "a double click orders once");
+  t.equal(first.url, second.url, "a double click creates one order");
   t.match(await first.text(), /<p>64.40 EUR, pending<\/p>(?!.*Invoice)/s);
   const tooMany = await order("2", "another cart");
   t.equal(tooMany.status, 409);
@@ -95,12 +95,12 @@ async function buy(t: Test, cwd: string, shop: string): Promise<void> {
   const invoice = await fetch(/href="([^"]+)"/.exec(paid)?.[1] ?? "", { headers: { accept: "text/html" } });
   t.match(await invoice.text(), /Invoice INV.*&#60;b&#62;Grace.*Teapot.*24\.50.*64\.40 EUR/s);
   t.match(await step(first.url, "cancel"), /cancelled/);
-  t.match(await step(first.url, "pay"), /EUR, cancelled/, "a repeated payment message sells nothing");
+  t.match(await step(first.url, "pay"), /EUR, cancelled/, "a repeated payment doesn't revive a cancelled order");
   const { url } = await order("1", "a third cart");
   await step(url, "pay");
   const delivered = await step(url, "deliver");
   t.match(delivered, /Delivery note DN-\d{4}-0001/);
   t.equal(await step(url, "return"), delivered);
-  t.equal(await step(url, "return"), delivered, "asked again, it is the same");
+  t.equal(await step(url, "return"), delivered, "a repeated request gets the same response");
   t.match(await (await fetch(shop)).text(), /Teapot, 24.50 \(2 left\)/);
 }

@@ -14,7 +14,7 @@ t.test("the documented walkthrough of an invoicing year works, from import to ex
   const steps = PAGES.flatMap(commandBlocksOf)
     .flat()
     .filter(({ line }) => /\bSHOP\b/.test(line));
-  t.ok(steps.length > 10, "the pages have their steps");
+  t.ok(steps.length > 10, "the test found the steps in the pages");
   const outcomes = await typed(desk, steps);
   for (const [place, { line, shown }] of steps.entries()) {
     const { code, output = "" } = outcomes[place] ?? {};

@@ -5,14 +5,19 @@ import { findDifference, readRecording, replay } from "../released/logs/replay.j
 
 t.test("the recorded logs execute every branch that depends on a released feature level", async (t) => {
   const { version, findMissed } = await instrument();
-  t.ok(findMissed().length > 200, "the probes are in place");
+  t.ok(findMissed().length > 200, "the branches are instrumented");
   const differences: string[] = [];
   for (const { level } of RELEASED_LEVELS) {
     for (const log of readRecording(level).logs) {
       differences.push(findDifference(log, await replay(version, log.entries)) ?? "");
     }
-    if (level === 6) t.match(findMissed().join("\n"), /gapsIgnoreStart is true/, "a missing recording is noticed");
+    if (level === 6)
+      t.match(
+        findMissed().join("\n"),
+        /gapsIgnoreStart is true/,
+        "a branch that no recording has reached yet is reported",
+      );
   }
-  t.same(differences.filter(Boolean).slice(0, 3), [], "the probes change nothing");
+  t.same(differences.filter(Boolean).slice(0, 3), [], "the instrumentation doesn't change the replay");
   t.same(findMissed(), []);
 });

@@ -70,7 +70,7 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
   for (const part of ["body", "columns", "error"] as const) {
     t.ok(
       before.filter((one) => one.exit !== undefined && one[part] !== undefined).length > 20,
-      `commands gave ${part}`,
+      `the commands' ${part} was recorded`,
     );
   }
   t.ok(
@@ -86,7 +86,7 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
       t.same(
         reported.filter((difference) => !planted.reported.test(difference)),
         [],
-        "and nothing else",
+        "no other difference is reported",
       );
     });
   }

@@ -39,7 +39,7 @@ for (const mutant of RULE_MUTANTS) {
     t.equal(
       await playLives({ seed: 1, from: life, count: 1, shrinks: false }),
       undefined,
-      "it holds without the fault",
+      "the same run passes without the mutation",
     );
   });
 }

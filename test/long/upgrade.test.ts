@@ -99,7 +99,7 @@ t.test(
       await post(cluster, "void", { prefix: "A", full_number: number, reason: "test" });
     const fatal = draw("x", january, "k").catch(() => undefined);
     await until(() => ended.length >= 2);
-    t.pass("this request ends a majority of the old nodes");
+    t.pass("the request crashes a majority of the old nodes");
 
     for (const id of cluster.ids) if (cluster.pid(id) !== undefined) await cluster.kill(id);
     await Promise.all([cluster.stop(), fatal]);
@@ -135,7 +135,7 @@ for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level < NE
         "--api-key",
         ADMIN_KEY,
       ]);
-      t.equal(backup.code, 0, "this version's command backs it up first", backup);
+      t.equal(backup.code, 0, "the current CLI can back up the old cluster", backup);
       const load = startClientLoad(
         "SG",
         cluster.ids.map((id) => cluster.grpc(id)),
@@ -154,19 +154,19 @@ for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level < NE
         const hold = join(dataDir, "hold.env");
         await writeFile(hold, "HOLD_LEVEL=true\n");
         for (const id of cluster.ids) await restart(id, [...nodeCommand(), "--env", hold]);
-        t.equal(await levelAt(cluster, 1), level, "all know the next level, and are held");
+        t.equal(await levelAt(cluster, 1), level, "HOLD_LEVEL keeps the level after every node is upgraded");
         await restart(1, commandOfVersion(commit));
-        t.equal(await levelAt(cluster, 2), level, "the version before has taken over what the new one wrote");
+        t.equal(await levelAt(cluster, 2), level, "the previous version starts on data that the new one wrote");
       }
       for (const id of cluster.ids) {
         await restart(id, nodeCommand());
-        if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} stays at the level of the older ones`);
+        if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} stays at the older nodes' level`);
       }
       await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
       const { drawn } = load;
       await until(() => load.drawn > drawn + 30);
       await load.stop();
-      t.same(errorsOf(load.attempts), [], "nobody saw an error");
+      t.same(errorsOf(load.attempts), [], "no client saw an error");
       for (const id of cluster.ids) {
         t.notMatch(await readFile(cluster.logPath(id), "utf8"), /ALARM|no majority has/, `node ${id} raised no alarm`);
       }
@@ -174,7 +174,7 @@ for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level < NE
       t.has(await storedIn(cluster), before);
       await cluster.stop();
       await cluster.start();
-      t.has(await storedIn(cluster), before, "and once all nodes have started again");
+      t.has(await storedIn(cluster), before, "the data survives a restart of all nodes");
     },
   );
 }

@@ -231,7 +231,7 @@ t.test(
 
     const left = source(["one", "two"]);
     for await (const _ of administration({ snapshot: left.answer }).subject.backup()) break;
-    t.equal(left.seen.closed, 1, "also when nobody reads on, right at the beginning");
+    t.equal(left.seen.closed, 1, "the stream is closed if the reader stops after the first chunk");
 
     const broken = source(["one"], new Error("a row is damaged"));
     const read = async () => {

@@ -52,13 +52,13 @@ t.test("an unreachable node's role is reported as unknown, regardless of its las
   if (asked === undefined || other === undefined) throw new Error("there are two followers");
   const backend = backendOf(asked);
   cluster.time.until(() => roleOf(backend, leader.id) === "leader" && roleOf(backend, other.id) === "follower");
-  t.equal(roleOf(backend, asked.id), "follower", "itself");
+  t.equal(roleOf(backend, asked.id), "follower", "the node reports its own role");
   // The leader's process and its streams are gone, and the others elect a new one.
   await leader.crash();
   cluster.time.until(() => backend.cluster().nodes.some(({ id, reachable }) => id === leader.id && !reachable));
   t.equal(roleOf(backend, leader.id), "unknown");
   cluster.time.until(() => [asked, other].some((node) => roleOf(backend, node.id) === "leader"));
-  t.equal(backend.cluster().nodes.filter(({ role }) => role === "leader").length, 1, "there are no two leaders");
+  t.equal(backend.cluster().nodes.filter(({ role }) => role === "leader").length, 1, "only one leader is reported");
   // Both nodes run, but can't reach each other.
   cluster.network.cut(asked.id, other.id);
   cluster.time.until(() => roleOf(backend, other.id) === "unknown");
@@ -80,7 +80,7 @@ t.test("a command isn't available until every member supports it", async (t) => 
   const provenance = { principal: "ops", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const command: Command = { kind: "delete", provenance, prefix: "SG", reason: "slip", force: false };
   await t.rejects(backend.propose(command), { code: "NOT_EXECUTED", message: /upgrade all members/ });
-  t.equal(backend.callsWaiting, 0, "it was not even proposed");
+  t.equal(backend.callsWaiting, 0, "the command wasn't proposed");
 });
 
 t.test("number lookups have no concurrency limit, but searches across all sequences do", async (t) => {

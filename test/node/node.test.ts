@@ -85,7 +85,7 @@ for (const name of ["port", "grpcPort", "peerPort"] as const) {
     const taken = await takenPort(t);
     await t.rejects(start({ ...config, [name]: taken }), { message: new RegExp(String(taken)) });
     const node = await start(config);
-    t.equal(await draw(node), 1, "stores and the other ports were let go");
+    t.equal(await draw(node), 1, "the failed start released its stores and ports");
     await node.stop(1000);
   });
 }
@@ -154,7 +154,7 @@ t.test("peers are probed repeatedly, so a peer that was recovered into a new clu
     const asking = probeNamedPeers(["node-2:7070"], {
       calls: {
         describe: async (address) => {
-          t.equal(streams, 0, "nobody is asked who keeps a stream");
+          t.equal(streams, 0, "a peer with an open stream isn't probed");
           if (answers.length === 1) resolve();
           const clusterId = answers.shift();
           if (clusterId === undefined) throw new PeerCallFailure("unreachable", `${address} is down`);
@@ -198,7 +198,7 @@ for (const variable of ["peers", "join"] as const) {
       t.match({ ready, reason }, { ready: false, reason: clusterId });
       await Promise.all([node.stop(1000), theirs.stop(1000)]);
       const alone = await start({ ...swapped, ...named }, 100);
-      t.equal(await draw(alone), 2, "those who are down stop nobody");
+      t.equal(await draw(alone), 2, "unreachable peers don't block startup");
       await alone.stop(1000);
     },
   );

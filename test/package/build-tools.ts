@@ -28,7 +28,7 @@ export async function compiles(t: Test, own: OwnProject, modules: string): Promi
   const compile = (name: string, rest: string) => own.output(`node "${join(modules, name, "bin/tsc")}" ${rest}`);
   for (const name of ["typescript-5", "typescript"]) t.equal(await compile(name, `${strict} ${types} *.mts`), "", name);
   const bare = "--noEmit --strict --module nodenext --target es2023 first.mts typed.mts";
-  t.equal(await compile("typescript", bare), "", "the client needs no types of Node in the project");
+  t.equal(await compile("typescript", bare), "", "the client compiles without @types/node");
   await writeFile(join(own.folder, "common.ts"), everyEntry);
   for (const [module, resolution] of [
     ["commonjs", "node10"],
@@ -111,7 +111,7 @@ export async function requires(t: Test, own: OwnProject, modules: string): Promi
   t.match(
     await own.output(`${env} "${join(modules, ".bin/jest")}" common.test.js jsdom.test.js`),
     "3 passed, 3 total",
-    "Jest",
+    "the package works in Jest",
   );
   await writeFile(join(own.folder, "both.mjs"), bothForms);
   t.equal(await own.output("node both.mjs"), "true\n", "instanceof works between import and require");
@@ -154,10 +154,14 @@ export async function bundles(t: Test, own: OwnProject, modules: string): Promis
     return outcomes(`node_modules/.bin/esbuild ${input.join(" ")} --bundle ${target} ${options}`, extension);
   };
   const bundled = { client: "draws", fetch: "draws", node: "advice", testing: "draws" };
-  t.same(await esbuild("--format=cjs", "cjs"), bundled, "esbuild, CommonJS");
-  t.same(await esbuild("--format=esm", "mjs"), bundled, "esbuild, ES module");
-  t.same(await outcomes(`"${join(modules, ".bin/vite")}" build`, "mjs"), bundled, "Vite");
-  t.same(await esbuild("--format=cjs --external:folio-numbers", "cjs"), { ...bundled, node: "draws" }, "external");
+  t.same(await esbuild("--format=cjs", "cjs"), bundled, "esbuild bundles the package as CommonJS");
+  t.same(await esbuild("--format=esm", "mjs"), bundled, "esbuild bundles the package as an ES module");
+  t.same(await outcomes(`"${join(modules, ".bin/vite")}" build`, "mjs"), bundled, "Vite bundles the package");
+  t.same(
+    await esbuild("--format=cjs --external:folio-numbers", "cjs"),
+    { ...bundled, node: "draws" },
+    "an embedded node works if the package is marked as external",
+  );
 }
 
 /** Follows the manual's recipes for Next.js: a standalone build, the edge runtime, and edits under `next dev`. */
@@ -187,8 +191,8 @@ export async function runsInNext(t: Test, own: OwnProject): Promise<void> {
   await own.output("mv .next/standalone ../next-standalone");
   const [built, dev] = [ports(2).rest, ports(3).rest];
   await own.started(t, `${env} FOLIO_DATA="$PWD/built" PORT=${built} node ../next-standalone/server.js`, /Ready/);
-  t.equal(await draw(built, "invoices", "a"), '{"number":"INV000001"}', "embedded in a standalone build");
-  t.equal(await draw(built, "edge", "a"), '{"number":"INV000001"}', "the fetch client in the edge runtime");
+  t.equal(await draw(built, "invoices", "a"), '{"number":"INV000001"}', "an embedded node works in a standalone build");
+  t.equal(await draw(built, "edge", "a"), '{"number":"INV000001"}', "the fetch client works in the edge runtime");
 
   await own.started(t, `${env} FOLIO_DATA="$PWD/dev" npx next dev --hostname 127.0.0.1 --port ${dev}`, /Ready/);
   t.equal(await draw(dev, "invoices", "a"), '{"number":"INV000001"}');
@@ -196,5 +200,5 @@ export async function runsInNext(t: Test, own: OwnProject): Promise<void> {
     `echo "console.log('edited');" >> lib/folio.js && sed -i 's/{ number:/{ edited:/' app/api/invoices/route.js`,
   );
   await until(async () => (await draw(dev, "invoices", "b")) === '{"edited":"INV000002"}');
-  t.pass("the node outlives an edit");
+  t.pass("the embedded node survives a hot reload");
 }

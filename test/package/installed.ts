@@ -53,7 +53,7 @@ t.test("the package works in a user's project", async (t) => {
     const own = await project("from-git");
     await own.install(`git+${pathToFileURL(root)}`);
     const { cluster, number } = await own.firstNumber(t);
-    t.match(number, aNumber, "three commands draw a number");
+    t.match(number, aNumber, "the documented commands draw a number");
     t.notMatch(cluster, /warning/i);
   });
 
@@ -74,7 +74,7 @@ t.test("the package works in a user's project", async (t) => {
     t.strictSame(
       listed.filter((path) => /(^|\/)(test|bench|src)\//.test(path)),
       [],
-      "no tests, benches or sources",
+      "the tarball contains no tests, benchmarks or sources",
     );
     t.ok(listed.length <= 300, `${listed.length} files`);
 
@@ -90,9 +90,9 @@ t.test("the package works in a user's project", async (t) => {
     t.has(
       Object.fromEntries(components.map(({ name }) => [name, true])),
       { fastify: true, "swagger-ui-dist": true },
-      "an SBOM",
+      "the SBOM lists the bundled libraries",
     );
-    t.match((await own.firstNumber(t)).number, aNumber, "three commands draw a number");
+    t.match((await own.firstNumber(t)).number, aNumber, "the documented commands draw a number");
   });
 
   await t.test("an embedded node runs as documented", async (t) => {
@@ -137,9 +137,9 @@ t.test("the package works in a user's project", async (t) => {
       const { cluster, number } = await own.firstNumber(t);
       t.match(number, aNumber);
       t.notMatch(cluster, /warning/i);
-      t.match(await own.output("node first.mts"), aNumber, "TypeScript runs as it is, without a warning");
+      t.match(await own.output("node first.mts"), aNumber, "Node runs the TypeScript example directly");
       await writeFile(join(own.folder, "common.cjs"), commonJs);
-      t.equal(await own.output("node common.cjs"), "function\n", "so do programs that use require");
+      t.equal(await own.output("node common.cjs"), "function\n", "the package can be loaded with require");
     });
   }
 });

@@ -52,6 +52,6 @@ for (const name of ["notMatch", "notMatchStrict", "notHas", "notHasStrict"] as c
   t.test(`an extra item isn't enough to pass t.${name}`, async (t) => {
     t.notOk(await passes((probe) => probe[name]({ a: [1, 2] }, { a: [1] })));
     t.ok(await passes((probe) => probe[name]({ a: [2] }, { a: [1] })));
-    t.notOk(await passes((probe) => probe.match([1, 2], [1])), "lengths count again afterwards");
+    t.notOk(await passes((probe) => probe.match([1, 2], [1])), "lengths are checked again in the next assertion");
   });
 }

@@ -75,7 +75,11 @@ t.test("the last lines name every skipped test with its reason", async (t) => {
   t.equal(code, 0);
   t.match(output, /skip: 2 /);
   t.same(output.match(/(?<=^# SKIPPED .*skips\.mjs: ).+/gm), ["a (no shell)", "b"]);
-  t.notMatch((await npmTest(["--grep=other", ...files])).output, "SKIPPED", "tests that --grep leaves out");
+  t.notMatch(
+    (await npmTest(["--grep=other", ...files])).output,
+    "SKIPPED",
+    "tests that --grep excludes aren't listed as skipped",
+  );
 });
 
 t.test("a wait that one file abandons doesn't fail the next file", async (t) => {
@@ -131,7 +135,7 @@ t.test("the nodes' logs are kept and shown however a test fails", async (t) => {
   for (const report of reports) {
     const kept = /logs are kept in (.+)/.exec(report)?.[1] ?? "";
     t.equal(dirname(kept), join(t.testdirName, "test-logs"), "the output names the folder", { report });
-    t.same(report.match(/(?<=^# +end )\d$/gm)?.sort(), ["0", "1", "2", "3"], "and shows the end of each log");
+    t.same(report.match(/(?<=^# +end )\d$/gm)?.sort(), ["0", "1", "2", "3"], "the output shows the end of each log");
     t.notMatch(report, /^# +(first|LevelDB)$/m);
     const whole = readdirSync(kept, { recursive: true, encoding: "utf8" }).find((name) => name.endsWith("node-0.log"));
     t.match(readFileSync(join(kept, whole ?? ""), "utf8"), /^first\n.*end 0$/s);
@@ -149,7 +153,7 @@ t.test("the nodes' logs are kept when a file reaches its time limit", async (t) 
 t.test("a passing test leaves no logs behind", async (t) => {
   const files = testFiles(t, { passes: `${WRITES_LOGS} t.pass();` });
   const { code, output } = await npmTest(files, t.testdirName);
-  t.equal(code, 0, "it passes", { output });
+  t.equal(code, 0, "the test run passes", { output });
   t.notOk(existsSync(join(t.testdirName, "test-logs")));
   t.same(readdirSync(join(t.testdirName, ".tap/fixtures")), []);
 });

@@ -271,5 +271,5 @@ t.test("stock and money balance, and every number is accounted for, under retrie
   });
   await fc.assert(property, { seed: 33, numRuns: Number(process.env["FOLIO_SHOP_LIVES"] ?? 15) });
   const commands = [...commandsOf("inventory", "stock"), ...commandsOf("orders", "orders")];
-  t.strictSame([...applied].sort(), commands.sort(), "every command took part");
+  t.strictSame([...applied].sort(), commands.sort(), "the runs covered every command");
 });

@@ -10,7 +10,7 @@ t.test(
     const { leader: first } = cluster;
     const others = cluster.nodes.filter((node) => node !== first);
     cluster.time.advance(5);
-    t.equal(first.replica?.core?.commitIndex, 0, "its founding entry is nobody else's");
+    t.equal(first.replica?.core?.commitIndex, 0, "the bootstrap entry hasn't committed");
     for (const other of others) cluster.network.cut(first.id, other.id);
     cluster.filter = (_from, _to, messages) => messages;
     cluster.time.until(() => others.every((node) => node.isReady));

@@ -53,11 +53,15 @@ t.test("each history checker rule catches the smallest history that violates it"
   const early = { invoked: 0, returned: 1 };
   const late = { invoked: 2, returned: 3 };
   t.equal(ruleOf([draw("a", 1, early), draw("b", 1, late)]), "no number twice");
-  t.equal(ruleOf([draw("a", 1, early, 3), draw("b", 3, late)]), "no number twice", "ranges that touch");
+  t.equal(
+    ruleOf([draw("a", 1, early, 3), draw("b", 3, late)]),
+    "no number twice",
+    "ranges that share a number are duplicates",
+  );
   t.equal(ruleOf([draw("a", 1, early), draw("b", 3, late)]), "no unexplained gap");
   t.equal(ruleOf([draw("a", 2, early), draw("b", 1, late)]), "real time");
   t.equal(ruleOf([draw("a", 1, early), draw("a", 2, late)]), "one key, one answer");
-  t.equal(ruleOf([draw("a", 1, early), draw("a", 1, late)]), "linearizable", "a replay is no second draw");
+  t.equal(ruleOf([draw("a", 1, early), draw("a", 1, late)]), "linearizable", "a replay isn't a duplicate");
 });
 
 t.test(
@@ -65,12 +69,24 @@ t.test(
   async (t) => {
     const around = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 3, { invoked: 2, returned: 5 })];
     t.equal(ruleOf([...around, unknown("u", 1, 4)]), "linearizable");
-    t.equal(ruleOf([...around, unknown("u", 2, 4)]), "no unexplained gap", "too large");
-    t.equal(ruleOf([...around, unknown("u", 1, 6)]), "no unexplained gap", "invoked too late");
+    t.equal(
+      ruleOf([...around, unknown("u", 2, 4)]),
+      "no unexplained gap",
+      "an unknown draw that is too large doesn't explain the gap",
+    );
+    t.equal(
+      ruleOf([...around, unknown("u", 1, 6)]),
+      "no unexplained gap",
+      "an unknown draw that started too late doesn't explain the gap",
+    );
     const refused: DrawAttempt = { ...unknown("u", 1, 4), outcome: { kind: "notExecuted" } };
-    t.equal(ruleOf([...around, refused]), "no unexplained gap", "a definite refusal fills nothing");
+    t.equal(ruleOf([...around, refused]), "no unexplained gap", "a draw that wasn't executed doesn't explain the gap");
     const wide = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 6, { invoked: 2, returned: 5 })];
-    t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 1, 0)]), "linearizable", "two together");
+    t.equal(
+      ruleOf([...wide, unknown("u", 3, 0), unknown("v", 1, 0)]),
+      "linearizable",
+      "two unknown draws can explain one gap",
+    );
     t.equal(ruleOf([...wide, unknown("u", 3, 0), unknown("v", 2, 0)]), "no unexplained gap");
   },
 );
@@ -91,12 +107,32 @@ t.test(
       return verdict.kind === "broken" ? verdict.rule : "linearizable";
     };
     const known = [stepped("a", 2, 2, 1, 0), stepped("b", 5, 11, 3, 2)];
-    t.equal(rule(known), "linearizable", "steps follow each other");
-    t.equal(rule([...known, stepped("c", 17, 17, 5, 6)]), "no unexplained gap", "11 and 5 are 16");
-    t.equal(rule([...known, stepped("c", 17, 17, 5, 6), unknown("u", 1, 3)]), "linearizable", "12, then 17");
-    t.equal(rule([...known, stepped("c", 18, 18, 5, 6), unknown("u", 1, 3)]), "no unexplained gap", "no step is 2");
-    t.equal(rule([...known, stepped("c", 19, 19, 5, 6), unknown("u", 1, 3)]), "linearizable", "14, then 19");
-    t.equal(rule([...known, stepped("c", 13, 13, 3, 6)]), "no number twice", "13 begins behind 10, where 11 was drawn");
+    t.equal(rule(known), "linearizable", "consecutive draws can use different steps");
+    t.equal(
+      rule([...known, stepped("c", 17, 17, 5, 6)]),
+      "no unexplained gap",
+      "a step of 5 after 11 gives 16, not 17",
+    );
+    t.equal(
+      rule([...known, stepped("c", 17, 17, 5, 6), unknown("u", 1, 3)]),
+      "linearizable",
+      "an unknown draw of 12 explains 17",
+    );
+    t.equal(
+      rule([...known, stepped("c", 18, 18, 5, 6), unknown("u", 1, 3)]),
+      "no unexplained gap",
+      "18 would need a step of 2, which was never in effect",
+    );
+    t.equal(
+      rule([...known, stepped("c", 19, 19, 5, 6), unknown("u", 1, 3)]),
+      "linearizable",
+      "an unknown draw of 14 explains 19",
+    );
+    t.equal(
+      rule([...known, stepped("c", 13, 13, 3, 6)]),
+      "no number twice",
+      "13 with a step of 3 follows 10, so it overlaps the draw of 11",
+    );
   },
 );
 
@@ -111,12 +147,12 @@ t.test("the history checker accepts a linearizable read and rejects a stale one"
   });
   const draws = [draw("a", 1, { invoked: 0, returned: 1 }), draw("b", 2, { invoked: 2, returned: 3 })];
   t.equal(ruleOf([...draws, read(2, 4, 5)]), "linearizable");
-  t.equal(ruleOf([...draws, read(1, 2, 5)]), "linearizable", "it overlaps the second draw");
-  t.equal(ruleOf([...draws, read(1, 4, 5)]), "real time", "it began after the second draw had returned");
+  t.equal(ruleOf([...draws, read(1, 2, 5)]), "linearizable", "a read that overlaps the second draw may miss it");
+  t.equal(ruleOf([...draws, read(1, 4, 5)]), "real time", "a read that starts after the second draw must see it");
   t.equal(
     ruleOf([draw("a", 1, { invoked: 0, returned: 1 }, 4), read(2, 0, 5)]),
     "no number twice",
-    "a batch is one thing",
+    "a read can't see part of a batch",
   );
 });
 

@@ -21,6 +21,6 @@ t.test("every mutant's patch still applies to its source file", async (t) => {
 t.test("every planted bug listed in the README is tested", async (t) => {
   const readme = readFileSync(join(COMPILED, "../test/simulation/README.md"), "utf8");
   const shown = [...readme.matchAll(/--mutant (\w+)/g)].map(([, bug = ""]) => bug);
-  t.not(shown.length, 0, "it names some");
+  t.not(shown.length, 0, "the test found the bugs in the README");
   for (const bug of shown) t.ok(QUICK.includes(bug), bug);
 });

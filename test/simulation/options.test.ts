@@ -16,7 +16,7 @@ t.test("the simulator rejects empty runs and non-numeric values, and names the o
   ] as const) {
     let complaint = "";
     const command = simulateCommand(async () => {
-      t.fail(`it runs with ${option} ${value}`);
+      t.fail(`the simulator accepted ${option} ${value}`);
     })
       .exitOverride()
       .configureOutput({ writeErr: (text) => (complaint += text) });

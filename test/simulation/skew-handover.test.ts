@@ -13,7 +13,7 @@ t.test("a leader with clock skew transfers leadership to a node that it can reac
   cluster.time.until(() => well?.replica?.isLeader === true);
   const ended = leader.transitions.filter(({ kind }) => kind === "transferEnded");
   t.match(ended, [{ target: well?.id, outcome: "handedOver" }]);
-  t.equal(ended.length, 1, "at the first attempt");
+  t.equal(ended.length, 1, "the first transfer succeeds");
 });
 
 t.test("the leader stops trying to transfer leadership to a node that never takes over (seed 5805)", async (t) => {
@@ -27,5 +27,5 @@ t.test("the leader stops trying to transfer leadership to a node that never take
   cluster.time.until(() => well?.replica?.isLeader === true);
   const ended = leader.transitions.filter(({ kind }) => kind === "transferEnded");
   t.match(ended.at(-1), { target: well?.id, outcome: "handedOver" });
-  t.ok(ended.length <= 2, "it was tried once at most");
+  t.ok(ended.length <= 2, "the unresponsive node is tried at most once");
 });

@@ -38,7 +38,7 @@ t.test(
     const { cluster, straggler } = await clusterWithStraggler();
     const { leader } = cluster;
     const row = damageRow(leader.stateDisk, new Random(1, "damage"));
-    t.match(row, /^j\//, "a row that only a snapshot reads");
+    t.match(row, /^j\//, "the damaged row is one that only a snapshot reads");
     await straggler.start();
     cluster.time.until(() => leader.failure !== undefined);
     t.match(leader.failure, { code: "DAMAGED" });
@@ -63,7 +63,7 @@ t.test("a voter gets its snapshot before learners do (seed 20076)", async (t) =>
   cluster.time.until(() => straggler.isReady);
   t.ok(
     learners.some((learner) => !learner.isReady),
-    "while a learner still waits for its own",
+    "a learner is still waiting when the voter is ready",
   );
   cluster.untilReady();
 });

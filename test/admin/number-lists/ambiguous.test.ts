@@ -76,7 +76,11 @@ t.test("one unusual id doesn't prevent a column from being detected as the docum
     const expected = { asked: ["Which column contains the documents?"], numbers: `R-1 ${first}, R-2 ${second}` };
     t.strictSame({ asked, numbers }, expected, first);
   }
-  t.equal((await read(LETTERED, "Invoice,Who / R-1,Smith / R-2,Jones")).numbers, "R-1, R-2", "names are no ids");
+  t.equal(
+    (await read(LETTERED, "Invoice,Who / R-1,Smith / R-2,Jones")).numbers,
+    "R-1, R-2",
+    "a column of names isn't taken for document ids",
+  );
 });
 
 t.test("a column isn't assumed to hold document references just because no other column contains UUIDs", async (t) => {
@@ -90,7 +94,7 @@ t.test("a column isn't assumed to hold document references just because no other
       const rows = `${name},number,${customer} / ${ids[0]},R-1,${UUIDS[0]} / ${ids[1]},R-2,${UUIDS[1]}`;
       t.equal((await read(LETTERED, rows, [name], true)).numbers, `R-1 ${ids[0]}, R-2 ${ids[1]}`, rows);
       const { numbers, preview } = await read(LETTERED, rows, ["None"]);
-      t.equal(numbers, "R-1, R-2", `${rows}, while no draw names a document`);
+      t.equal(numbers, "R-1, R-2", `${rows}: no document column is read if no draw has a document`);
       if (customer !== "c") t.match(preview, new RegExp(`use --document-column to select ${name}, ${customer}`));
     }
   }

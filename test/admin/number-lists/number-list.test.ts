@@ -98,7 +98,7 @@ t.test("the date order is inferred from the whole column, or else the user is as
     (await placed(daily, file, options)).numbers.map(({ place }) => place.date);
   t.same(await days(list("01/02/2025", "13/02/2025")), ["2025-02-01", "2025-02-13"]);
   t.same(await days(list("01/02/2025", "02/13/2025")), ["2025-01-02", "2025-02-13"]);
-  t.same(await days(list("02/02/2025")), ["2025-02-02"], "either way the same day");
+  t.same(await days(list("02/02/2025")), ["2025-02-02"], "a date that is the same in both orders is accepted");
   t.same(await days(list("25-12-30", "25-12-31")), ["2025-12-30", "2025-12-31"]);
   t.same(await days(list("1.2.25", "3. März 2025", "4-Mar-25", '"Mar 5, 2025"', "2025-03-06T00:00:00Z", "20250307")), [
     "2025-02-01",

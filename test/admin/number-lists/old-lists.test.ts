@@ -91,7 +91,7 @@ t.test("when several columns could contain the numbers, the column header decide
   t.match(await errorMessage(INV, "Invoice no,Order\n,order-1"), /no column contains numbers.*Invoice no, Order/);
   t.match(await errorMessage(SEQ, "Date,Amount\n2025-01-02,120"), /no column contains numbers.*Date, Amount/);
   const four = await placed(digits("{SEQ:4}"), "Invoice no,Amount\n17,1200\n18,1350");
-  t.same(summary(four), ["0017", "0018"], "an amount that fits is no invoice");
+  t.same(summary(four), ["0017", "0018"], "the amount column is ignored although its values fit the format");
   t.match(four, { columns: { number: "Invoice no" }, examples: { number: ["17", "18"] } });
 });
 
@@ -109,7 +109,11 @@ t.test("a row that gives a start and an end number is expanded to the whole rang
   const named = { named: { number: "A", last: "B" } };
   t.equal((await placed(INV, "x,y\nINV2025-0001,INV2025-0002", named)).numbers.length, 2);
   const body = '{"full_number":"INV2025-0001","count":3}\n{"full_number":"INV2025-0009"}';
-  t.equal((await placed(INV, body)).numbers.length, 4, "as calls that import take it");
+  t.equal(
+    (await placed(INV, body)).numbers.length,
+    4,
+    "a line in the import API's JSON format is expanded by its count",
+  );
   const { misfits } = await placed(INV, "From,To\nINV2025-0003,INV2025-0001\nINV2025-0001,INV2026-0002");
   t.match(misfits, [{ reason: /INV2025-0001 does not come after/ }, { reason: /INV2026-0002 does not come after/ }]);
 });
@@ -171,7 +175,11 @@ t.test("numbers reformatted by a spreadsheet are accepted if they are unambiguou
   t.match((await placed(SEQ, "No\n1.000")).misfits, [{ reason: /decimals or thousands/ }]);
   t.match((await placed(INV, "Invoice no,Date\n17,2025-01-02")).misfits, [{ reason: /--counter-column/ }]);
   const years = { ...INV, template: "{YYYY}{SEQ:4}" };
-  t.match((await placed(years, "Invoice\n20250001\n250002")).misfits, [{ text: "250002" }], "no year 25");
+  t.match(
+    (await placed(years, "Invoice\n20250001\n250002")).misfits,
+    [{ text: "250002" }],
+    "250002 doesn't start with a valid year",
+  );
   const cells = workbook({
     List: [
       ["Invoice"],

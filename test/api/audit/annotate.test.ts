@@ -19,7 +19,7 @@ t.test("an explanation appears in the audit records of both its sequence and its
     { kind: "explained", reason: "printed twice", generated_by: "maria", message_id: told.body["message_id"] },
   ]);
   t.match(await explain("INV", {}), { status: 400, body: { errors: [{ field: "reason" }] } });
-  t.match(await explain("NONE", { reason: "x" }), { status: 404 }, "there is nothing to explain");
+  t.match(await explain("NONE", { reason: "x" }), { status: 404 });
 
   const { address } = await startGrpcTestServer(t, { backend });
   const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });

@@ -51,7 +51,11 @@ t.test("an export contains only the requested sequence's records, in both NDJSON
   world.apply(configure("INV", { timeZone: "Etc/GMT-14", zoneTransitions: [{ from: 0, offsetSeconds: 50_400 }] }));
   world.time = Date.UTC(2026, 10, 30, 10);
   world.apply(draw("INV"));
-  t.same(await times("period=2026-12-01"), ["2026-11-30T10:00:00.000Z"], "by the calendar of the sequence");
+  t.same(
+    await times("period=2026-12-01"),
+    ["2026-11-30T10:00:00.000Z"],
+    "the period filter uses the sequence's time zone",
+  );
   t.match((await get("/export/INV?period=2026-13")).json(), { errors: [{ field: "period" }] });
   t.match((await get("/export/INV?period=2026&to=2026-11-20T00:00:00Z")).json(), { errors: [{ field: "period" }] });
   t.match((await get("/export/NONE")).json(), { code: "NOT_FOUND" });
@@ -84,7 +88,11 @@ t.test("the gRPC client exports the same records and resumes an interrupted stre
   const pages = await streamed("");
   t.ok(pages.length > 1);
   world.apply(draw("INV"));
-  t.same(await streamed(pages[0]?.next ?? ""), pages.slice(1), "up to where the first stream would have gone");
+  t.same(
+    await streamed(pages[0]?.next ?? ""),
+    pages.slice(1),
+    "the resumed stream ends where the first one would have ended",
+  );
   t.equal((await lines({ period: "2026-11" })).length, 151);
   t.same(await lines({ toTime: "2020-01-01T00:00:00Z" }), []);
   await t.rejects(lines({ period: "2026", toTime: "2026-11-20T00:00:00Z" }), {

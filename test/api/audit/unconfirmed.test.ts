@@ -60,7 +60,7 @@ t.test("numbers that were drawn but never confirmed are listed", async (t) => {
   world.time = Date.UTC(2021, 5, 1);
   t.match(world.apply(closePeriod("I", "2020-11", "hard")), { kind: "periodClosed" });
   world.apply(confirm({ prefix: "I", counter: 7 }));
-  t.equal(await counted("2020-11"), 6, "a hard close fixes the count");
+  t.equal(await counted("2020-11"), 6, "a confirmation after a hard close doesn't change the count");
 });
 
 t.test("an unconfirmed number drawn while the clocks ran fast is still listed after later draws", async (t) => {

@@ -132,7 +132,7 @@ t.test("rate limits apply per API key, or per IP address for requests without a 
   t.equal(await status("one", "192.0.2.2"), 429);
   t.equal(await status("two"), 200);
   t.equal(await status("wrong"), 401);
-  t.equal(await status("wronger"), 429, "guessing keys spends the address's budget");
+  t.equal(await status("wronger"), 429, "invalid keys count toward the address's rate limit");
   t.equal(await status(undefined, "192.0.2.3"), 401);
 });
 

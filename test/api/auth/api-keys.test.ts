@@ -40,7 +40,7 @@ t.test("empty, nearly matching and oversized API keys are rejected", async (t) =
 t.test("a caller keeps its name and its previous identities when its API key is rotated", async (t) => {
   const bare = new ApiKeys({ clients: ["old"], admins: [] }).authorise("old", "drawer");
   const digest = bare.ok ? bare.principal : "";
-  t.match(bare, { earlierPrincipals: ["anonymous"] }, "as it was before there were keys");
+  t.match(bare, { earlierPrincipals: ["anonymous"] }, "a key also matches draws made before keys were required");
   const both = [
     { name: "erp", key: "old" },
     { name: "erp", key: "new" },
@@ -53,7 +53,7 @@ t.test("a caller keeps its name and its previous identities when its API key is 
   t.same(
     open.authorise("old", "drawer"),
     { ok: true, principal: "ops", isAdministrator: true, earlierPrincipals: [digest] },
-    "where others still call without a key, that was them",
+    "a key doesn't match anonymous draws while keys are optional",
   );
 });
 

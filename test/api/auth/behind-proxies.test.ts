@@ -20,9 +20,13 @@ t.test("callers behind a trusted proxy get their own rate limits and are identif
     (await call(app, { url: URL, remoteAddress, headers: { "x-forwarded-for": forwardedFor } })).status;
   t.equal(await status("203.0.113.1"), 200);
   t.equal(await status("203.0.113.2"), 200);
-  t.equal(await status("198.51.100.1, 203.0.113.2"), 429, "what a caller sends itself makes it nobody else");
+  t.equal(await status("198.51.100.1, 203.0.113.2"), 429, "an address that the caller adds to the header is ignored");
   t.equal(await status("203.0.113.3", "203.0.113.4"), 200);
-  t.equal(await status("203.0.113.5", "203.0.113.4"), 429, "others are not believed");
+  t.equal(
+    await status("203.0.113.5", "203.0.113.4"),
+    429,
+    "the header is ignored if it comes from an untrusted address",
+  );
   const answered = log.filter(({ msg }) => msg === "answered").map(({ caller }) => caller);
   t.same(answered, ["203.0.113.1", "203.0.113.2", "203.0.113.2", "203.0.113.4", "203.0.113.4"]);
 });

@@ -8,7 +8,7 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("each role can make the calls it is allowed to, and permission errors name the missing role", async (t) => {
   const { asked: request, make, app } = await startServerWithKeys(t);
-  t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "open, as long as nobody has a key");
+  t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "draws need no key until one is created");
   const calls = [
     ["reader", "GET", "/status/SG", undefined],
     ["drawer", "POST", "/next", { prefix: "SG" }],
@@ -28,7 +28,11 @@ t.test("each role can make the calls it is allowed to, and permission errors nam
         });
     }
   }
-  t.match((await call(app, { url: "/api/v1/next/SG" })).body, { code: "UNAUTHENTICATED" }, "closed from now on");
+  t.match(
+    (await call(app, { url: "/api/v1/next/SG" })).body,
+    { code: "UNAUTHENTICATED" },
+    "draws need a key once one exists",
+  );
 });
 
 t.test("a retry doesn't draw a second number after its API key is rotated and renamed", async (t) => {
@@ -47,12 +51,12 @@ t.test("a retry doesn't draw a second number after its API key is rotated and re
   });
   for (const key of [first, second]) t.match(await drawn(key), { body: { full_number: "SG000001" } });
   world.time += 60_000;
-  t.match(await drawn(first), { status: 401 }, "the time after which the earlier one ends");
+  t.match(await drawn(first), { status: 401 }, "the old key expires after its grace period");
   t.match(await drawn(second), { status: 200 });
   t.match(
     (await request("POST", "/keys", { name: "erp", role: "reader" })).body,
     { code: "CONFLICT" },
-    "whose name it was",
+    "the previous name can't be reused",
   );
   const listed = await request("GET", "/keys");
   t.match(listed.body["callers"], [{ name: "erp-emea", former_names: ["erp"], role: "drawer", prefixes: [] }]);
@@ -71,32 +75,32 @@ t.test("a write is rejected on every node if its API key was revoked earlier in 
   t.match(await request("DELETE", "/keys/erp"), { status: 200 });
   t.match(late(), { kind: "refused", code: "UNAUTHENTICATED", detail: /has expired or was revoked/ });
   const { status } = await call(app, { url: "/api/v1/next/SG" });
-  t.equal(status, 401, "the last key that ends opens nothing");
+  t.equal(status, 401, "keys stay mandatory after the last one is revoked");
   const again = await make("erp", "reader");
-  t.match(
-    await request("GET", "/status/SG", undefined, again),
-    { status: 200 },
-    "the same caller may have another one",
-  );
+  t.match(await request("GET", "/status/SG", undefined, again), { status: 200 }, "a revoked caller can get a new key");
 });
 
 t.test("once API keys are mandatory, no later key change makes them optional again on any node", async (t) => {
   const { world, app, asked: request, make } = await startServerWithKeys(t);
   const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
   await make("boss", "administrator");
-  t.equal(await drawn(), 200, "administrators' keys close nothing");
+  t.equal(await drawn(), 200, "an administrator's key doesn't make keys mandatory");
   t.match(world.apply(draw("SG")), { kind: "drawn" });
   await make("erp", "drawer");
   await request("POST", "/keys/erp", { role: "administrator" });
-  t.equal(await drawn(), 401, "after another role");
+  t.equal(await drawn(), 401, "keys stay mandatory after the drawer becomes an administrator");
   await request("DELETE", "/keys/erp");
   await make("erp", "administrator");
-  t.equal(await drawn(), 401, "after an end and another beginning");
+  t.equal(await drawn(), 401, "keys stay mandatory after the key is revoked and created again");
   const behind = world.apply(draw("SG"));
-  t.match(behind, { kind: "refused", code: "UNAUTHENTICATED" }, "taken by a node that does not know yet");
+  t.match(
+    behind,
+    { kind: "refused", code: "UNAUTHENTICATED" },
+    "apply rejects an anonymous draw that a lagging node accepted",
+  );
   world.machine.flush();
   const stored = world.state.get("m1/callers");
-  t.equal(decodeKeyRing(stored).isClosed, true, "after a restart");
+  t.equal(decodeKeyRing(stored).isClosed, true, "the stored state records that keys are mandatory");
 });
 
 t.test("callers with no remaining API keys are evicted, oldest first, to make room for new callers", async (t) => {
@@ -185,17 +189,17 @@ t.test("an API key restricted to specific sites can't modify other sites' number
   t.match(await request("POST", "/config/POS", config), { status: 200 });
   const key = await make("shop", "drawer", { sites: ["Café"] });
   const drawn = await request("POST", "/next", { prefix: "POS", site: "Cafe\u0301 " }, key);
-  t.match(drawn, { status: 200 }, "the one that looks equal");
+  t.match(drawn, { status: 200 }, "site names are normalized before they are compared");
   const other = { prefix: "POS", site: "HQ" };
   t.match(await request("POST", "/next", other, key), { status: 403, body: { errors: [{ field: "site" }] } });
-  t.match(await request("POST", "/next", { prefix: "SG" }, key), { status: 403 }, "nor of none");
+  t.match(await request("POST", "/next", { prefix: "SG" }, key), { status: 403 }, "a draw without a site is forbidden");
   const reserved = await request("POST", "/reservations", { ...other, ttl_seconds: 60 });
   const path = `/reservations/${reserved.body["reservation_id"]}/confirm`;
-  t.match(await request("POST", path, {}, key), { status: 403 }, "reserved by another site");
+  t.match(await request("POST", path, {}, key), { status: 403 }, "confirming another site's reservation is forbidden");
   t.match(await request("POST", path, {}), { status: 200 });
   const theirs = await request("POST", "/next", other);
   const voided = { prefix: "POS", full_number: theirs.body["full_number"], reason: "spoilt" };
-  t.match(await request("POST", "/void", voided, key), { status: 403 }, "drawn by another site");
+  t.match(await request("POST", "/void", voided, key), { status: 403 }, "voiding another site's number is forbidden");
   const own = await request("POST", "/void", { ...voided, full_number: drawn.body["full_number"] }, key);
   t.match(own, { status: 200 });
 });
@@ -218,7 +222,11 @@ t.test("a key restriction that can't be enforced is rejected", async (t) => {
   const free = { role: "administrator", prefixes: [], sites: [] };
   t.match(await request("POST", "/keys/shop", free), { status: 200 });
   world.level = 3;
-  t.match(await request("POST", "/keys/boss", { prefixes: ["INV"] }), { status: 200 }, "as it was decided before");
+  t.match(
+    await request("POST", "/keys/boss", { prefixes: ["INV"] }),
+    { status: 200 },
+    "level 3 still accepts a restriction on an administrator's key",
+  );
 });
 
 t.test(
@@ -267,7 +275,7 @@ t.test("a per-key rate limit is preserved when the key's other restrictions are 
     code: "RATE_LIMIT_EXCEEDED",
     detail: /the API key batch is limited to 2 requests per minute/,
   });
-  t.match(await request("GET", "/status/SG"), { status: 200 }, "nobody else waits");
+  t.match(await request("GET", "/status/SG"), { status: 200 }, "other callers aren't limited");
 });
 
 t.test("an event stream closes when its API key is no longer valid", async (t) => {
@@ -348,11 +356,11 @@ t.test("the audit trail can be filtered for key changes and clock resets", async
     told.filter(({ kind }) => kind === "keyChanged"),
   );
   await world.restart();
-  t.match(await records("/audit?kind=cluster"), told, "after a restart");
+  t.match(await records("/audit?kind=cluster"), told, "the records survive a restart");
   t.equal(
     (await world.scan("m1/a//", "m1/a/0")).length,
     4,
-    "at level 2 the clock's change left the rows that it always left",
+    "at level 2, setting the clock back stores no additional row",
   );
   t.same(await records("/audit/SG?kind=cluster"), []);
   const reader = await make("auditor", "reader");
@@ -366,6 +374,6 @@ t.test("the audit trail can be filtered for key changes and clock resets", async
   }
   t.match(await request("GET", "/audit?kind=drawn", undefined, reader), { status: 200 });
   const others = await records("/audit?limit=1000");
-  t.equal(others.length, 101, "who does not ask sees what sequences have");
+  t.equal(others.length, 101, "without the filter, only the sequences' records are listed");
   t.same([...new Set(others.map(({ prefix }) => prefix))], ["SG"]);
 });

@@ -94,13 +94,13 @@ t.test("only unexpired access tokens that the identity provider issued for Folio
   for (const text of ["", "a.b.c", "x".repeat(9000)]) t.match(await tokens.bearer(text), { fault: String });
   const nested = new Tokens({ ...settings, rolesClaim: "realm_access.roles" });
   const claims = { realm_access: { roles: ["offline_access", "reader", "operator"] } };
-  t.match(await nested.bearer(await token({ claims })), { role: "operator" }, "the one that may do most");
+  t.match(await nested.bearer(await token({ claims })), { role: "operator" }, "the most privileged role wins");
   const rolesClaim = "https://folio.example/roles";
   const named = new Tokens({ ...settings, rolesClaim });
   t.match(
     await named.bearer(await token({ claims: { [rolesClaim]: ["reader"] } })),
     { role: "reader" },
-    "its dots stay",
+    "a claim name that contains dots isn't split into a path",
   );
 });
 
@@ -111,7 +111,7 @@ t.test(
     const renewed = await token({ key: next.privateKey, header: { alg: "ES256", kid: "k1" } });
     t.match(await tokens.bearer(await token()), { role: "drawer" });
     for (let attempt = 0; attempt < 20; attempt++) t.match(await tokens.bearer(renewed), { fault: String });
-    t.equal(state.asked, 1, "within half a minute it is asked once");
+    t.equal(state.asked, 1, "the provider is queried at most once in 30 seconds");
     state.keys = publicKeys;
     state.time += 30_000;
     t.match(await tokens.bearer(renewed), { role: "drawer" });
@@ -145,7 +145,7 @@ t.test("requests aren't blocked while cached signing keys are refreshed", async 
     isOver = true;
   });
   t.match(await tokens.bearer(await token()), { role: "drawer" });
-  t.notOk(isOver, "the provider has not responded yet");
+  t.notOk(isOver, "the token is accepted before the provider responds");
 });
 
 t.test("when signing keys have no id, each one is tried, and the key set is refetched if none matches", async (t) => {
@@ -185,7 +185,7 @@ t.test("REST and gRPC accept bearer tokens, and errors name the missing role", a
   const authorization = `Bearer ${await token()}`;
   t.equal((await next({ authorization })).status, 200);
   t.match(backend.commands[0]?.provenance, { principal: "token:shop" });
-  t.equal((await next({})).status, 401, "nobody draws without a name any more");
+  t.equal((await next({})).status, 401, "a draw without credentials is rejected");
   t.match((await next({ authorization: "Bearer a.b.c" })).body, { code: "UNAUTHENTICATED", detail: /is invalid/ });
   t.match((await next({ authorization }, "/api/v1/cluster/backup")).body, {
     detail: /requires the administrator role, but token:shop has/,

@@ -31,6 +31,6 @@ t.test("authenticated calls are rate limited per API key, and other calls per IP
   t.equal(
     budgetKey({ ok: false, refusal }, "2001:db8::1"),
     budgetKey({ ok: false, refusal }, "2001:db8::2"),
-    "addresses of one /64 are one caller",
+    "addresses in the same /64 share a rate limit",
   );
 });

@@ -66,7 +66,7 @@ async function restrictedServer(t: Test, prefixes = ["INV"], sequences = ["INV",
 t.test("no REST route leaks another sequence to a restricted key", async (t) => {
   const { document, asShop } = await restrictedServer(t);
   const calls = callsAbout("ZETA", document);
-  t.ok(calls.length > 60, "they were found");
+  t.ok(calls.length > 60, "the test found the routes");
   for (const one of calls) {
     const { statusCode, body } = await asShop(one);
     if (statusCode !== 403) t.notMatch(body, /ZETA|424\d/, `${one.method} ${String(one.url)}: ${statusCode}`);
@@ -107,7 +107,7 @@ t.test("no REST route leaks another tenant's data to a tenant's key", async (t) 
     }
     return texts;
   };
-  t.same(await responses("rival:INV"), await responses("nobody:INV"), "errors don't tell whether a tenant exists");
+  t.same(await responses("rival:INV"), await responses("nobody:INV"), "errors don't reveal whether a tenant exists");
   for (const prefix of ["rival:ZETA", "rival:*", "*:INV", "*:*", "acme:*", "acme:INV"]) await responses(prefix);
   for (const url of [
     "numbers?full_number=ZETA-4242",
@@ -118,8 +118,12 @@ t.test("no REST route leaks another tenant's data to a tenant's key", async (t) 
     t.match(await asShop({ url: `/api/v1/${url}` }), { statusCode: 403 }, url);
     t.notMatch((await asShop({ url: `/api/v1/${url}&prefix=acme:*` })).body, /rival/, url);
   }
-  t.match(await asShop({ url: "/api/v1/orders" }), { statusCode: 403 }, "the shop has no tenants");
-  t.match((await asked("GET", "/status/rival:INV")).body, { total_generated: 1 }, "nothing was changed");
+  t.match(await asShop({ url: "/api/v1/orders" }), { statusCode: 403 }, "a tenant's key can't access the shop");
+  t.match(
+    (await asked("GET", "/status/rival:INV")).body,
+    { total_generated: 1 },
+    "the other tenant's sequence is unchanged",
+  );
   for (const url of ["acme", "acme/suspend", "rival2/resume"]) {
     const payload = url === "acme" ? {} : { reason: "my own wish" };
     t.match(await asShop({ method: "POST", url: `/api/v1/tenants/${url}`, payload }), { statusCode: 403 }, url);

@@ -21,7 +21,11 @@ t.test(
     const keyTokens = new KeyTokens(SECRET, () => now);
     const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, held, keyTokens);
     const { app } = await startTestServer(t, { backend: await domainBackend(t, world), access, keyTokens });
-    t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "the secret alone closes no door");
+    t.equal(
+      (await call(app, { url: "/api/v1/next/SG" })).status,
+      200,
+      "the token secret alone doesn't make keys mandatory",
+    );
     const made = await call(app, {
       method: "POST",
       url: "/api/v1/keys",
@@ -43,17 +47,21 @@ t.test(
         body: { detail: /client_id must be the name of the key's owner/ },
       });
     }
-    t.match(await ask(basic("", key)), { status: 200 }, "no name, no doubt");
+    t.match(await ask(basic("", key)), { status: 200 }, "an empty client_id is accepted");
     // Like oauth4webapi, encode everything except letters and digits.
     const encoded = key.replaceAll("_", "%5F").replaceAll("-", "%2D");
-    t.match(await ask(basic("%65rp", encoded)), { status: 200 }, "both halves may be encoded as in a form");
+    t.match(await ask(basic("%65rp", encoded)), { status: 200 }, "the client id and secret may be form-encoded");
     const inBody = new URLSearchParams({ grant_type: "client_credentials", client_id: "erp", client_secret: key });
-    t.match(await ask("", `${inBody}&scope=all`), { status: 200 }, "credentials may come in the body");
+    t.match(await ask("", `${inBody}&scope=all`), { status: 200 }, "credentials are accepted in the body");
     inBody.set("client_id", "shop");
     t.match(await ask("", String(inBody)), { status: 401 });
     inBody.set("client_secret", "guessed");
     t.match(await ask("", String(inBody)), { status: 401 });
-    t.match(await ask(basic("ops", "admin-key")), { status: 400 }, "a key of the node's settings");
+    t.match(
+      await ask(basic("ops", "admin-key")),
+      { status: 400 },
+      "a key from the node's settings can't be exchanged for a token",
+    );
 
     const token = String(given.body["access_token"]);
     const draw = (prefix: string, bearer = token) =>
@@ -64,19 +72,15 @@ t.test(
         payload: { prefix },
       });
     t.match(await draw("SG"), { status: 200, body: { counter: 2 } });
-    t.match(await draw("INV"), { status: 403 }, "it is held to what its key is held to");
-    t.match(
-      await ask(`Bearer ${token}`),
-      { status: 401, body: { detail: /can't be exchanged for another token/ } },
-      "it renews itself never",
-    );
+    t.match(await draw("INV"), { status: 403 }, "the token has the same restrictions as its key");
+    t.match(await ask(`Bearer ${token}`), { status: 401, body: { detail: /can't be exchanged for another token/ } });
     const [head, body, signature = ""] = token.split(".");
     t.match(await draw("SG", [head, body, signature.toLowerCase()].join(".")), { status: 401 });
     const basicDraw = { method: "POST", url: "/api/v1/next", headers: { authorization: basic("erp", key) } } as const;
     t.match(
       await call(app, { ...basicDraw, payload: { prefix: "SG" } }),
       { status: 401 },
-      "passwords are for tokens only",
+      "Basic authentication is only accepted for token requests",
     );
 
     now += 3_600_000 + 1000;
@@ -90,7 +94,8 @@ t.test(
       payload: { new_name: "erp-emea" },
     } as const;
     t.match(await call(app, renaming), { status: 200 });
-    for (const name of ["erp", "erp-emea"]) t.match(await ask(basic(name, key)), { status: 200 }, "after another name");
+    for (const name of ["erp", "erp-emea"])
+      t.match(await ask(basic(name, key)), { status: 200 }, "after a rename, both names are accepted");
     await call(app, { method: "DELETE", url: "/api/v1/keys/erp-emea", headers: ADMIN });
     t.match(await draw("SG", later), { status: 401, body: { detail: /expired or was revoked/ } });
   },
@@ -137,7 +142,11 @@ t.test("identity provider tokens still work alongside the built-in issuer", asyn
   const tokens = new KeyTokens(SECRET, () => Date.now(), provider);
   const theirs = `${Buffer.from('{"alg":"RS256"}').toString("base64url")}.e30.x`;
   t.match(await tokens.bearer(theirs), { principal: "token:ada" });
-  t.match(await tokens.bearer("nothing"), { principal: "token:ada" }, "the provider says what is wrong with it");
+  t.match(
+    await tokens.bearer("nothing"),
+    { principal: "token:ada" },
+    "a malformed token is passed on to the provider's verifier",
+  );
   t.match(await tokens.bearer((await tokens.issue("0123456789abcdef")).token), { keyId: "0123456789abcdef" });
   t.same(request, [theirs, "nothing"]);
 });

@@ -31,7 +31,7 @@ async function* failing(failure: Error): AsyncIterable<Uint8Array> {
 
 t.test("a HEAD request doesn't start a backup", async (t) => {
   const { app, administration } = await startTestServer(t);
-  administration.chunks = () => t.fail("nothing is copied") as never;
+  administration.chunks = () => t.fail("a backup was started") as never;
   t.equal((await call(app, { method: "HEAD", url, headers: ADMIN })).status, 405);
 });
 
@@ -47,7 +47,7 @@ t.test("the cluster records the time and log index of the last backup", async (t
   t.match(await tell({ index: 99, bytes: 1 }), { status: 400, body: { errors: [{ field: "index" }] } });
   t.match(await tell({ index: 1 }), { status: 400, body: { errors: [{ field: "bytes" }] } });
   t.match(await tell({ index: 1, bytes: 1 }, {}), { status: 401 });
-  t.match(world.machine.lastBackup, { bytes: 29_350 }, "what is refused changes nothing");
+  t.match(world.machine.lastBackup, { bytes: 29_350 }, "rejected requests don't change the record");
 });
 
 t.test("GET /cluster reports the last backup, or null if there is none", async (t) => {

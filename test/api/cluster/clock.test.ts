@@ -31,5 +31,5 @@ t.test("after an administrator sets the cluster's clock back, numbers use the cu
   const again = await folio(`clock set-back --reason slip -o table --api-key admin-key --server ${server}`);
   t.equal(again.code, 0, again.stderr);
   t.match(again.stdout, /^the cluster's clock is not ahead of the leader's: it stays at 2026-11-20/);
-  t.equal((await folio(`clock set-back --server ${server}`)).code, 2, "a reason is needed");
+  t.equal((await folio(`clock set-back --server ${server}`)).code, 2, "--reason is required");
 });

@@ -66,8 +66,12 @@ t.test("when monitoring keys are configured, metrics and health details require 
     const statusWith = async (headers: Record<string, string>) => (await call(request, { url, headers })).status;
     t.equal(await statusWith({}), 401);
     t.equal(await statusWith({ authorization: "Bearer other-key" }), 401);
-    t.equal(await statusWith({ "x-api-key": "admin-key" }), 401, "nobody may guess the API's keys here");
-    t.equal(await statusWith({ authorization: "Bearer watch-key" }), 200, "as Prometheus sends it");
+    t.equal(await statusWith({ "x-api-key": "admin-key" }), 401, "an API key isn't accepted as a monitoring key");
+    t.equal(
+      await statusWith({ authorization: "Bearer watch-key" }),
+      200,
+      "the key is accepted as a bearer token, as Prometheus sends it",
+    );
     t.equal(await statusWith({ "x-api-key": "watch-key" }), 200);
   }
   t.match(await call(app, { url: "/metrics" }), { body: { code: "UNAUTHENTICATED", detail: /MONITORING_KEYS/ } });

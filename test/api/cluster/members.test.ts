@@ -35,7 +35,11 @@ t.test("promote and remove require a node id, but a leadership transfer doesn't"
   const named = await call(app, { method: "POST", url, headers: ADMIN, payload: { id: 2 } });
   t.match(named, { status: 200, body: { message: "node 3 is the leader", leader_id: 3 } });
   await call(app, { method: "POST", url, headers: ADMIN, payload: {} });
-  t.equal((await call(app, { method: "POST", url, headers: ADMIN })).status, 200, "nothing to say is no body, too");
+  t.equal(
+    (await call(app, { method: "POST", url, headers: ADMIN })).status,
+    200,
+    "a request without a body is accepted",
+  );
   t.same(administration.changes, [
     { kind: "promote", id: 4 },
     { kind: "remove", id: 4 },

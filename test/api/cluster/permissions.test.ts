@@ -5,7 +5,11 @@ t.test("GET /cluster tells callers their role and their restrictions", async (t)
   const { asked, make } = await startServerWithKeys(t);
   const permissions = async (key?: string) => (await asked("GET", "/cluster", undefined, key)).body["permissions"];
   const unrestricted = { prefixes: [], sites: [] };
-  t.same(await permissions(""), { role: "drawer", ...unrestricted }, "until keys are mandatory");
+  t.same(
+    await permissions(""),
+    { role: "drawer", ...unrestricted },
+    "an anonymous caller is a drawer until keys are mandatory",
+  );
   t.same(await permissions(), { role: "administrator", ...unrestricted });
   for (const [role, limits] of [
     ["reader", {}],

@@ -73,5 +73,5 @@ t.test("the event feed applies backpressure when a subscriber stalls", async (t)
   t.equal(response.statusCode, 200);
   for (let other = 0; other < 300; other++) await call(app, { url: "/api/v1/status/SG" });
   const pages = backend.queries.filter(({ query: { kind } }) => kind === "events").length;
-  t.ok(pages < 30, `${pages} pages were read, which is what the connection holds`);
+  t.ok(pages < 30, `${pages} pages were read ahead`);
 });

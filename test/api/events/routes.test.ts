@@ -59,7 +59,11 @@ t.test("a long poll returns as soon as an event matches its filters", async (t) 
   await draw("A");
   await draw("B");
   t.same(await waiting, { ids: ["3-0"], next: "3-0" });
-  t.same(await events("after=3-0&wait_seconds=1"), { ids: [], next: "3-0" }, "the time is over");
+  t.same(
+    await events("after=3-0&wait_seconds=1"),
+    { ids: [], next: "3-0" },
+    "the poll returns no events when it times out",
+  );
 });
 
 t.test("invalid long poll requests are rejected with an error that names the field", async (t) => {
@@ -159,8 +163,16 @@ t.test(
       { message_id: "3-0" },
       { message_id: "4-0" },
     ]);
-    t.same((await restored.events("after=2-0")).ids, ["3-0", "4-0"], "what callers of earlier versions have kept");
-    t.match(await page(restored, "after=2-7"), { status: 400 }, "there is no such event");
+    t.same(
+      (await restored.events("after=2-0")).ids,
+      ["3-0", "4-0"],
+      "offsets in the format of earlier versions are accepted",
+    );
+    t.match(
+      await page(restored, "after=2-7"),
+      { status: 400 },
+      "the offset of an event that doesn't exist is rejected",
+    );
   },
 );
 
@@ -179,7 +191,11 @@ t.test(
       t.equal(headers["content-type"], accept);
     }
     t.match(await ask({ accept }), { status: 503, body: { code: "NOT_EXECUTED" } });
-    t.match(await ask({ "sec-fetch-site": "same-origin" }), { status: 503 }, "no EventSource");
+    t.match(
+      await ask({ "sec-fetch-site": "same-origin" }),
+      { status: 503 },
+      "a browser request that isn't from an EventSource gets a 503",
+    );
   },
 );
 
@@ -196,19 +212,27 @@ t.test("a browser can subscribe to events with a ticket in the URL as long as it
   const urlOf = (query: string, ticket = String(body["ticket"])) => `${origin}/events?${query}&ticket=${ticket}`;
   const stream = await openStream(urlOf("prefix=A"));
   t.match(await stream.until(/"counter":1|first_counter/), /drawn/);
-  t.equal((await openStream(urlOf("prefix=B"))).response.status, 403, "it may do what its key may");
+  t.equal(
+    (await openStream(urlOf("prefix=B"))).response.status,
+    403,
+    "the ticket has the same restrictions as its key",
+  );
   t.equal((await openStream(urlOf("prefix=A", "x"))).response.status, 401);
   const elsewhere = `${origin}/status/A?ticket=${body["ticket"]}`;
-  t.equal((await fetch(elsewhere)).status, 401, "it is for events only");
+  t.equal((await fetch(elsewhere)).status, 401, "the ticket is only valid for events");
   await request("DELETE", "/keys/shop");
   await request("POST", "/next", { prefix: "A" });
   t.notMatch(await stream.until(/never/), /counter":2/);
   t.equal((await openStream(urlOf("prefix=A"))).response.status, 401);
-  t.equal(await new EventTickets("").open(await new EventTickets("").issue({ key })), undefined, "nobody else's");
+  t.equal(
+    await new EventTickets("").open(await new EventTickets("").issue({ key })),
+    undefined,
+    "without a shared secret, another node's ticket is rejected",
+  );
   const now = { ms: Date.now() };
   const tickets = new EventTickets("a secret of all nodes", () => now.ms);
   const ticket = await tickets.issue({ key });
   t.match(await new EventTickets("a secret of all nodes").open(ticket), { key });
   now.ms += 61_000;
-  t.equal(await tickets.open(ticket), undefined, "after a minute");
+  t.equal(await tickets.open(ticket), undefined, "the ticket expires after a minute");
 });

@@ -38,9 +38,9 @@ async function refused(
   t.equal(details.reason, "VALIDATION_ERROR");
   t.equal(details.domain, "folio");
   t.equal(details.metadata.get("field"), field);
-  t.match(details.metadata.get("request_id"), /^[\x21-\x7e]+$/, "every error can be named");
+  t.match(details.metadata.get("request_id"), /^[\x21-\x7e]+$/, "the error has a request id");
   if (field !== "") t.match(error.details, new RegExp(`^${field} (is missing; it )?must be `));
-  t.equal(backend.commands.length, 0, "nothing was proposed");
+  t.equal(backend.commands.length, 0);
 }
 
 t.test("an invalid prefix is rejected", async (t) => {
@@ -254,12 +254,24 @@ t.test("a non-gRPC request gets a response and doesn't disrupt the server", asyn
   t.match(await rawCall(server, { "content-type": "application/json" }, message), { httpStatus: 415 });
   const statusOf = async (headers: Record<string, string>, body: Buffer): Promise<string | undefined> =>
     (await rawCall(server, headers, body)).grpcStatus;
-  t.equal(await statusOf(grpc, Buffer.alloc(0)), String(status.UNIMPLEMENTED), "no message at all");
-  t.equal(await statusOf(grpc, message.subarray(0, 7)), String(status.UNIMPLEMENTED), "half a message");
-  t.equal(await statusOf(grpc, Buffer.concat([message, message])), String(status.UNIMPLEMENTED), "two messages");
+  t.equal(await statusOf(grpc, Buffer.alloc(0)), String(status.UNIMPLEMENTED), "a call without a message is rejected");
+  t.equal(
+    await statusOf(grpc, message.subarray(0, 7)),
+    String(status.UNIMPLEMENTED),
+    "a truncated message is rejected",
+  );
+  t.equal(
+    await statusOf(grpc, Buffer.concat([message, message])),
+    String(status.UNIMPLEMENTED),
+    "a call with two messages is rejected",
+  );
   const compressed = Buffer.from([1, 0, 0, 0, 3, 1, 2, 3]);
-  t.equal(await statusOf({ ...grpc, "grpc-encoding": "gzip" }, compressed), String(status.INTERNAL), "bad gzip");
+  t.equal(
+    await statusOf({ ...grpc, "grpc-encoding": "gzip" }, compressed),
+    String(status.INTERNAL),
+    "invalid gzip data is rejected",
+  );
   t.equal(await statusOf({ ...grpc, "grpc-encoding": "zap" }, compressed), String(status.UNIMPLEMENTED));
   t.equal(await statusOf({ ...grpc, "grpc-timeout": "soon" }, message), String(status.INTERNAL));
-  t.equal(await statusOf(grpc, message), String(status.OK), "and a good call still works");
+  t.equal(await statusOf(grpc, message), String(status.OK), "a valid call still succeeds");
 });

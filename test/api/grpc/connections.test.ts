@@ -69,7 +69,7 @@ for (const [what, callerOf] of [
     // It came later than what the other has sent, so that has been read as well.
     await responseOf((done) => client.health(HealthRequest.fromPartial({}), done));
     await server.drain();
-    t.pass("drained");
+    t.pass("the server finished draining");
   });
 }
 

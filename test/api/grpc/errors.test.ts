@@ -84,7 +84,7 @@ t.test("NOT_EXECUTED and OUTCOME_UNKNOWN map to different gRPC status codes", as
   const unknown = await errorOf(next(server));
   t.equal(unknown.code, status.DEADLINE_EXCEEDED);
   t.equal(detailsOf(unknown).reason, "OUTCOME_UNKNOWN");
-  t.same(server.log, [], "neither is an error of this node's");
+  t.same(server.log, [], "neither outcome is logged as an error");
 });
 
 t.test("an unexpected error is logged in full and returned without details", async (t) => {
@@ -209,7 +209,7 @@ async function deadlineOf(t: Test, remainingMs: number): Promise<number | undefi
 t.test("a Raft proposal times out before the client's deadline, leaving time to send the response", async (t) => {
   const { client, backend } = await startTestServer(t);
   await responseOf((done) => client.getNext(draw, done));
-  t.same(backend.proposeOptions, [undefined], "no deadline, no opinion");
+  t.same(backend.proposeOptions, [undefined], "a call without a deadline sets no proposal timeout");
   const long = await deadlineOf(t, 60_000);
   t.ok(long !== undefined && long > 50_000 && long <= 59_900, String(long));
 });

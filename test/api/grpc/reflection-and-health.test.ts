@@ -55,8 +55,12 @@ t.test("reflection v1 and v1alpha list the public services and return their desc
     const found = await reflect(raw, version, text(4, `${SERVICE}.GetNext`));
     const [file] = valuesOf(valuesOf(found, 4)[0] ?? new Uint8Array(), 1);
     const own = Buffer.from(fileDescriptor, "base64");
-    t.same(valuesOf(file ?? new Uint8Array(), 1), valuesOf(own, 1), "the file's name");
-    t.equal(valuesOf(file ?? new Uint8Array(), 4).length, valuesOf(own, 4).length, "all of its messages");
+    t.same(valuesOf(file ?? new Uint8Array(), 1), valuesOf(own, 1), "the descriptor has the file's name");
+    t.equal(
+      valuesOf(file ?? new Uint8Array(), 4).length,
+      valuesOf(own, 4).length,
+      "the descriptor has all of the file's messages",
+    );
   }
 });
 
@@ -79,7 +83,7 @@ async function watchFor(t: Test, raw: Client, wanted: number): Promise<void> {
     if (new BinaryReader(answer.subarray(1)).uint32() === wanted) break;
   }
   stream.cancel();
-  t.pass(`the watcher was told ${wanted}`);
+  t.pass(`the watcher received status ${wanted}`);
 }
 
 t.test("the standard gRPC health service reflects the node's readiness under both service names", async (t) => {

@@ -79,7 +79,7 @@ async function heldCaller(t: Test, prefixes = ["INV"], sequences = ["INV", "ZETA
 
 t.test("no RPC leaks another sequence to a restricted key", async (t) => {
   const { methods, answerTo } = await heldCaller(t);
-  t.ok(methods.length > 30, "they were found");
+  t.ok(methods.length > 30, "the test found the RPCs");
   for (const method of methods) {
     const answer = await answerTo(method, "ZETA");
     const isRefused = /restricted to (INV|specific sequences)/.test(answer);

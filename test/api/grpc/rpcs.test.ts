@@ -267,7 +267,7 @@ t.test("UpdateConfig supports every setting, including zero and empty values", a
     scope: "site",
     fiscalYearStart: 4,
   });
-  t.ok((zoneTransitions?.length ?? 0) > 50, "the zone travels as data");
+  t.ok((zoneTransitions?.length ?? 0) > 50, "the command includes the time zone's transitions");
 });
 
 t.test("Health and HealthCheck are aliases, need no key and reflect the node's state", async (t) => {

@@ -70,7 +70,7 @@ t.test("/sequences/:prefix creates, reads and deletes the same definitions that 
   t.same((await call(app, { url: "/api/v1/config/SG" })).body, read.body);
   const remove = (headers: object) =>
     call(app, { method: "DELETE", url: `${url}?reason=typo`, headers: { ...ADMIN, ...headers } });
-  t.match(await remove({ "if-match": '"7"' }), { status: 400 }, "a condition is never ignored");
+  t.match(await remove({ "if-match": '"7"' }), { status: 400 }, "If-Match is rejected instead of ignored");
   t.match(await remove({}), { status: 200 });
   t.match(await call(app, { url }), { status: 404 });
 });

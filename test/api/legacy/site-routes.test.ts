@@ -36,7 +36,7 @@ t.test("responses include every field that the legacy service's dashboard reads"
     requestId: /^REQ-\d+-\d+$/,
     strategy: "global-sequential",
   });
-  t.match(next.text, /^\{\n {2}"/, "indented");
+  t.match(next.text, /^\{\n {2}"/, "the JSON is indented");
   await get("/next?siteId=site-2&partitionId=partition-b&invoiceType=off-cycle&count=3");
   const stats = (await get("/stats")).body;
   t.match(stats, { currentCounter: 4, totalGenerated: 2, nextAvailableGap: -1, currentStrategy: "global-sequential" });
@@ -44,9 +44,13 @@ t.test("responses include every field that the legacy service's dashboard reads"
   t.match((await post("/reset")).body, { success: true, message: /./ });
   t.match((await get("/stats")).body, { currentCounter: 0, totalGenerated: 0 });
   t.match((await get("/validate")).body, { valid: true, duplicates: [] });
-  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [1] }, "the first number again");
+  t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [1] }, "numbering restarts at 1 after a reset");
   t.match((await get("/validate")).body, { valid: false, duplicates: [1], summary: "no gaps, 1 duplicates" });
-  t.equal((JSON.parse((await get("/audit?limit=1000")).text) as unknown[]).length, 5, "the trail has all of them");
+  t.equal(
+    (JSON.parse((await get("/audit?limit=1000")).text) as unknown[]).length,
+    5,
+    "the audit trail keeps the records from before the reset",
+  );
 });
 
 t.test("a released number is reused before new ones are drawn, as the legacy README specifies", async (t) => {
@@ -78,20 +82,28 @@ t.test("only the site that holds a number can release it, and a repeated release
   const release = (siteId: string, sequenceNumber = 2) =>
     post("/release", { ...at(siteId), sequenceNumber, reason: "suppressed-bill" });
   t.same([await drawFor("site-3"), await drawFor("site-1")], [[1], [2]]);
-  t.match(await release("site-9"), { status: 400, body: { success: false, error: /site-1/ } }, "another's live number");
+  t.match(
+    await release("site-9"),
+    { status: 400, body: { success: false, error: /site-1/ } },
+    "a site can't release another site's number",
+  );
   const otherPartition = { ...at("site-1"), partitionId: "partition-b", sequenceNumber: 2, reason: "suppressed-bill" };
   t.match(await post("/release", otherPartition), { status: 400, body: { success: false } });
   t.match(await release("site-1"), { status: 200, body: { success: true, replayed: false } });
-  t.match(await release("site-1"), { status: 200, body: { success: true, replayed: true } }, "nobody's since");
+  t.match(
+    await release("site-1"),
+    { status: 200, body: { success: true, replayed: true } },
+    "a repeated release is replayed",
+  );
   t.same(await drawFor("site-2"), [2]);
   const again = await release("site-1");
   t.match(
     again,
     { status: 200, body: { success: true, replayed: true, message: /already released/ } },
-    "the first answer was lost",
+    "a retried release is replayed after another site has drawn the number",
   );
   t.equal(again.headers["idempotency-replayed"], "true");
-  t.same(await drawFor("site-3"), [3], "2 is site-2's");
+  t.same(await drawFor("site-3"), [3], "number 2 still belongs to site-2");
   t.match(await release("site-2"), { body: { success: true, replayed: false } });
   t.match(await release("site-9", 77), { status: 400, body: { success: false, error: /never drawn/ } });
   // A reservation that ran out has released its number already.
@@ -118,7 +130,7 @@ t.test(
     t.match((await post("/release", release, under("b"))).body, { success: true, replayed: false });
     t.match((await post("/next", at)).body, { sequenceNumbers: [1] });
     t.match((await post("/release", release, under("b"))).body, { success: true, replayed: true });
-    t.match((await post("/next", at)).body, { sequenceNumbers: [2] }, "1 is still the site's");
+    t.match((await post("/next", at)).body, { sequenceNumbers: [2] }, "the retried release didn't free number 1");
     const other = { status: 400, body: { success: false, error: /use a new key/ } };
     t.match(await post("/release", { ...release, sequenceNumber: 2 }, under("b")), other);
     t.match(await post("/next", at, under("b")), other);
@@ -148,7 +160,11 @@ t.test(
     world.configured("INVOICE", { suppressedSeconds: 0 });
     t.match((await get(`/next?${SUPPRESSED}`)).body, { sequenceNumbers: [5] });
     world.time += 366 * DAY_MS;
-    t.match((await get(`/next?${A}`)).body, { sequenceNumbers: [6] }, "nobody released it");
+    t.match(
+      (await get(`/next?${A}`)).body,
+      { sequenceNumbers: [6] },
+      "with suppressed_seconds 0, the number is never released",
+    );
   },
 );
 
@@ -171,14 +187,22 @@ t.test("legacy routes pick the right counter when a sequence is scoped by site, 
     const inOne = `?prefix=${prefix}&${field}=${one}`;
     t.match((await get(`/stats${inOne}`)).body, { currentCounter: 3, availableGaps: 0 });
     t.match((await get(`/stats${inOther}`)).body, { currentCounter: 2, availableGaps: 1, nextAvailableGap: 2 });
-    t.match((await get(`/stats?prefix=${prefix}`)).body, { currentCounter: 5, availableGaps: 1 }, "all together");
+    t.match(
+      (await get(`/stats?prefix=${prefix}`)).body,
+      { currentCounter: 5, availableGaps: 1 },
+      "without a filter, the statistics cover all counters",
+    );
     t.match((await get(`/health${inOther}`)).body, { currentCounter: 2, availableGaps: 1 });
     t.same((await get(`/gaps${inOne}`)).body["gaps"], []);
     const operations = async (query: string) =>
       (JSON.parse((await get(`/audit/2${query}`)).text) as { operationType: string }[]).map((one) => one.operationType);
     t.same(await operations(inOne), ["GENERATE"]);
     t.same(await operations(inOther), ["RELEASE", "GENERATE"]);
-    t.equal((await operations(`?prefix=${prefix}`)).length, 3, "of each counter");
+    t.equal(
+      (await operations(`?prefix=${prefix}`)).length,
+      3,
+      "without a filter, the records of all counters are listed",
+    );
     t.match((await post(`/reset?prefix=${prefix}`, undefined, ADMIN)).body, { success: true });
     t.match((await post("/next", { ...request, [field]: other })).body, { sequenceNumbers: [1] });
   }
@@ -279,7 +303,7 @@ t.test("errors use the legacy service's format", async (t) => {
   t.match(missing, { status: 400, body: { status: 400, error: "Bad Request", path: "/api/v1/sequence/next" } });
   t.match(await get(`/next?${A}&count=101`), { status: 400, body: { message: /^count must be/ } });
   t.match(await post("/next", { siteId: " ", partitionId: "b", invoiceType: "c" }), { status: 400 });
-  t.equal((await post("/reset")).status, 401, "nobody but administrators begins anew");
+  t.equal((await post("/reset")).status, 401, "a reset requires an administrator's key");
   t.equal((await post("/reset", undefined, ADMIN)).status, 200);
   t.equal((await post("/reset", undefined, { ...ADMIN, "content-type": "application/json" })).status, 200);
 });

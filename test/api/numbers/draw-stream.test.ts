@@ -63,7 +63,10 @@ t.test("each streamed draw gets a GetNext response tagged with its request id", 
   t.match(server.backend.commands, [{ provenance: { requestId: "a" } }, { provenance: { requestId: "b" } }]);
   const [unlimited, limited] = server.backend.proposeOptions;
   t.equal(unlimited, undefined);
-  t.ok((limited?.deadlineMs ?? 0) > 3000 && (limited?.deadlineMs ?? 0) < 5000, "time for the way back is kept");
+  t.ok(
+    (limited?.deadlineMs ?? 0) > 3000 && (limited?.deadlineMs ?? 0) < 5000,
+    "the timeout leaves time to send the response",
+  );
 });
 
 t.test("a pending draw doesn't block other draws", async (t) => {
@@ -156,7 +159,7 @@ t.test("a stream limits the number of in-flight draws", async (t) => {
   stream.end();
   await until(() => waiting.length >= 4096);
   await new Promise((resolve) => setTimeout(resolve, 50));
-  t.equal(waiting.length, 5000, "the message that reached the limit was the last one");
+  t.equal(waiting.length, 5000, "reading stops after the message that reaches the limit");
   server.backend.result = drawnNow;
   for (const answer of waiting) answer();
   const { answers, code } = await outcome;

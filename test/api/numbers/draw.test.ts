@@ -160,5 +160,9 @@ t.test("the `Prefer: wait` header sets the request timeout, and unknown preferen
   for (const prefer of ["wait=0.25", "wait=1.5, respond-async", "wait=.5", "wait=1.2345"]) {
     await call(app, { method: "POST", url: "/api/v1/next", headers: { prefer }, payload: { prefix: "SG" } });
   }
-  t.same(backend.deadlinesMs.slice(7), [250, 1500, undefined, undefined], "fractions that a client may need");
+  t.same(
+    backend.deadlinesMs.slice(7),
+    [250, 1500, undefined, undefined],
+    "fractional seconds are accepted in the form 0.25",
+  );
 });

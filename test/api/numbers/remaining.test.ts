@@ -39,13 +39,13 @@ t.test(
     t.match((await call(app, { url: "/api/v1/audit/CL?kind=drawn&order=desc&limit=1" })).body["records"], [
       { remaining: 98 },
     ]);
-    t.equal(lines.length, 1, "the log tells it once");
+    t.equal(lines.length, 1, "the warning is logged once");
     t.match(JSON.parse(lines[0] ?? ""), { level: 40, prefix: "CL", left: 99, maximum: 1500 });
     t.match(await registry.metrics(), /sequence_range_used_ratio\{prefix="CL"\} 0\.902/);
 
     await call(app, { url: "/api/v1/next/SG" });
     t.match((await call(app, { url: "/api/v1/status/SG" })).body, { remaining: null });
-    t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "nobody set it an end");
+    t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "a sequence without a maximum isn't reported as exhausted");
   },
 );
 
@@ -56,7 +56,11 @@ t.test("the remaining count respects the country profile's maximum and the step"
   t.match(rangeUse(definition, 1), { left: 99_999_998, isEnding: false });
   const wide = world.configured("W", { start: 0, step: 10, maximum: 995 }).definition;
   t.match(rangeUse(wide, 980), { left: 1, usedShare: 0.99 });
-  t.match(rangeUse(wide, -10), { left: 100, usedShare: 0, isEnding: false }, "before the first number");
+  t.match(
+    rangeUse(wide, -10),
+    { left: 100, usedShare: 0, isEnding: false },
+    "the whole range is left before the first draw",
+  );
   for (let left = 99; left >= 0; left--) {
     const drawn = world.drawn(draw("W"));
     t.equal(rangeUse(wide, drawn.ranges.at(-1)?.last ?? 0)?.left, left);

@@ -46,7 +46,11 @@ t.test(
     world.time += HELD_MS;
     t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ });
     t.match(await hold("expires"), { sequenceNumbers: [2], replayed: false });
-    t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ }, "2 has a new owner");
+    t.match(
+      await hold("expires in part", 2),
+      { success: false, error: /BILL000002 ended/ },
+      "the retry still fails after number 2 is issued to another caller",
+    );
   },
 );
 
@@ -59,7 +63,11 @@ t.test("retrying a reservation returns the same number even if suppressed_second
     t.match(await hold(`bill-${place}`, 2), { success: false, error: /another request/ });
   }
   world.level = 5;
-  t.match(await hold("bill-1"), { success: false, error: /another request/ }, "level 5 compares the time");
+  t.match(
+    await hold("bill-1"),
+    { success: false, error: /another request/ },
+    "at level 5, a changed duration makes it a different request",
+  );
 });
 
 t.test("at feature level 6 and above, document_required also applies when a reservation is confirmed", (t) => {
@@ -78,14 +86,22 @@ t.test("at feature level 6 and above, document_required also applies when a rese
     world.level = 5;
     t.match(world.apply(command), { kind: "confirmed", repeated: false });
     world.level = 6;
-    t.match(world.apply(command), { kind: "confirmed", repeated: true }, "a retry across the upgrade");
+    t.match(
+      world.apply(command),
+      { kind: "confirmed", repeated: true },
+      "a confirmation from level 5 can be retried at level 6",
+    );
   }
   const world = new World();
   world.configured(prefix, { documentRequired: true });
   world.apply(reserve(prefix, HELD_MS));
   t.equal(world.apply(confirm({ prefix, reservation: "2-0", documentRef: "a" })).kind, "confirmed");
   world.number(prefix, { documentRef: "b" });
-  t.equal(world.apply(confirm({ prefix, counter: 2 })).kind, "confirmed", "it was drawn for a document");
+  t.equal(
+    world.apply(confirm({ prefix, counter: 2 })).kind,
+    "confirmed",
+    "a number that was drawn with a document can be confirmed without one",
+  );
   world.apply(reserve(prefix, HELD_MS));
   t.equal(world.apply(release({ prefix, reservation: `${world.index}-0` })).kind, "released");
   t.end();

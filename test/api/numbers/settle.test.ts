@@ -78,14 +78,18 @@ t.test(
     t.match(await post("/release", release), { status: 200, body: { replayed: true } });
     const { message_id } = await draw("s2");
     const request = { status: 409, body: { errors: [{ field: "message_id", expected: message_id }] } };
-    t.match(await post("/release", release), request, "its first answer may have been lost");
-    t.match(await draw("s3"), { full_number: "INV000002" }, "the first is still s2's");
+    t.match(await post("/release", release), request, "a retried release can't release the reissued number");
+    t.match(await draw("s3"), { full_number: "INV000002" }, "number 1 still belongs to s2");
     for (const call of ["/void", "/confirm"]) {
       const { reason, ...number } = { ...release, site: "s1" };
       const others = await post(call, call === "/void" ? { ...number, reason } : number);
       t.match(others, { status: 409, body: { errors: [{ field: "site", expected: "s2" }] } }, call);
     }
-    t.match(await post("/release", { ...release, reason: "spoilt" }), { status: 200 }, "another request");
+    t.match(
+      await post("/release", { ...release, reason: "spoilt" }),
+      { status: 200 },
+      "a release with another reason isn't treated as a retry",
+    );
     await draw("s2");
     t.match(await post("/release", { ...release, reason: "spoilt", message_id: "1-0" }), { status: 409 });
   },
@@ -141,9 +145,9 @@ t.test("validation reports a number that was issued twice without a release, wha
   await post("/release", { prefix: "INV", counter: 2, reason: "cancelled" });
   await draw("INV");
   await post("/release", { prefix: "INV", counter: 4, reason: "cancelled" });
-  t.match((await get("/validate")).body, { valid: true }, "released in between");
+  t.match((await get("/validate")).body, { valid: true }, "a number that was released and reissued isn't a duplicate");
   await post("/reset", { prefix: "INV", new_value: 0, reason: "by mistake", force: true });
-  t.match((await get("/validate")).body, { valid: true }, "nothing was drawn again yet");
+  t.match((await get("/validate")).body, { valid: true }, "a forced reset alone creates no duplicate");
   await draw("INV", 4);
   const told = "INV000001, INV000002, INV000003 were issued twice without a release in between";
   t.match((await get("/validate?prefix=INV")).body, { valid: false, series: [{ problems: [told] }] });
@@ -179,7 +183,7 @@ t.test("validation finds a text that was issued again in another series or with 
   await draw("A", 10);
   t.strictSame(await problems("A"), []);
   await draw("A", 15);
-  t.strictSame(await problems("A"), [`A11, A12 were ${twice}`], "another counter");
+  t.strictSame(await problems("A"), [`A11, A12 were ${twice}`], "the same text from another counter is reported");
 
   world.configured("B", { template: "B{YYYY}-{SEQ:4}" });
   await draw("B", 2);
@@ -187,7 +191,11 @@ t.test("validation finds a text that was issued again in another series or with 
   world.configured("B", { resetRule: "yearly" });
   await post("/reset", { prefix: "B", new_value: 0, reason: "by mistake", force: true });
   await draw("B", 3);
-  t.strictSame(await problems("B"), [`B2026-0002 was ${twice}`], "a forced reset after a change of the reset rule");
+  t.strictSame(
+    await problems("B"),
+    [`B2026-0002 was ${twice}`],
+    "a duplicate is reported after a rule change and a forced reset",
+  );
 
   world.configured("C", { template: "C{YYYY}-{SEQ:4}", start: 1000 });
   await draw("C", 1);
@@ -198,18 +206,30 @@ t.test("validation finds a text that was issued again in another series or with 
   await draw("C", 1);
   t.strictSame(await problems("C"), [`C2026-1000 was ${twice}`]);
   for (let batches = 0; batches < 5; batches++) await draw("C", 999);
-  t.strictSame(await problems("C"), [`C2026-1000 was ${twice}`], "still, when the series has grown long");
+  t.strictSame(
+    await problems("C"),
+    [`C2026-1000 was ${twice}`],
+    "the duplicate is still reported after many more draws",
+  );
 
   world.configured("D", { template: "D{YYYY}-{SEQ:4}" });
   await draw("D", 1000);
   await remove("D");
   world.configured("D", { template: "D{YYYY}-{SEQ:4}", resetRule: "yearly", start: 2 });
   await draw("D", 1);
-  t.strictSame(await problems("D"), [`D2026-0002 was ${twice}; there may be others`], "not in the sample, but newest");
+  t.strictSame(
+    await problems("D"),
+    [`D2026-0002 was ${twice}; there may be others`],
+    "the newest number is checked even if it isn't in the sample",
+  );
 
   world.configured("A", { template: "NEW{SEQ}" });
   t.match(await post("/reset", { prefix: "A", new_value: 0, reason: "a new name" }), { status: 200 });
-  t.strictSame(await problems("A"), [`A11, A12 were ${twice}`], "still, after a new series has begun");
+  t.strictSame(
+    await problems("A"),
+    [`A11, A12 were ${twice}`],
+    "the duplicates are still reported after a new series starts",
+  );
 });
 
 t.test("the CLI indicates when a drawn number is a reused one", async (t) => {

@@ -81,7 +81,7 @@ t.test("after a format change, the counter can be restarted at 1 without force",
   const reservation = (await post("/reservations", { prefix: "INV", ttl_seconds: 60 })).body["reservation_id"];
   await settle("release", { full_number: "OLD-0004" });
   await post("/periods/INV/close", { period: "2026-10", mode: "hard", reason: "audited" });
-  t.equal((await restart()).status, 409, "not in the old format");
+  t.equal((await restart()).status, 409, "the counter can't restart while the format is unchanged");
   await define("NEW-{SEQ:4}");
   t.match((await restart()).body, { message: /a new series begins/ });
   await world.restart();
@@ -95,7 +95,7 @@ t.test("after a format change, the counter can be restarted at 1 without force",
   t.equal((await settle("void", { full_number: "OLD-0003", counter: 3 })).status, 200);
   t.match((await correct("OLD-0002", "2026-11-02")).body, { changed: true });
   t.same([await stateOf("OLD-0003"), await stateOf("NEW-0003")], ["void", "issued"]);
-  t.equal(await next({ document_ref: "b" }), "NEW-0004", "the document of a void number draws again");
+  t.equal(await next({ document_ref: "b" }), "NEW-0004", "a document whose number was voided gets a new one");
   await settle("void", { full_number: "NEW-0002" });
 
   const gaps: string[] = [];
@@ -106,7 +106,7 @@ t.test("after a format change, the counter can be restarted at 1 without force",
   }
   t.same(gaps, ["0 OLD-0003 void", "0 OLD-0004 released", "1 NEW-0002 void"]);
   t.match((await get("/validate?limit=1")).body, { valid: true, series: [{ void: 1, confirmed: 1 }, { issued: 3 }] });
-  t.equal((await restart()).status, 409, "the new format is in use now");
+  t.equal((await restart()).status, 409, "the counter can't restart once the new format has issued numbers");
   await define("OLD-{SEQ:4}");
   t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
 });
@@ -192,7 +192,11 @@ t.test(
     t.match(await define("RE-{SEQ:4}", {}, "B"), { status: 409, body: { detail: /B and INV .* RE-/ } });
     world.machine.flush();
     world.machine.reload();
-    t.equal((await define("RE-{SEQ:4}", {}, "B")).status, 409, "also when the cache is read from the rows");
+    t.equal(
+      (await define("RE-{SEQ:4}", {}, "B")).status,
+      409,
+      "the overlap is still detected after the cache is reloaded",
+    );
     t.equal((await define("UNUSED-{SEQ:4}", {}, "C")).status, 200);
     t.equal((await define("RE-{SEQ:4}", { allow_overlap: true }, "B")).status, 200);
   },
@@ -228,7 +232,7 @@ t.test("sequences that can produce the same number are reported until the overla
   world.level = 9;
   await define("INV{SEQ:6}", { allow_overlap: true }, "OLD");
   await define("A-{SEQ:4}", { allow_overlap: true }, "COPY");
-  t.equal(await next(), "INV000001", "a draw is never rejected");
+  t.equal(await next(), "INV000001", "an overlap doesn't block a draw");
   t.same((await overlaps()).sort(), ["A,B", "INV,OLD"]);
   await post("/sequences/B", { allow_overlap: true });
   await world.restart();
@@ -243,7 +247,7 @@ t.test(
     const statusOn = async (document_date: string) => (await post("/next", { prefix: "INV", document_date })).status;
     for (const document_date of ["2026-11-10", "2027-10-01", "2027-10-02"]) await next({ document_date });
     await correct("F-03", "2026-11-19");
-    t.equal(await statusOn("2026-11-20"), 409, "F-02 is still ahead");
+    t.equal(await statusOn("2026-11-20"), 409, "F-02 still has a later date");
     await world.restart();
     await correct("F-02", "2026-11-18");
     t.same([await statusOn("2026-11-18"), await statusOn("2026-11-19")], [409, 200]);
@@ -251,7 +255,7 @@ t.test(
     await settle("void", { full_number: "F-05" });
     t.equal(await next(), "F-06");
     await settle("void", { full_number: "F-06" });
-    t.equal(await statusOn("2026-11-19"), 409, "a void number of today still counts");
+    t.equal(await statusOn("2026-11-19"), 409, "a void number dated today still blocks earlier dates");
   },
 );
 
@@ -282,7 +286,11 @@ t.test(
         body: { errors: [{ field: "document_date" }] },
       });
     }
-    t.match((await correct("202611-01", "2006-11-05")).body, { changed: true }, "imported numbers may be old");
+    t.match(
+      (await correct("202611-01", "2006-11-05")).body,
+      { changed: true },
+      "an old date is accepted, because imported numbers can have one",
+    );
     t.same((await correct("202611-02", "2026-11-06")).body["warnings"], []);
     t.match((await correct("202611-02", "2026-11-12", { dry_run: true })).body, {
       warnings: [/after the next number, 202611-03 \(2026-11-10\)/],
@@ -372,7 +380,7 @@ t.test(
     await define("N{SEQ}", { step: 2 });
     t.same((await get("/gaps/INV")).body["gaps"], []);
     t.equal(await next(), "N2");
-    t.same((await get("/gaps/INV")).body["gaps"], [], "nor does the next draw");
+    t.same((await get("/gaps/INV")).body["gaps"], [], "the next draw creates no gap either");
   },
 );
 

@@ -70,7 +70,7 @@ t.test("a hard-closed month can't be modified, except to finalize its open reser
   }
   world.reset("H", 500);
   world.reset("H", 9);
-  t.equal(world.number("H"), "H2020-10", "December's own typo can be undone");
+  t.equal(world.number("H"), "H2020-10", "a mistaken reset in the open month can be undone");
   t.equal((await post("/void", { ...number, full_number: "H2020-10" })).status, 200);
   t.equal((await post("/confirm", { prefix: "H", full_number: "H2020-6" })).status, 200);
   world.configured("H", { timeZone: "Etc/GMT-14", zoneTransitions: [{ from: 0, offsetSeconds: 50_400 }], step: 2 });
@@ -216,7 +216,7 @@ t.test("a document date can be corrected via REST, the client and the CLI", asyn
   t.match(
     world.apply(voided("D", 1, { period: "2020", date: "2020-12-02" })),
     frozen,
-    "a date that was looked up before the correction",
+    "a void with the date from before the correction is rejected",
   );
   t.equal(world.number("D", { documentRef: "order-1" }), "D2020-1");
 });

@@ -24,7 +24,7 @@ t.test("numbers from a closed month are not reused", async (t) => {
       world.apply(closePeriod("OLD", "2026-10", "hard"));
       t.equal((await giveBack("OLD", 1))["note"], undefined);
       t.match((await request("GET", "/status/OLD")).body, { released: 1 });
-      t.same(next("OLD"), [1], "level 5 decides as it did");
+      t.same(next("OLD"), [1], "level 5 still reuses the number");
       await giveBack("OLD", 2);
       world.level = 6;
       for (const counter of [3, 4]) await giveBack("OLD", counter);
@@ -42,7 +42,7 @@ t.test("numbers from a closed month are not reused", async (t) => {
       t.equal((await giveBack("INV", 3))["note"], undefined);
       await world.restart();
       t.same((await request("GET", "/preview/INV?count=2")).body["full_numbers"], ["INV000003", "INV000005"]);
-      t.same(next("INV", 2), [3, 5], "November's number between them still is");
+      t.same(next("INV", 2), [3, 5], "the number released from the open month is still reused");
       t.has((await request("GET", "/summary/INV?period=2026-10")).body, { months: [{ total: 3, cancelled: 2 }] });
       t.has((await request("GET", "/gaps/INV")).body, { gaps: [{ first_counter: 1 }, { first_counter: 4 }] });
     },

@@ -180,10 +180,18 @@ t.test(
     drawMany(100, "2026-10-31");
     await world.checkpoint();
     drawMany(100, "2026-11-01");
-    t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: false }, "older entries are read once");
+    t.has(
+      await report("2026-09"),
+      { total: 3, voids: 1, isCheap: false },
+      "the first report has to scan the older entries",
+    );
     t.has(await report("2026-09"), { total: 3, voids: 1, isCheap: true });
     t.has(await report("2026-10"), { total: 200, voids: 0, isCheap: true });
-    t.has(await report("2026-11"), { total: 99, isCheap: true }, "the run ends at the checkpoint");
+    t.has(
+      await report("2026-11"),
+      { total: 99, isCheap: true },
+      "the report for the month after the checkpoint is also cheap",
+    );
     world.apply(closePeriod("I", "2026-10", "soft"));
     const late = draw("I", { documentDate: "2026-10-31", provenance: { ...NOBODY, isAdministrator: true } });
     for (let drawn = 0; drawn < 5; drawn++) world.apply(late);

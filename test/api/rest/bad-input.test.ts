@@ -198,7 +198,7 @@ t.test("invalid input is rejected with the field name, and never reaches the bac
   }
   t.same(backend.commands, []);
   t.same(backend.queries, []);
-  t.equal((await call(app, post(NEXT, { prefix: "SG" }))).body["counter"], 1, "the counter did not move");
+  t.equal((await call(app, post(NEXT, { prefix: "SG" }))).body["counter"], 1);
 });
 
 t.test("validation errors say what was expected", async (t) => {

@@ -102,7 +102,7 @@ t.test("pages from allowed origins can draw numbers and read every response", as
   });
   const wrong = await call(app, { method: "POST", url: "/api/v1/next", headers, payload: { prefix: "S G" } });
   t.equal(wrong.status, 400);
-  t.equal(wrong.headers["access-control-allow-origin"], ALLOWED, "a refusal can be read, too");
+  t.equal(wrong.headers["access-control-allow-origin"], ALLOWED, "an error response has the CORS header too");
   const image = { referer: `${ALLOWED}/invoices`, "sec-fetch-site": "cross-site" };
   t.equal((await call(app, { url: "/api/v1/next/SG", headers: image })).status, 200);
 });

@@ -91,13 +91,13 @@ t.test("If-Match accepts a list that includes the current version, or * (RFC 911
     t.match(body, { code: "PRECONDITION_FAILED", errors: [{ field: "If-Match" }] }, ifMatch);
   };
   for (const none of ["*", '"1", "2"', '"1"', '"0"', '"0", "1"']) await failed(none);
-  t.equal((await call(app, { url: URL })).status, 404, "nothing was made");
+  t.equal((await call(app, { url: URL })).status, 404, "the sequence wasn't created");
   await call(app, { method: "POST", url: URL, headers: ADMIN, payload: {} });
   // A weak tag never matches; what is no version of ours may hold a comma.
   for (const other of ['"2", "3"', 'W/"1"', 'W/"1", "2"', '"x,y"', '"99999999999999999"', '""']) await failed(other);
   for (const held of ['"7", "1"', ' ,"1" ,, W/"2"', "*", '"x,y","1"']) {
     const { status, headers } = await change(held);
     t.equal(status, 200, held);
-    t.equal(headers["etag"], '"1"', "what is so already makes no new version");
+    t.equal(headers["etag"], '"1"', "a change to the same values keeps the version");
   }
 });

@@ -22,7 +22,7 @@ t.test("a duplicate JSON key is rejected by name, even if it is written with dif
   }
   t.same(backend.commands, []);
   const fine = await call(app, postText(NEXT, '\ufeff{"prefix":"SG","client_id":"\\"prefix\\":1,\\\\"}'));
-  t.match(fine.body, { counter: 1 }, "quoted names are no fields, and a byte order mark is passed over");
+  t.match(fine.body, { counter: 1 }, "a key inside a string and a byte order mark are ignored");
 });
 
 t.test("the first duplicate key is found in any object, with no false positives", async (t) => {

@@ -59,7 +59,7 @@ t.test("the OpenAPI document describes every request field", async (t) => {
   t.same(
     Object.keys(FIELD_PURPOSES).filter((name) => !named.has(name)),
     [],
-    "nothing is told of what there is not",
+    "every description belongs to an existing field",
   );
   const own = Object.entries(OPERATION_PURPOSES).flatMap(([id, fields]) =>
     Object.keys(fields).map((name) => `${id} ${name}`),
@@ -90,7 +90,7 @@ t.test("the OpenAPI security requirements show which key each route needs", asyn
   t.same(
     open.find(({ operationId }) => operationId === "drawNumber")?.security,
     [{ key: ["drawer"] }, {}],
-    "optional where nobody needs one",
+    "the key is optional on a server without keys",
   );
 });
 

@@ -39,7 +39,7 @@ t.test("the OpenAPI document is valid for client generators", async (t) => {
   const [path = "", methods = {}] = Object.entries(document.paths).find(([path]) => path === "/api/v1/next") ?? [];
   const { operationId: _, ...nameless } = methods["post"] ?? {};
   const seeded = { ...document, paths: { ...document.paths, [path]: { ...methods, post: nameless } } };
-  t.match(await faultsOf(seeded), [/^operation-operationId /], "a fault is found");
+  t.match(await faultsOf(seeded), [/^operation-operationId /], "the linter detects a missing operationId");
 });
 
 t.test("every response can be serialized with its lazily compiled schema", async (t) => {
@@ -55,7 +55,7 @@ t.test("every response can be serialized with its lazily compiled schema", async
       }
     }
   }
-  t.ok(written > 30, `${written} answers`);
+  t.ok(written > 30, `${written} responses`);
 });
 
 t.test("every call under /api has a request and a response example", async (t) => {
@@ -98,7 +98,7 @@ t.test("the OpenAPI document lists exactly the routes that exist", async (t) => 
   for (const [path, methods] of Object.entries(paths)) {
     for (const [method, operation] of Object.entries(methods)) {
       t.ok(operation.summary, `${method} ${path} has a summary`);
-      t.ok(operation.responses?.["200"] ?? operation.responses?.["201"], `${method} ${path} describes its answer`);
+      t.ok(operation.responses?.["200"] ?? operation.responses?.["201"], `${method} ${path} describes its response`);
       if (path.startsWith("/api/")) {
         t.ok(operation.responses?.["400"] && operation.responses?.["503"], `${method} ${path} describes its errors`);
       }
@@ -108,13 +108,13 @@ t.test("the OpenAPI document lists exactly the routes that exist", async (t) => 
 
 t.test("the OpenAPI document avoids constructs that break code generators", async (t) => {
   const { text } = await call((await startTestServer(t)).app, { url: "/openapi.json" });
-  t.notMatch(text, /"[45]XX"/, "no ranges of statuses");
+  t.notMatch(text, /"[45]XX"/, "the document has no status ranges");
   const patterns = [...text.matchAll(/"pattern":("(?:[^"\\]|\\.)*")/g)].map(([, pattern = ""]) => JSON.parse(pattern));
   t.not(patterns.length, 0);
   t.same(
     patterns.filter((pattern) => /\\[up]|\(\?</.test(pattern)),
     [],
-    "no patterns that only JavaScript reads",
+    "no pattern uses JavaScript-only syntax",
   );
 });
 

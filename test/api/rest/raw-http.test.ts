@@ -82,14 +82,17 @@ t.test("a duplicate Idempotency-Key header is invalid", async (t) => {
   t.equal(twice.status, 400);
   t.match(JSON.parse(twice.body), { errors: [{ field: "idempotency-key", expected: "sent once" }] });
   t.same(backend.commands, []);
-  t.equal((await draw(["Idempotency-Key: a, b"])).status, 200, "a comma may stand in a key");
+  t.equal((await draw(["Idempotency-Key: a, b"])).status, 200, "a single key may contain a comma");
   t.match(backend.commands, [{ idempotencyKey: "a, b" }]);
 });
 
 t.test("the header, request and socket timeouts are set and consistent with each other", async (t) => {
   const { app } = await startTestServer(t);
   const { headersTimeout, requestTimeout, timeout } = app.server;
-  t.ok(headersTimeout > 0 && headersTimeout < requestTimeout, "Node swaps the two where headers may take longer");
+  t.ok(
+    headersTimeout > 0 && headersTimeout < requestTimeout,
+    "the header timeout is shorter than the request timeout, or Node would swap them",
+  );
   t.ok(requestTimeout <= 30_000);
-  t.ok(timeout > 10_000, "a socket waits longer than a draw may take");
+  t.ok(timeout > 10_000, "the socket timeout is longer than a draw's deadline");
 });

@@ -154,6 +154,6 @@ t.test(
     while (lines.length === 21) await pause(10);
     t.match(lines.at(-1), { role: "drawer", left_out: 980 });
     log.refused({ ...refused, role: "drawer" });
-    t.equal(lines.length, 23, "lines again, once the time is over");
+    t.equal(lines.length, 23, "logging resumes after the interval");
   },
 );

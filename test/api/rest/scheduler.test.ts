@@ -13,5 +13,5 @@ t.test("long-running work is split into slices that run in order and yield to ot
   await others;
   t.equal(done.join(" "), "other a other b other c");
   await yieldToEventLoop();
-  t.pass("and whoever comes later has its turn");
+  t.pass("work that yields later also resumes");
 });

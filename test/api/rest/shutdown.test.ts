@@ -209,7 +209,7 @@ t.test(
       isClosed = true;
     });
     await once(silent.resume(), "close");
-    t.notOk(isClosed, "somebody waits for an answer");
+    t.notOk(isClosed, "the server stays open while a request is pending");
     const refused = connect({ host: "127.0.0.2", port });
     const [error] = await once(refused, "error");
     t.match(error, { code: "ECONNREFUSED" });

@@ -36,7 +36,7 @@ t.test("activity statistics count each draw once, whether it happened before or 
   const restarted = await startTestServer(t, { backend });
   const fresh = await activity(restarted.app);
   t.same(sums(fresh), { A: 63, B: 1 });
-  t.ok(Date.parse(fresh.since) < Date.now() - 24 * 3_600_000, "all of the day");
+  t.ok(Date.parse(fresh.since) < Date.now() - 24 * 3_600_000, "the statistics cover the last 24 hours");
 });
 
 t.test("the list of sequences includes their next numbers on request", async (t) => {

@@ -25,7 +25,7 @@ t.test("a sequence created by mistake is deleted, and its records stay readable"
   const { get, remove } = await startServer(t);
   await get("/next/INVV?document_ref=order-1");
   const careful = await remove("/sequences/INVV?reason=slip");
-  t.equal(careful.status, 409, "a number of it is out");
+  t.equal(careful.status, 409, "a sequence that has issued a number isn't deleted without force");
   t.equal(careful.body.errors?.[0]?.field, "force");
   const { status, body } = await remove("/sequences/INVV?reason=slip&force=true&expected_version=1&client_id=erp");
   t.equal(status, 200);
@@ -86,7 +86,11 @@ t.test(
     t.same(world.refused(configure("INV", {}, { expectedVersion: 1 })).code, "PRECONDITION_FAILED");
 
     world.apply(deletion("INV", { force: true }));
-    t.match(world.drawn(draw("INV")), { created: true, definition: { version: 3, template: "" } }, "by a draw, too");
+    t.match(
+      world.drawn(draw("INV")),
+      { created: true, definition: { version: 3, template: "" } },
+      "a draw that re-creates the sequence also increments the version",
+    );
     world.apply(deletion("INV", { force: true }));
     t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
   },

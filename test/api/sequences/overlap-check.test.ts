@@ -41,9 +41,13 @@ t.test(
   async (t) => {
     const { define, draw } = await startServer(t);
     t.equal((await define("INV", {})).status, 200);
-    t.equal((await define("INV2", {})).status, 200, "INV writes INV2000001 only after two million numbers");
+    t.equal((await define("INV2", {})).status, 200, "INV and INV2 only overlap once INV's counter exceeds its width");
     t.equal((await define("A", { format_template: "A{SEQ}" })).status, 200);
-    t.match(await define("A1", { format_template: "A1{SEQ}" }), { status: 409 }, "A's eleventh is A1's first");
+    t.match(
+      await define("A1", { format_template: "A1{SEQ}" }),
+      { status: 409 },
+      "A's eleventh number would equal A1's first",
+    );
     t.equal((await define("X", { format_template: "SG{SEQ:6}" })).status, 200);
     t.equal(await draw("SG"), "SG000001");
   },

@@ -33,7 +33,7 @@ t.test(
     );
     await post("/reset", { prefix: "INV", new_value: 4710, reason: "the old system ended there" });
     t.match(await post("/next", { prefix: "INV" }), { counter: 4711 });
-    t.notMatch(await start("INV", 5), { message: /folio reset/ }, "that would repeat numbers");
+    t.notMatch(await start("INV", 5), { message: /folio reset/ }, "no reset is suggested if it would repeat numbers");
     t.notMatch(await post("/config/INV", { description: "x" }), { message: /start/ });
 
     await post("/config/DN", { scope: "site", format_template: "DN-{SITE}-{SEQ:4}" });

@@ -101,17 +101,21 @@ t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
   t.match(
     await define("fresh:A", "INV{YYYY}-{SEQ:4}"),
     { status: 409, body: { detail: /fresh:INV/ } },
-    "a future copy",
+    "an overlap with a copy that doesn't exist yet is rejected",
   );
   for (const prefix of ["acme:A", "globex:B", "C"])
     t.match(await define(prefix, "RE-{SEQ:4}"), { status: 200 }, prefix);
   await next("acme:A");
   await define("acme:A", "NEW-{SEQ:4}");
-  t.match(await define("acme:D", "RE-{SEQ:4}"), { status: 409 }, "an earlier format");
+  t.match(
+    await define("acme:D", "RE-{SEQ:4}"),
+    { status: 409 },
+    "an overlap with a previously used format is rejected",
+  );
 
   await define("TWIN", "INV{YYYY}-{SEQ:4}", { per_tenant: true, allow_overlap: true });
   await next("acme:TWIN");
-  t.same((await asked("GET", "/overlaps")).body["overlaps"], [], "copies inherit the allowance");
+  t.same((await asked("GET", "/overlaps")).body["overlaps"], [], "copies inherit allow_overlap");
   await define("acme:E", "X{SEQ:6}");
   await next("acme:X");
   t.match((await asked("GET", "/overlaps")).body["overlaps"], { length: 1, 0: { prefixes: ["acme:E", "acme:X"] } });
@@ -134,15 +138,27 @@ t.test(
       asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
     const conflict = (other: string) => ({ status: 409, body: { detail: new RegExp(` and ${other} could`) } });
     t.match(await define("INV", "NEW{YYYY}-{SEQ:4}"), { status: 200 });
-    t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "copies keep their format");
+    t.match(
+      await define("CRN", "INV{YYYY}-{SEQ:4}"),
+      conflict("acme:INV"),
+      "existing copies keep the old format, so it still overlaps",
+    );
     for (const prefix of ["acme:INV", "globex:INV"]) await define(prefix, "NEW{YYYY}-{SEQ:4}", {});
-    t.match(await define("CRN", "INV{YYYY}-{SEQ:4}"), conflict("acme:INV"), "a format that they have issued");
+    t.match(
+      await define("CRN", "INV{YYYY}-{SEQ:4}"),
+      conflict("acme:INV"),
+      "a format that the copies have issued numbers in still overlaps",
+    );
 
     await define("acme:OWN", "RE-{SEQ:4}", {});
-    t.match(await define("CRN", "RE-{SEQ:4}", {}), { status: 200 }, "no tenant copies it");
-    t.match(await define("CRN", "RE-{SEQ:4}"), conflict("acme:OWN"), "only per_tenant changes");
+    t.match(
+      await define("CRN", "RE-{SEQ:4}", {}),
+      { status: 200 },
+      "without per_tenant, the format isn't compared with tenants' sequences",
+    );
+    t.match(await define("CRN", "RE-{SEQ:4}"), conflict("acme:OWN"), "turning on per_tenant triggers the check");
     await define("acme:CRN", "C-{SEQ:4}", {});
-    t.match(await define("CRN", "RE-{SEQ:4}"), { status: 200 }, "acme has its own CRN");
+    t.match(await define("CRN", "RE-{SEQ:4}"), { status: 200 }, "a tenant that has its own CRN is not checked");
     t.match(await next("globex:CRN"), { full_number: "RE-0001" });
   },
 );
@@ -163,7 +179,7 @@ t.test(
       call(app, { method: "POST", url: "/api/v1/sequences/INV", headers: ADMIN, payload });
     t.match(await define({ start: 5, per_tenant: false }), { status: 200, body: { start: 5 } });
     await define({ per_tenant: true });
-    t.same(levels, [1, 9], "only turning it on has to wait for older members");
+    t.same(levels, [1, 9], "only turning per_tenant on requires level 9");
   },
 );
 

@@ -54,10 +54,11 @@ t.test("time zone transitions are sorted, and the offsets before and after each 
     const { zoneTransitions } = expandZone(zone);
     for (const [place, { from }] of zoneTransitions.entries()) {
       const before = zoneTransitions[place - 1];
-      if (before !== undefined && before.from >= from) t.fail(`${zone} ascends`);
+      if (before !== undefined && before.from >= from) t.fail(`the transitions of ${zone} are out of order`);
       for (const time of [from, from - 1000]) {
         if (time < 0) continue;
-        if (offsetAt(zoneTransitions, time) !== platformOffset(zone, time)) t.fail(`${zone} at ${time}`);
+        if (offsetAt(zoneTransitions, time) !== platformOffset(zone, time))
+          t.fail(`the offset of ${zone} at ${time} differs from Intl's`);
       }
     }
     t.ok(zoneTransitions.length > 0, zone);

@@ -16,7 +16,7 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
     stdout: /INV, November 2026.*3 +2 in use, 1 void.*INV2026-0002 +void .*wrong\?\?\[2Jaddress/s,
     stderr: /Close November 2026 of INV\? \[y\/N\].*nothing was closed/,
   });
-  t.match(await types(close, ""), { code: 2 }, "Ctrl-D is a no");
+  t.match(await types(close, ""), { code: 2 }, "Ctrl-D declines");
   t.match(await script(close), { code: 2, stderr: /--yes/ });
   t.match(await script([...close, "--yes", "--folder", join("package.json", "below-a-file")]), {
     code: 2,
@@ -34,7 +34,7 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
     /As of .*by maria \(unnamed login \w{8}\): period-end closing.*since it was closed\n {2}None.*signature/s,
   );
 
-  t.notMatch(first, /\b(key|record|link|anonymous)/i, "a bookkeeper needs none of these words");
+  t.notMatch(first, /\b(key|record|link|anonymous)/i, "the report avoids technical terms");
 
   world.apply(voided("INV", 3, { period: "2026" }));
   const exported = join(folder, "INV.ndjson");
@@ -46,6 +46,6 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
 
   world.time = Date.UTC(2026, 11, 2);
   t.match(JSON.parse((await script([...close, "--hard", "--yes"])).stdout), { mode: "hard" });
-  t.equal(saved("INV-2026-11.txt"), first, "the first report stays");
+  t.equal(saved("INV-2026-11.txt"), first, "the first report isn't overwritten");
   t.match(saved("INV-2026-11_2.txt"), /closed permanently.*folio verify INV-2026-11_2.json/s);
 });

@@ -67,14 +67,18 @@ t.test("an export is verified offline, and every kind of tampering is detected",
   t.match(JSON.parse(part.stdout), { valid: true, first_record: 2, proven_to_record: 5 });
   t.match(await tampered(one, two, three, three, four, five), found("inserted", 4));
   t.match(await tampered(one, three, two, four, five), found("moved", 3));
-  t.match(await tampered(one, two, three, four), found("checkpoint", null), "the last one was taken away");
+  t.match(await tampered(one, two, three, four), found("checkpoint", null), "removing the last line is detected");
 
   const old = one?.replace(/,"previous":.*/, "}").replace('"record":1', '"record":0');
   const faults = [
     { kind: "inserted", line: 1 },
     { kind: "inserted", line: null, detail: /covers 0 records that predate/ },
   ];
-  t.match(await tampered(old, one, two, three, four, five), { code: 4, valid: false, faults }, "nothing had no number");
+  t.match(
+    await tampered(old, one, two, three, four, five),
+    { code: 4, valid: false, faults },
+    "an inserted record without a record number is detected",
+  );
   await writeFile(kept, JSON.stringify({ ...JSON.parse(checkpoints.stdout), earlier: undefined }));
   const older = old?.replace(/"message_id":"[^"]*"/, '"message_id":"0-1"');
   t.match(await tampered(older, one, two, three, four, five), { valid: true, records_without_proof: 1 });

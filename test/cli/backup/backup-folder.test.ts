@@ -34,7 +34,7 @@ async function rotate(t: Test, folder: string, state: State, keep: number) {
   t.equal(code, 0, stderr);
   const { file, removed } = JSON.parse(stdout) as { readonly file: string; readonly removed: number };
   const names = readdirSync(folder).sort();
-  t.ok(names.includes(basename(file)), "the new backup stays");
+  t.ok(names.includes(basename(file)), "the new backup is kept");
   return { left: names.filter((name) => name !== basename(file)), removed, stderr };
 }
 
@@ -80,7 +80,7 @@ t.test("restore picks a folder's newest backup, but fails if the backups are fro
     folio(["restore", folder, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070", ...more]);
   const file = join(folder, named("20200101"));
   t.has(JSON.parse((await restore("--dry-run")).stdout), { file, may_be_stale: false });
-  t.equal(readdirSync(folder).length, 2, "a dry run writes nothing");
+  t.equal(readdirSync(folder).length, 2);
   // As in a container with a read-only root.
   process.env["TMPDIR"] = join(folder, "missing");
   const restored = await restore();

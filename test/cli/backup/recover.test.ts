@@ -22,11 +22,11 @@ t.test(
     await leave(dataDir, { SG: 4 });
     const place = ["--data-dir", dataDir, "--node-id", "1"];
     const asked = await folio(["recover", "--new-cluster", ...place]);
-    t.equal(asked.code, 2, "nobody can be asked, and nobody has confirmed");
+    t.equal(asked.code, 2, "without a terminal, --yes is required");
     t.match(asked.stderr, /log ends at entry \d+ of term 1/);
     t.match(asked.stderr, /nothing was changed: pass --yes to confirm/);
     const before = await soloNode(dataDir);
-    t.same(await draw(before.node, "SG", 1), [5], "it is the old cluster still");
+    t.same(await draw(before.node, "SG", 1), [5], "the old cluster is unchanged");
     const { clusterId } = before.node.backend.cluster();
     await before.node.stop(1000);
 
@@ -66,7 +66,7 @@ t.test(
     );
     const { node } = await soloNode(dataDir);
     const [next = 0] = await draw(node, "SG", 1);
-    t.ok(next >= 15, `${next} is none that may have been drawn`);
+    t.ok(next >= 15, `the next counter, ${next}, is above every number that may have been drawn`);
     await node.stop(1000);
     t.notOk(readdirSync(dataDir).includes("recovering"));
   },
@@ -112,7 +112,7 @@ t.test("recover rejects an empty folder and another node's folder", async (t) =>
   const dataDir = join(folder, "node-1");
   await leave(dataDir, { SG: 1 });
   const foreign = await folio(["recover", "--new-cluster", "--yes", "--data-dir", dataDir, "--node-id", "2"]);
-  t.equal(foreign.code, 4, "as repair has it");
+  t.equal(foreign.code, 4, "the exit code is the same as for repair");
   t.match(foreign.stderr, /belongs to node 1, not to node 2/);
 });
 

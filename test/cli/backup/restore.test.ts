@@ -28,7 +28,7 @@ t.test("restore creates the first node of a new cluster, which continues from wh
   });
   t.match(report, { members: [{ id: 1, kind: "voter", address: "127.0.0.1:7070" }], series: [] });
   t.match(report.cluster_id, /^[0-9a-f]{32}$/);
-  t.not(report.cluster_id, report.backup.cluster_id, "it is another cluster");
+  t.not(report.cluster_id, report.backup.cluster_id, "the restored cluster has a new id");
   const { node } = await soloNode(dataDir);
   t.same(await draw(node, "SG", 2), [6, 7]);
   t.same(await draw(node, "INV", 1), [3]);
@@ -36,7 +36,7 @@ t.test("restore creates the first node of a new cluster, which continues from wh
   await node.stop(1000);
   rmSync(join(dataDir, "log"), { recursive: true });
   await t.rejects(soloNode(dataDir), { code: "DAMAGED", message: /log is missing, but the state in state-1 exists/ });
-  t.same(readdirSync(dataDir), ["state-1"], "without its log it hands out nothing, and keeps what it has");
+  t.same(readdirSync(dataDir), ["state-1"], "a node that has lost its log keeps its state");
 });
 
 t.test("restore advances every counter by a safety margin, and prints that margin and the next steps", async (t) => {
@@ -120,7 +120,7 @@ t.test("restore rejects a corrupt or truncated backup before writing anything", 
     const { code, stderr } = await folio(line);
     t.equal(code, 2);
     t.match(stderr, /^folio: .*damaged\.backup is not a valid backup: [a-z].*(snapshot|file|chunk)/);
-    t.notMatch(stderr, /\n {4}at /, "a sentence, not a stack");
+    t.notMatch(stderr, /\n {4}at /, "no stack trace is printed");
     t.notOk(existsSync(dataDir));
   }
 });
@@ -138,6 +138,6 @@ t.test("errors for invalid restore options state what is expected", async (t) =>
     t.match(stderr, complaint);
   }
   const { code, stderr } = await folio(line.replace("--data-dir d", `--data-dir ${join(t.testdir(), "d")}`));
-  t.equal(code, 2, "there is no such file");
+  t.equal(code, 2, "a missing backup file is a usage error");
   t.equal(stderr, "folio: file x does not exist\n");
 });

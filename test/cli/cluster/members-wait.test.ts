@@ -38,5 +38,5 @@ t.test("members --wait checks each member directly, even if the leader's list lo
   follower.backend.cluster = () => ({ ...well, nodeId: 2, appliedIndex: ++appliedIndex });
   const { stdout } = await folio("members --wait -o json", env);
   t.match(JSON.parse(stdout), { leader_id: 1, nodes: [{ id: 1 }, { id: 2 }] });
-  t.ok(appliedIndex >= 50, "it waited for the follower to catch up");
+  t.ok(appliedIndex >= 50, "the command waited for the follower to catch up");
 });

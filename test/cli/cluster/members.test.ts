@@ -55,7 +55,7 @@ t.test("a rejected request, a missing key and a leaderless cluster have distinct
   };
   const before = administration.changes.length;
   t.equal((await folio("members remove 1", env)).code, 7);
-  t.equal(administration.changes.length, before + 1, "what may have happened is not repeated unseen");
+  t.equal(administration.changes.length, before + 1, "a change with an unknown outcome isn't retried");
 });
 
 t.test("without a leader, a membership change fails as not executed and gives the reason", async (t) => {

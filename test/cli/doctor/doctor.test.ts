@@ -144,7 +144,7 @@ t.test("doctor prints one line for each open security issue", (t) => {
     /It is only reachable from this machine\. Before you expose it:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
   );
   t.match(text([open], [open, peers]), /safe\? No:\n {2}- anyone can draw.*\n {2}- node 2: the peer port is plain/);
-  t.equal(securityReport([look(well)]), undefined, "nodes of earlier versions do not tell");
+  t.equal(securityReport([look(well)]), undefined, "there is no report if the nodes are too old to provide the data");
   t.end();
 });
 
@@ -155,7 +155,11 @@ t.test(
     const missed = { ...well, nodes: [member(1), member(2), member(3, { reachable: false })] };
     t.same(problems([look(missed), silent]), ["node 3 (10.0.0.3:7070): is unreachable from the other nodes"]);
     t.same(problems([look(well), silent]), ["10.0.0.3:8080: status request failed: connect ECONNREFUSED"]);
-    t.same(problems([look(well), { ...silent, isDiscovered: true }]), [], "it may be out of the caller's reach alone");
+    t.same(
+      problems([look(well), { ...silent, isDiscovered: true }]),
+      [],
+      "a discovered address that only the CLI can't reach isn't a finding",
+    );
   },
 );
 
@@ -241,12 +245,12 @@ t.test("folio doctor checks a stopped node's data without changing it", async (t
   cpSync(join(dataDir, "state"), join(dataDir, "state-7"), { recursive: true });
   const before = filesIn(dataDir);
   t.same(await doctor(), []);
-  t.same(filesIn(dataDir), before, "no file came, went or changed");
+  t.same(filesIn(dataDir), before, "no file was added, removed or changed");
   writeFileSync(join(dataDir, "log", "CURRENT"), "nonsense");
   const damaged = filesIn(dataDir);
   const [finding] = await doctor();
   t.match(finding?.problem, "CURRENT is damaged");
-  t.match(finding?.problem, join(dataDir, "log"), "it names the folder that the caller knows");
+  t.match(finding?.problem, join(dataDir, "log"), "the finding names the original folder");
   t.same(filesIn(dataDir), damaged);
   rmSync(join(dataDir, "state"), { recursive: true });
   rmSync(join(dataDir, "log"), { recursive: true });
@@ -320,7 +324,7 @@ t.test("a debug bundle redacts anything that looks like a secret and keeps other
   t.equal(
     hide('{"url":"/users?search=ada@example.com&page=1","n":1}'),
     '{"url":"/users?[hidden]","n":1}',
-    "who was searched for",
+    "a query string is hidden, because it can contain personal data",
   );
   t.equal(hide("GET http://a/b?o'hara,\u00a0\\\"x HTTP"), "GET http://a/b?[hidden] HTTP");
   t.equal(hide("is it up? and/or down?"), "is it up? and/or down?");

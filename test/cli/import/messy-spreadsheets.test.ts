@@ -152,7 +152,7 @@ t.test("importing messy spreadsheets", async (t) => {
     ]);
     await define("NY", DASHED, { time_zone: "America/New_York" });
     await run("import", "NY", file("counter,date\n1,2026-02-01T00:00:00Z"), ...WRITE);
-    t.same(await imported("NY"), ["NY-1 2026-02-01"], "a column of nothing but midnights has plain dates");
+    t.same(await imported("NY"), ["NY-1 2026-02-01"], "a column whose times are all midnight is read as plain dates");
   });
 
   await t.test("--void voids cancelled rows, and reconcile treats them as void", async (t) => {

@@ -38,15 +38,19 @@ t.test("reconcile never leaves out a list's dates without saying so", async (t) 
     }
   });
 
-  await t.test("otherwise the differences of the closest reading are reported", async (t) => {
+  await t.test("if no date order matches, the differences are reported for the closest one", async (t) => {
     const wrong = list("A", ["01-12-25", "15-12-25", "20-12-25"]);
     const { code, found, notes } = await compare("A", wrong);
     t.strictSame({ code, found }, { code: 4, found: ["date A-3 2025-12-20"] });
     t.match(notes, /"01-12-25" is an ambiguous date.*--date-order/);
-    t.notMatch((await run("reconcile", "A", wrong)).stdout, /correct-date/, "a guess is no reason to change a date");
+    t.notMatch(
+      (await run("reconcile", "A", wrong)).stdout,
+      /correct-date/,
+      "no correction is suggested while the date order is a guess",
+    );
     t.match((await run("reconcile", "A", wrong, "--date-order", "dmy")).stdout, /correct-date A A-3 2025-12-20/);
     const mixed = await compare("B", list("B", ["02/03/2026", "02/04/2026", "03/05/2026", "06/03/2026"]));
-    t.strictSame(mixed.found, ["date B-4 2026-06-03"], "all dates of a file share one order");
+    t.strictSame(mixed.found, ["date B-4 2026-06-03"], "all dates in a file are read in the same order");
   });
 
   await t.test("each file has its own order", async (t) => {

@@ -59,13 +59,21 @@ t.test("reconcile knows which numbers were unused before a forced reset or a del
   t.same(await findings(desk, "Invoice\nOLD-1\nOLD-31"), []);
   t.same(await findings(desk, "Invoice\nOLD-1\nOLD-11\nOLD-31\nOLD-41"), ["ended OLD-11", "ended OLD-41"]);
   t.equal(world.number("INV"), "OLD-11");
-  t.same(await findings(desk, "Invoice\nOLD-1\nOLD-11\nOLD-31"), [], "its latest use counts");
+  t.same(
+    await findings(desk, "Invoice\nOLD-1\nOLD-11\nOLD-31"),
+    [],
+    "a number that was issued again is judged by its latest use",
+  );
 
   world.apply({ kind: "delete", prefix: "INV", provenance: NOBODY, force: true, reason: "a test" });
   world.apply(batch("INV", 2));
   world.configured("INV", { template: "NEW-{SEQ}" });
   const list = "Invoice\nOLD-1\nOLD-11\nOLD-21\nOLD-31\nINV000001";
-  t.same(await findings(desk, list), ["absent INV000002", "ended OLD-21"], "a draw created it again");
+  t.same(
+    await findings(desk, list),
+    ["absent INV000002", "ended OLD-21"],
+    "earlier numbers are still known after a draw re-creates the sequence",
+  );
 });
 
 t.test("reconcile doesn't match a single plain counter value to numbers in two different series", async (t) => {
@@ -144,7 +152,7 @@ t.test("correct-date prompts at a terminal if the date looks wrong, and only war
   world.number("INV");
   t.match(await type("n\n", ...correct("2026-03-01")), { code: 2, stderr: /would be 202603-01.*anyway\?/s });
   t.same(await records("INV", "dateCorrected"), []);
-  t.match(await type("", ...correct("2026-11-02")), { code: 0 }, "no question without a warning");
+  t.match(await type("", ...correct("2026-11-02")), { code: 0 }, "a plausible date needs no confirmation");
   t.match(await type("y\n", ...correct("2026-03-01")), { code: 0 });
   t.match(await run(...correct("2026-04-01")), { code: 0, stdout: /now dated 2026-04-01.*Warning: .*202604-01/s });
 });

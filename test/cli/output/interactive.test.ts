@@ -37,7 +37,7 @@ t.test("a prefix that looks like a typo requires confirmation in a terminal", as
   t.same(
     await Promise.all(lines.map(created)),
     [true, undefined, true, undefined, true, true],
-    "retries get the same answer",
+    "a retry gets the same response",
   );
 
   const findings = async () => (await types("doctor")).stdout.match(/^sequence \w+(?=: .*typo for INV\.)/gm);
@@ -45,10 +45,10 @@ t.test("a prefix that looks like a typo requires confirmation in a terminal", as
   const advice = /^sequence INVV: .*/m.exec((await types("doctor")).stdout)?.[0] ?? "";
   t.notMatch(advice, /delete|--force/, "the advice can't lead to repeated numbers");
   await script(/folio (config set INVV [\w-]+)/.exec(advice)?.[1] ?? "");
-  t.match(await script("next INVV"), { code: 4, stdout: /^$/ }, "the same typo draws no further number");
+  t.match(await script("next INVV"), { code: 4, stdout: /^$/ }, "a draw with the same typo is now rejected");
   await script("config set INB --active");
   await asked("POST", "/sequences/IVN", {});
-  t.equal(await findings(), null, "each remedy works");
+  t.equal(await findings(), null, "each suggested fix clears its finding");
 });
 
 t.test(

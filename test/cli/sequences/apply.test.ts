@@ -56,7 +56,7 @@ t.test("apply previews its changes, updates the cluster, and does nothing the se
     },
   ];
   t.same(JSON.parse(preview.stdout), { applied: false, sequences });
-  t.match(await definition("INV"), { code: "NOT_FOUND" }, "a preview changes nothing");
+  t.match(await definition("INV"), { code: "NOT_FOUND" });
   t.match(await definition("SG"), { version: 1 });
 
   const table = await apply(FILE, "--dry-run -o table");

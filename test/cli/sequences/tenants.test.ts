@@ -87,7 +87,7 @@ t.test("--update-copies changes the copies that have the old values, and the sha
     return propose(command, options);
   };
   t.match(await json(`${set} --yes`), { left_alone: ["big", "own"] });
-  t.same(await maxima(), [9, 9, 100, 9, 5000], "also a tenant that arrived meanwhile");
+  t.same(await maxima(), [9, 9, 100, 9, 5000], "a tenant created during the update is updated too");
   for (const prefix of ["acme:INV", "*:INV"]) {
     t.match(
       await script(`config set ${prefix} --maximum 8 --update-copies`),
@@ -131,10 +131,10 @@ t.test("doctor has notes, not findings, for suspicious tenant ids and explained 
   const startAgain = () => [world.reset("acme:INV", 0, { force: true }), world.number("acme:INV")];
   startAgain();
   await asked("POST", "/audit/acme:INV", { reason: "printed twice", document_ref: "a" });
-  t.same(await repeats(), { findings: 1, notes: [] }, "one document's explanation");
+  t.same(await repeats(), { findings: 1, notes: [] }, "an explanation for one document doesn't clear the finding");
   await asked("POST", "/audit/acme:INV", { reason: "trial data" });
   t.match(await repeats(), { findings: 0, notes: [/INV2026-0001 was issued twice.*trial data/] });
   t.match(await json("validate acme:INV"), { valid: false });
   startAgain();
-  t.same(await repeats(), { findings: 1, notes: [] }, "a later reset");
+  t.same(await repeats(), { findings: 1, notes: [] }, "a later reset isn't covered by the earlier explanation");
 });

@@ -21,10 +21,10 @@ t.test("API keys updated in a key file take effect at the next poll, without a r
   const notice = (level: string, message: string) => notices.push(`${level}: ${message}`);
   const files = new KeyFiles({ API_KEYS_FILE: file }, { onKeys: (keys) => access.replace(keys), notice });
   files.reread();
-  t.same([await statuses(), notices], [[200, 401], []], "nothing has changed");
+  t.same([await statuses(), notices], [[200, 401], []], "rereading an unchanged file has no effect");
   write("erp: first-key\nerp: second-key\n");
   files.reread();
-  t.same(await statuses(), [200, 200], "both, while callers change over");
+  t.same(await statuses(), [200, 200], "both keys are valid during a rotation");
   write("erp: second-key\n");
   files.reread();
   t.same(await statuses(), [401, 200]);
@@ -32,8 +32,8 @@ t.test("API keys updated in a key file take effect at the next poll, without a r
   write("");
   files.reread();
   files.reread();
-  t.same(await statuses(), [401, 200], "an empty file opens no door");
+  t.same(await statuses(), [401, 200], "an empty file leaves the previous keys in effect");
   t.match(notices, [/^warn: the previous keys stay in effect: API_KEYS_FILE .* is empty/]);
-  t.equal(notices.length, 1, "told once");
+  t.equal(notices.length, 1, "the warning is logged once");
   t.notMatch(notices.join(), /second-key/);
 });

@@ -19,5 +19,5 @@ export async function endures(
     say: (text) => t.comment(text),
   });
   t.same(faults, []);
-  t.not(tables.flatMap(({ rows }) => rows).length, 0, "there are figures");
+  t.not(tables.flatMap(({ rows }) => rows).length, 0, "the run produced figures");
 }

@@ -56,7 +56,7 @@ export async function realClusterIn(t: Test, options: RealClusterOptions = {}) {
     dataDir,
     ports,
     env: { ADMIN_API_KEYS: ADMIN_KEY, LOG_LEVEL: "info", ...options.env },
-    onUnexpectedExit: options.onUnexpectedExit ?? ((exit) => t.fail(`node ${exit.id} ended by itself`, { exit })),
+    onUnexpectedExit: options.onUnexpectedExit ?? ((exit) => t.fail(`node ${exit.id} exited unexpectedly`, { exit })),
     get command() {
       return options.command?.() ?? nodeCommand();
     },

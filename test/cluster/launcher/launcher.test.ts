@@ -91,7 +91,7 @@ t.test("a killed node exits at once, and restarts with a new process id", async 
   t.not(cluster.pid(2), pid);
   t.equal((await fetch(`${cluster.rest(2)}/ready`)).status, 200);
   await t.rejects(cluster.restart(2), new LaunchError("node 2 is already running"));
-  t.strictSame(surprises, [], "a node that was told to end is no surprise");
+  t.strictSame(surprises, [], "a requested exit isn't reported as unexpected");
   await cluster.stop();
 });
 
@@ -166,14 +166,14 @@ t.test("an existing cluster starts with a majority if one node dies or is slow t
   t.match(await late.startMajority(), [
     { id: 3, why: /^node 3 failed to serve: 503 no leader yet; its log is .*node-3\.log$/ },
   ]);
-  t.ok(late.pid(3), "it may still come");
+  t.ok(late.pid(3), "the slow node is left running");
   await late.stop();
   const tooFew = await failing({ 1: "dies", 2: "dies" });
   await t.rejects(tooFew.startMajority(), {
     name: "LaunchError",
     message: /node 1 exited(.*\n)*node 2|node 2 exited(.*\n)*node 1/,
   });
-  t.equal(tooFew.pid(3), undefined, "as ever");
+  t.equal(tooFew.pid(3), undefined, "the remaining node is stopped if there is no majority");
   const founding = await failing({ 2: "dies" }, []);
   await t.rejects(founding.startMajority(), { name: "LaunchError", message: /^node 2 exited with code 3/ });
 });

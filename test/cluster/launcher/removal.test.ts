@@ -12,10 +12,10 @@ t.test(
     await cluster.kill(3, "SIGTERM");
     const sentence = /^node 1 was not removed: only 1 of the 2 remaining voters is reachable.*start node 3/;
     await t.rejects(cluster.removeNode(1), { name: "LaunchError", message: sentence });
-    t.equal(lives(), 1, "nobody stopped it");
-    t.equal(await next(cluster.rest(1), "SG"), "SG000001", "and there is a quorum still");
+    t.equal(lives(), 1, "node 1 wasn't stopped");
+    t.equal(await next(cluster.rest(1), "SG"), "SG000001", "the cluster still has a quorum");
     t.same(await cluster.removeNode(3), [1, 2]);
-    t.same(await cluster.removeNode(1), [2], "of two voters, too: it is removed first");
+    t.same(await cluster.removeNode(1), [2], "one of two voters can be removed");
     t.equal(await next(cluster.rest(2), "SG"), "SG000002");
   },
 );
@@ -25,7 +25,7 @@ t.test("a cluster that requires API keys can add and remove nodes", async (t) =>
   t.equal(await cluster.addNode(), 4);
   const byHand = await folio(["members", "remove", "2", "--server", cluster.rest(1), "--api-key", ADMIN_KEY]);
   t.equal(byHand.code, 0, byHand.stderr);
-  t.same(await cluster.removeNode(4), [1, 3], "members are told, and not the processes that there are");
+  t.same(await cluster.removeNode(4), [1, 3], "the result lists the members, not the running processes");
   t.same(cluster.ids, [1, 2, 3]);
   const trail = await folio(["audit", "--kind", "memberChanged", "--server", cluster.rest(1), "--api-key", ADMIN_KEY]);
   t.match(JSON.parse(trail.stdout), {

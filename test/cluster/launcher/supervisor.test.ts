@@ -37,7 +37,7 @@ t.test("a node that exits is restarted every time, as long as it becomes ready",
     t.ok(supervisor.isBusy);
     await until(() => runs() && !supervisor.isBusy);
   }
-  t.strictSame(told, Array(6).fill("3 was killed by SIGKILL"), "one line each time");
+  t.strictSame(told, Array(6).fill("3 was killed by SIGKILL"), "each exit is reported once");
 });
 
 t.test("a node that needs several restarts is reported as recovered once it is serving", async (t) => {
@@ -68,14 +68,14 @@ t.test("the supervisor restarts a node that is being removed only if the removal
   const isThree = (id: number) => id === 3;
   const failed = supervisor.hold(isThree, async () => {
     end("was killed by SIGKILL");
-    t.notOk(supervisor.isBusy, "not now");
+    t.notOk(supervisor.isBusy, "no restart is pending during the removal");
     throw new LaunchError("too few would be left");
   });
   await t.rejects(failed, { name: "LaunchError" });
   await until(() => runs() && !supervisor.isBusy);
   end("was killed by SIGKILL");
   supervisor.stop();
-  t.notOk(supervisor.isBusy, "nor once all are stopped");
+  t.notOk(supervisor.isBusy, "no restart is pending after the supervisor stops");
   t.notOk(runs());
 });
 
@@ -95,6 +95,6 @@ t.test("a node's exit reason is a readable sentence, regardless of what the proc
   ];
   t.equal(findExitReason([info, ...trace, "", "Node.js v24.1.0"]), "TypeError: x is no function");
   t.equal(findExitReason(["PORT is not valid"]), "PORT is not valid");
-  t.equal(findExitReason([info]), undefined, "a killed process says nothing");
+  t.equal(findExitReason([info]), undefined, "ordinary log lines aren't taken for an exit reason");
   t.equal(findExitReason([]), undefined);
 });

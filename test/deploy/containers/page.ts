@@ -107,8 +107,8 @@ async function start(cluster: Cluster): Promise<void> {
   const { t } = cluster;
   await cluster.type(/--build/);
   await cluster.hasVoters(THREE);
-  t.equal((await cluster.members()).time_zone, "Europe/Berlin", "a setting with the prefix reaches the nodes");
-  t.match(await draw(1, "TYPO"), "node 1: 404", "so does one without");
+  t.equal((await cluster.members()).time_zone, "Europe/Berlin", "a setting with the FOLIO_ prefix reaches the nodes");
+  t.match(await draw(1, "TYPO"), "node 1: 404", "a setting without the FOLIO_ prefix reaches the nodes");
   t.match(await draw(1, "SG", ""), "node 1: 401", "draws need a key");
 }
 
@@ -146,7 +146,7 @@ async function loseVolume(cluster: Cluster): Promise<void> {
 async function upgrade(cluster: Cluster): Promise<void> {
   const { t, folder, terminal } = cluster;
   await cluster.type(/--scale/);
-  t.ok(await serves(`http://${await cluster.type(/ port /)}`), "a learner serves");
+  t.ok(await serves(`http://${await cluster.type(/ port /)}`), "a learner serves requests");
   const images = () => ["folio-1", "folio-2", "folio-3", "learner"].flatMap(runningOf).map(imageOf);
   const before = images();
   await terminal.type("cluster/compose.sh certs");
@@ -166,7 +166,7 @@ async function previewRestore(cluster: Cluster): Promise<void> {
   t.notMatch(await terminal.type(`${page.find(RESTORE)} --dry-run --yes`), "is restored");
   const declined = await terminal.attempt(page.find(RESTORE), "no\n");
   t.match(declined, { code: 2, output: /taken_at.*Type "yes".*nothing was changed/s });
-  t.same(containersOf(THREE), before, "no node was touched");
+  t.same(containersOf(THREE), before, "no container was replaced");
   await cluster.hasVoters(THREE);
 }
 
@@ -212,7 +212,11 @@ async function restoreOnNewMachine(cluster: Cluster): Promise<void> {
   await cluster.hasVoters(THREE);
   // With the archive, a second restore would skip the first one's numbers.
   const again = await terminal.attempt(`BACKUP_TO= ${restore}`);
-  t.match(again, { code: 4, output: "nothing was restored" }, "without the archive, the same restore is refused");
+  t.match(
+    again,
+    { code: 4, output: "nothing was restored" },
+    "without the archive, a second restore from the same backup is rejected",
+  );
   await cluster.type(/^docker compose up -d --wait$/);
   await cluster.hasVoters(THREE);
 }
@@ -225,9 +229,13 @@ async function startAfresh(cluster: Cluster): Promise<void> {
   const copy =
     "-v folio_backups:/to -v $PWD/backups:/from --entrypoint sh folio:local -c 'install -o 1000 /from/* /to'";
   await terminal.read(`docker run --rm --user 0 ${copy}`);
-  t.match(await cluster.type(/--dry-run/), /different clusters.*\/backups\/folio-/s, "the new archive hides no backup");
+  t.match(
+    await cluster.type(/--dry-run/),
+    /different clusters.*\/backups\/folio-/s,
+    "the new archive doesn't hide the backup files",
+  );
   const until = await terminal.type(`${page.find(/--dry-run/)} --until 2999-01-01T00:00:00Z`);
-  t.match(until, "/archive/", "an option that needs the archive chooses it");
+  t.match(until, "/archive/", "--until selects the archive");
 }
 
 async function continueWithSurvivor(cluster: Cluster): Promise<void> {
@@ -252,5 +260,5 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
     t.comment((await cluster.terminal.attempt("docker compose --profile '*' logs --tail 10 | cut -c -300")).output);
     throw error;
   }
-  t.same(page.unused, [], "every command was typed");
+  t.same(page.unused, [], "the test ran every command on the page");
 });

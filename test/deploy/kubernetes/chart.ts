@@ -59,7 +59,7 @@ t.test(
       OTEL_TRACES_SAMPLER_ARG: 0.1,
     };
     const resources = render({ voters: [1, 2, 3, 4, 5], settings }, "numbers");
-    t.notOk(JSON.stringify(resources).includes('"folio-'), "nothing has the name of another release");
+    t.notOk(JSON.stringify(resources).includes('"folio-'), "no resource uses the default release name");
     const found = byName(resources);
     t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
     t.match(found["ConfigMap numbers"]?.data, {
@@ -103,7 +103,7 @@ t.test(
     t.same(same, before);
     for (const [place, checksum] of (other ?? []).entries()) t.not(checksum, before?.[place]);
     const [learners] = podsOf(render({ learners: 5 })).filter(({ kind }) => kind === "Deployment");
-    t.equal(learners?.spec.replicas, undefined, "that is the autoscaler's");
+    t.equal(learners?.spec.replicas, undefined, "the replica count is left to the autoscaler");
     t.end();
   },
 );
@@ -124,7 +124,11 @@ t.test("node pods and restores are configured with both the archive location and
   }
   const job = found["Job folio-restore"]?.spec?.template?.spec;
   t.match(job?.containers, [{ args: ["restore", backups.to, "--safety-distance=auto", ...RESTORE_OPTIONS] }]);
-  t.notMatch(JSON.stringify(job?.volumes), "folio-backups", "it needs no volume of backups");
+  t.notMatch(
+    JSON.stringify(job?.volumes),
+    "folio-backups",
+    "a restore from the archive doesn't mount the backup volume",
+  );
 });
 
 t.test(
@@ -209,6 +213,6 @@ t.test(
       return read(folder, "tls/tls.key") === "renewed";
     });
     running.kill("SIGTERM");
-    t.same(await ended, [0, null], "it keeps no pod from ending");
+    t.same(await ended, [0, null], "the process exits cleanly on SIGTERM");
   },
 );

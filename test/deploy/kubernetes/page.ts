@@ -96,7 +96,7 @@ class Release {
   async untilDrawing(hosts: readonly string[], count = 3): Promise<readonly string[]> {
     const start = (await this.draws()).length;
     let draws: readonly string[] = [];
-    await eventually(`${hosts} draw`, async () => {
+    await eventually(`${hosts} can draw numbers`, async () => {
       draws = await this.draws();
       const latest = (host: string) => draws.slice(start).filter((line) => line.startsWith(`${host} `));
       return hosts.map((host) => latest(host).slice(-count)).every((last) => last.filter(isNumber).length === count);
@@ -157,7 +157,7 @@ async function upgrade(release: Release): Promise<void> {
   // Enough in a row to show that the service no longer routes to it.
   await release.untilDrawing(SERVICE, 40);
   await release.underLoad(SERVICE, () => Promise.all([release.type(/tls=true/, "--timeout 10m"), bringBack()]));
-  t.notMatch(await release.podIds([1, 2]), new RegExp(before.replace(" ", "|")), "the pods are new");
+  t.notMatch(await release.podIds([1, 2]), new RegExp(before.replace(" ", "|")), "the pods were replaced");
   await release.hasVoters(THREE);
 }
 
@@ -180,7 +180,7 @@ async function loseVolume(release: Release): Promise<void> {
     await terminal.type("kubectl delete pvc data-folio-2 --wait=false && kubectl delete pod folio-2");
     await release.untilReady(2);
   });
-  t.not(await volume(), before, "the volume is new");
+  t.not(await volume(), before, "the volume was replaced");
   await release.hasVoters(THREE);
 }
 
@@ -192,7 +192,7 @@ async function backUpAndRestore(release: Release): Promise<void> {
   const larger = await terminal.attempt(
     "helm upgrade folio cluster/kubernetes/chart --reuse-values --set storage=20Gi",
   );
-  t.match(larger, { code: 1, output: "--cascade=orphan" }, "a new size is refused with the way to get it");
+  t.match(larger, { code: 1, output: "--cascade=orphan" }, "a size change is rejected with instructions for resizing");
   await release.type(/backups.schedule/);
   await release.type(/create job/);
   await terminal.type("kubectl wait --for condition=Complete job/first-backup --timeout 300s");
@@ -285,5 +285,5 @@ t.test("the documented Kubernetes steps work", { skip }, async (t) => {
     t.comment((await release.terminal.attempt(`kubectl get pods,pvc; ${logs}`)).output);
     throw error;
   }
-  t.same(page.unused, [], "every command was typed");
+  t.same(page.unused, [], "the test ran every command on the page");
 });

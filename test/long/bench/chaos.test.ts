@@ -54,7 +54,11 @@ t.test("the chaos harness injects leader faults, and all call types still return
   const { faults, leaders, checked } = report.systems[0] as ChaosReport["systems"][number];
   t.equal(checked.calls, calls.length);
   const successful = calls.filter(({ outcome }) => outcome === "ok");
-  t.equal(new Set(successful.map(({ op, protocol }) => `${op} ${protocol}`)).size, 10, "five calls over two protocols");
+  t.equal(
+    new Set(successful.map(({ op, protocol }) => `${op} ${protocol}`)).size,
+    10,
+    "all five calls succeeded over both protocols",
+  );
   t.same(faults.map(({ kind }) => kind).sort(), ["clock", "member", "partition", "slow-disk"]);
   for (const { kind, nodes, fromMs, toMs } of faults) {
     const isSlowed = ({ start_us, end_us }: Call) =>

@@ -48,7 +48,7 @@ t.test("backup saves exactly what the node sends, and summarizes the contents", 
   const { code, stdout, stderr } = await folio(["backup", file], env);
   t.equal(code, 0, stderr);
   t.same(readFileSync(file), readFileSync(original));
-  t.equal(statSync(file).mode & 0o777, 0o600, "numbers and names of a business are nobody else's to read");
+  t.equal(statSync(file).mode & 0o777, 0o600, "only the owner can read the backup");
   t.match(JSON.parse(stdout), { file, node_id: 1, version: "test", cluster_id: /^[0-9a-f]{32}$/, rows: Number });
   t.match(stderr, /^backup from 127\.0\.0\.1:\d+: 0\.0 MiB, \d+ rows, \d+\.\d MiB\/s\n$/);
   t.same(partials(folder), []);
@@ -68,7 +68,7 @@ t.test("a successful backup is reported to the cluster, and remains valid if rep
 
   administration.chunks = () => createReadStream(original, { end: 200 });
   t.not((await folio(["backup", file, "--force"], env)).code, 0);
-  t.equal(backend.commands.length, 2, "nobody hears of half a backup");
+  t.equal(backend.commands.length, 2, "an incomplete backup isn't reported");
 });
 
 t.test("backup rejects - as a file name and points to the streaming route", async (t) => {
@@ -85,7 +85,7 @@ t.test("backup rejects - as a file name and points to the streaming route", asyn
   t.equal(stdout, "");
   t.same([asked, readdirSync(folder).includes("-")], [[], false]);
   t.equal((await folioProcess(["backup", "./-"], env, `cd '${folder}'`)).code, 0);
-  t.ok(existsSync(join(folder, "-")), "who wants a file of that name has it");
+  t.ok(existsSync(join(folder, "-")), "./- creates a file named -");
 });
 
 t.test("backup overwrites an existing file only with --force", async (t) => {

@@ -62,12 +62,16 @@ t.test("NOT_EXECUTED and OUTCOME_UNKNOWN have different exit codes", async (t) =
   const unknown = await folio(["next", "SG", ...server]);
   t.equal(unknown.code, 7, unknown.stderr);
   const key = backend.commands.flatMap((command) => (command.kind === "draw" ? [command.idempotencyKey] : [])).at(-1);
-  t.match(unknown.stderr, `repeat it with the idempotency key ${key} (request `, "whoever reads it can find out");
-  t.ok(backend.commands.length > 2, "a keyed draw was repeated");
+  t.match(
+    unknown.stderr,
+    `repeat it with the idempotency key ${key} (request `,
+    "the error shows the idempotency key to retry with",
+  );
+  t.ok(backend.commands.length > 2, "a draw with a key is retried");
   const before = backend.commands.length;
   const reset = await folio(["reset", "SG", "1", "--reason", "r", "--api-key", "admin-key", "--server", url]);
   t.equal(reset.code, 7);
-  t.equal(backend.commands.length, before + 1, "a reset was not");
+  t.equal(backend.commands.length, before + 1, "a reset isn't retried");
 });
 
 t.test("without a leader, draws and resets exit with the NOT_EXECUTED code", async (t) => {
@@ -209,7 +213,7 @@ t.test("every command's help has examples and exit codes", async (t) => {
   for (const [index, { stdout }] of helps.entries()) t.match(stdout, /Exit codes:\n {2}0 {2}/, `${groups[index]}`);
   const adding = helps.at(-1)?.stdout ?? "";
   t.match(adding, /--data-dir/);
-  t.notMatch(adding, /--nodes|--port-offset/, "they have no bearing on it");
+  t.notMatch(adding, /--nodes|--port-offset/, "options that don't apply to the command aren't listed");
   const all = await folio(["--help"]);
   t.equal(all.code, 0);
   for (const name of ["next", "batch", "status", "config", "reset", "audit", "members", "node", "cluster", "backup"]) {
@@ -243,7 +247,7 @@ t.test("a node can load its environment variables from a file, and reports inval
   t.equal(wrong.code, 2);
   t.match(wrong.stderr, /GRPC_PORT is "x"/);
   const own = await folioProcess(["node", "--env", file], { GRPC_PORT: "y" });
-  t.match(own.stderr, /GRPC_PORT is "y"/, "the environment comes first");
+  t.match(own.stderr, /GRPC_PORT is "y"/, "the environment overrides the file");
   const missing = await folioProcess(["node", "--env", `${file}.old`]);
   t.equal(missing.code, 2);
   t.match(missing.stderr, /\.env\.old" cannot be read: ENOENT/);

@@ -115,7 +115,7 @@ t.test("unrelated files in the data folder are ignored and left in place", async
   const aside = await setAside(folder, new Date(0));
   t.same(readdirSync(aside ?? ""), ["log", "state-2"]);
   t.same(readdirSync(folder).sort(), ["lost+found", "notes", basename(aside ?? "")]);
-  t.equal(await setAside(folder, new Date(1)), undefined, "nothing of a node's is left");
+  t.equal(await setAside(folder, new Date(1)), undefined, "a second call finds no node data to move");
   for (const name of ["claim", "recovering", "restoring", "set-aside-1970"]) {
     await t.rejects(requireEmpty(await volume(t, [name])), { message: /is not empty/ }, name);
   }
@@ -131,7 +131,7 @@ t.test("a backup can be restored to a volume root that contains lost+found", asy
   const restore = `restore '${join(source, "backup")}' --node-id 1 --address 127.0.0.1:7070 --data-dir '${folder}'`;
   const failed = await run(t, source, `ulimit -f 1; ${folio} ${restore}`);
   t.equal(failed.code, 1, failed.output);
-  t.same(readdirSync(folder), ["lost+found"], "one that failed leaves what was there");
+  t.same(readdirSync(folder), ["lost+found"], "a failed restore leaves the folder as it was");
   const { code, output } = await run(t, source, `${folio} ${restore}`);
   t.equal(code, 0, output);
   t.same(readdirSync(folder).sort(), ["log", "lost+found", "state-1"]);

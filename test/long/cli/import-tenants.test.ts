@@ -200,37 +200,41 @@ t.test("reconcile names the sequence of each difference, and the tenants that th
   t.same([partly.code, ...outcomes(partly)], [3, "new:INV failed", "globex:INV agrees"]);
 });
 
-t.test("an import for one tenant asks if a column has its id and others, and letter case counts", async (t) => {
-  const { script, types, list, nextNumbers } = await office(t);
-  const mixed = () => list("org,number,Status", "k1,INV2026-0001,Paid", "K1,INV2026-0002,paid", "b,INV2026-0003,PAID");
-  t.match(await script(["import", "k1:INV", mixed(), ...WRITE]), {
-    code: 2,
-    stderr: /column org has k1, and also K1, b: .*--only org=k1, or pass --no-tenant-column/,
-  });
-  t.match(await script(["import", "k1:INV", mixed(), "--skip", "org=b"]), { code: 2, stderr: /and also K1:/ });
-  t.match(await script(["import", "k1:INV", mixed(), "--only", "org=k1", "--only", "Status=paid", ...WRITE]), {
-    code: 0,
-  });
-  await script(["tenants", "add", "K1"]);
-  t.match(await script(["import", "K1:INV", mixed(), "--tenant-column", "org", ...WRITE]), { code: 0 });
-  t.match(await types(["import", "b:INV", mixed(), "--no-documents", ...WRITE], "2\n"), {
-    code: 0,
-    stdout: /3 numbers were imported/,
-  });
-  t.match(
-    await script(["import", "renamed:INV", mixed(), "--no-documents", ...WRITE]),
-    { code: 0 },
-    "no column has its id",
-  );
-  t.match(await script(["reconcile", "b:INV", mixed()]), { code: 0, stdout: /column org has b, and also/ });
-  t.match(await script(["import", "solo:INV", list("org,number", "solo,INV2026-0001"), ...WRITE]), { code: 0 });
-  const other = list("tenant,number", "X,INV2026-0001");
-  t.match(await script(["import", "x:INV", other, "--only", "tenant=x"]), { code: 2, stderr: /no rows match/ });
-  t.same(await nextNumbers(), [
-    ...["K1:INV INV2026-0003", "b:INV INV2026-0004", "k1:INV INV2026-0002"],
-    ...["renamed:INV INV2026-0004", "solo:INV INV2026-0002"],
-  ]);
-});
+t.test(
+  "an import for one tenant prompts if a column mixes its id with others, matching case-sensitively",
+  async (t) => {
+    const { script, types, list, nextNumbers } = await office(t);
+    const mixed = () =>
+      list("org,number,Status", "k1,INV2026-0001,Paid", "K1,INV2026-0002,paid", "b,INV2026-0003,PAID");
+    t.match(await script(["import", "k1:INV", mixed(), ...WRITE]), {
+      code: 2,
+      stderr: /column org has k1, and also K1, b: .*--only org=k1, or pass --no-tenant-column/,
+    });
+    t.match(await script(["import", "k1:INV", mixed(), "--skip", "org=b"]), { code: 2, stderr: /and also K1:/ });
+    t.match(await script(["import", "k1:INV", mixed(), "--only", "org=k1", "--only", "Status=paid", ...WRITE]), {
+      code: 0,
+    });
+    await script(["tenants", "add", "K1"]);
+    t.match(await script(["import", "K1:INV", mixed(), "--tenant-column", "org", ...WRITE]), { code: 0 });
+    t.match(await types(["import", "b:INV", mixed(), "--no-documents", ...WRITE], "2\n"), {
+      code: 0,
+      stdout: /3 numbers were imported/,
+    });
+    t.match(
+      await script(["import", "renamed:INV", mixed(), "--no-documents", ...WRITE]),
+      { code: 0 },
+      "the import doesn't ask if no column contains the tenant's id",
+    );
+    t.match(await script(["reconcile", "b:INV", mixed()]), { code: 0, stdout: /column org has b, and also/ });
+    t.match(await script(["import", "solo:INV", list("org,number", "solo,INV2026-0001"), ...WRITE]), { code: 0 });
+    const other = list("tenant,number", "X,INV2026-0001");
+    t.match(await script(["import", "x:INV", other, "--only", "tenant=x"]), { code: 2, stderr: /no rows match/ });
+    t.same(await nextNumbers(), [
+      ...["K1:INV INV2026-0003", "b:INV INV2026-0004", "k1:INV INV2026-0002"],
+      ...["renamed:INV INV2026-0004", "solo:INV INV2026-0002"],
+    ]);
+  },
+);
 
 t.test("importing an export keeps its voids, and refuses states that it would lose", async (t) => {
   const { script, list, asked, read } = await office(t);

@@ -98,7 +98,7 @@ t.test(
     t.strictSame(readdirSync(folder), ["d"]);
     renameSync(join(folder, "d"), join(folder, "d\r"));
     t.match(await ended({ DATA_DIR: `${folder}/d` }), "stop the node and rename the folder");
-    t.strictSame(readdirSync(folder), ["d\r"], "what an earlier version made is gone on with");
+    t.strictSame(readdirSync(folder), ["d\r"], "the folder that an earlier version created is left in place");
   },
 );
 
@@ -139,5 +139,5 @@ t.test("a node that can't start prints the reason on stderr if logging is off", 
   const told = await folioProcess("node", { ...env, LOG_LEVEL: "fatal" });
   t.equal(told.code, 1);
   t.match(told.stdout, /^\{"level":"fatal".*this node cannot start: .*EADDRINUSE[^\n]*\n$/);
-  t.equal(told.stderr, "", "once is enough");
+  t.equal(told.stderr, "", "the reason isn't repeated on stderr if it was logged");
 });

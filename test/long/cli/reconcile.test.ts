@@ -144,7 +144,7 @@ t.test("reconcile can print a table with a finding for every row of a huge list"
   t.match(
     line,
     /│ 2, 3, 4, .*, 11, … +│ d-0, d-1, .*, d-9, … +│/,
-    "a number of many rows makes no line longer than that",
+    "the cells are truncated for a number that appears in many rows",
   );
   t.ok(line.length < 300);
   t.same(others, []);

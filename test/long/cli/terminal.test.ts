@@ -54,7 +54,7 @@ async function printed(columns: number, parameters: string): Promise<readonly st
     env: { PATH: process.env["PATH"], SHELL: "/bin/sh", TERM: "xterm", NO_COLOR: "1" },
     timeout: WAIT_MS,
   });
-  t.notOk(stdout.includes("\u001b"), "no colour where nobody wants it");
+  t.notOk(stdout.includes("\u001b"), "NO_COLOR turns colours off");
   return stdout.split("\r\n");
 }
 
@@ -72,7 +72,7 @@ t.test(
 
     const lines = await printed(60, `config list --server ${url}`);
     t.equal(lines[0], "SG");
-    t.match(lines.join("\n"), /version \d/, "nothing is left out");
+    t.match(lines.join("\n"), /version \d/, "the plain lines omit no column");
     t.notMatch(lines.join("\n"), /[│…]/);
     const isShort = (line: string) => line.length <= 60 || line.includes(named.template);
     t.ok(lines.every(isShort), lines.join("\n"));

@@ -60,7 +60,7 @@ t.test("an export is complete and accounts for every number, whatever the sequen
     if (lines.length > 10) long++;
   });
   await fc.assert(property, { numRuns: 300 });
-  t.ok(long > 20, "there was something to check");
+  t.ok(long > 20, "enough of the generated exports were longer than ten lines");
 });
 
 t.test("an export limited to a time range can be verified without the remaining records", async () => {

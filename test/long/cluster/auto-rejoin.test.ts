@@ -8,7 +8,11 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
   await nodes.start(6, { NODE_ID: "auto", VOTER: "false" });
   await nodes.until(6, ({ ready }) => ready);
   await nodes.up(4, 5);
-  t.match(await nodes.members(5), /^1v 2v 3v 4v 5v 10000l$/, "ready means voter, and the learner took no named id");
+  t.match(
+    await nodes.members(5),
+    /^1v 2v 3v 4v 5v 10000l$/,
+    "ready nodes are voters, and the learner's id is outside their range",
+  );
 
   t.match(await nodes.folio("members transfer 5"), { code: 0 });
   t.match(await nodes.folio("members resize 3"), { code: 0, stderr: "" });
@@ -23,7 +27,7 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
   t.match(
     await nodes.view(4),
     { ready: false, reason: /removed.*rejoins the next time it starts/ },
-    "it stayed out meanwhile",
+    "a removed node doesn't rejoin while it keeps running",
   );
   await nodes.start(6, { NODE_ID: "auto", VOTER: "false", AUTO_REJOIN: "false", PEERS: "" });
   await nodes.until(6, ({ ready }) => ready);
@@ -55,5 +59,5 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
   for (const id of [1, 2, 3]) await nodes.wipe(id);
   for (const id of [1, 2, 3]) await nodes.start(id);
   for (const id of [1, 2, 3]) await nodes.until(id, ({ reason }) => /cluster already exists/.test(reason));
-  t.equal(await nodes.draw(1), "HTTP 503", "an empty majority doesn't count from 1 beside survivors");
+  t.equal(await nodes.draw(1), "HTTP 503", "a wiped majority doesn't restart at 1 while other members survive");
 });

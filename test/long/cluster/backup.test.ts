@@ -40,7 +40,7 @@ t.test(
     const drawnDuring = load.drawn;
     await until(() => load.drawn > drawnDuring + 20);
     await load.stop();
-    t.same(errorsOf(load.attempts), [], "draws went on");
+    t.same(errorsOf(load.attempts), [], "no draw failed during the backup");
     t.same(faultsOf(load.attempts, 1), []);
     const drawnAfter = load.attempts.reduce((largest, { counter = 0 }) => Math.max(largest, counter), 0);
     await cluster.stop();
@@ -53,9 +53,9 @@ t.test(
     t.equal(exact.code, 0, exact.stderr);
     const restored = await clusterOf(t, join(folder, "exact"), ports);
     const { current_counter: reached } = await statusOf(restored, 1, "SG");
-    t.ok(reached >= drawnBefore, "what was drawn before the backup is in it");
-    t.ok(reached < drawnAfter, "what was drawn after it is not");
-    t.equal(await restored.addNode(), 2, "others join the restored cluster");
+    t.ok(reached >= drawnBefore, "the backup contains the draws from before it started");
+    t.ok(reached < drawnAfter, "the backup doesn't contain the draws from after it ended");
+    t.equal(await restored.addNode(), 2, "a node can join the restored cluster");
     const again = startLoad(restored, { prefix: "SG", clients: 4, nodes: [1, 2], draws: 20 });
     await again.ended;
     t.same(errorsOf(again.attempts), []);
@@ -68,7 +68,7 @@ t.test(
     const last = startLoad(ahead, { prefix: "SG", clients: 1, nodes: [1], draws: 1 });
     await last.ended;
     const [attempt] = last.attempts;
-    t.equal(attempt?.counter, reached + 100_001, "with a safety distance, behind what was drawn later, too");
+    t.equal(attempt?.counter, reached + 100_001, "with a safety distance, numbering continues above the lost draws");
   },
 );
 
@@ -102,7 +102,7 @@ t.test(
     await copyFile(JSON.parse(stale.stdout).file, renamed);
     const place = ["--data-dir", join(folder, "restored"), "--node-id", "1", "--address", "127.0.0.1:7070"];
     const { backup, warning } = JSON.parse((await folio(["restore", renamed, ...place])).stdout);
-    t.equal(backup.may_be_stale, true, "the file knows it, whatever its name");
+    t.equal(backup.may_be_stale, true, "a renamed backup is still marked as stale");
     t.ok(backup.newest_entry_at < backup.taken_at);
     t.match(warning, `could not confirm that it was up to date. Numbers drawn after ${backup.newest_entry_at}`);
     for (const name of ["renamed", "restored"]) await rm(join(folder, name), { recursive: true });

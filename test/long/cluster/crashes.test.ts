@@ -58,8 +58,8 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
     others.stop();
     own.stop();
     await Promise.all([others.ended, own.ended]);
-    t.same(errorsOf(others.attempts), [], "nobody else saw an error");
-    t.same(errorsOf(own.attempts), [], "its own clients waited, and were answered");
+    t.same(errorsOf(others.attempts), [], "the other nodes' clients saw no errors");
+    t.same(errorsOf(own.attempts), [], "the paused node's clients saw no errors");
     t.equal(await agreedLeader(cluster), leader);
     t.same(faultsOf([...others.attempts, ...own.attempts], 1), []);
   });
@@ -81,7 +81,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
       await until(() => surviving.drawn > drawnAtRestart + 60);
       surviving.stop();
       await Promise.all([surviving.ended, dying.ended]);
-      t.same(errorsOf(surviving.attempts), [], "clients of the survivors only waited");
+      t.same(errorsOf(surviving.attempts), [], "the surviving nodes' clients saw no errors");
       t.same(faultsOf([...surviving.attempts, ...dying.attempts], 1), []);
       const statuses = await Promise.all(cluster.ids.map((id) => statusOf(cluster, id, "LEADER")));
       t.equal(new Set(statuses.map((status) => status.current_counter)).size, 1, "the killed node has caught up");
@@ -106,7 +106,11 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
     t.same(changed, []);
     t.equal((await draw(others[0] ?? 0, "first"))?.text, runToEnd[0]?.text);
     await cluster.restart(leader);
-    t.equal((await statusOf(cluster, leader, "SG")).total_generated, 1 + keys.length, "21 keys, 21 numbers");
+    t.equal(
+      (await statusOf(cluster, leader, "SG")).total_generated,
+      1 + keys.length,
+      "each key drew exactly one number",
+    );
   });
 
   await t.test(
@@ -123,7 +127,10 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
       t.same(errorsOf(after.attempts), []);
       t.same(faultsOf([...load.attempts, ...after.attempts], 1), []);
       const largest = (attempts: typeof load.attempts) => Math.max(...attempts.map(({ counter = 0 }) => counter));
-      t.ok(largest(after.attempts) >= largest(load.attempts) + 30, "numbers go on behind the largest acknowledged one");
+      t.ok(
+        largest(after.attempts) >= largest(load.attempts) + 30,
+        "numbering continues above the highest acknowledged number",
+      );
     },
   );
 });
@@ -146,14 +153,14 @@ t.test("a full disk stops the node, and every acknowledged number is still prese
   const { code, output } = await ended;
   t.equal(code, 1);
   t.match(output, /"level":"fatal".*"code":"WRITE_FAILED".*could not be written: .*File too large/);
-  t.ok(drawn.length > 50, `${drawn.length} draws were acknowledged before`);
+  t.ok(drawn.length > 50, `${drawn.length} draws were acknowledged before the disk filled up`);
   const { node, restPort } = await soloNode(dataDir);
   t.teardown(() => node.stop(1000));
   const again = await Promise.all(drawn.map(({ key }) => drawFrom(`http://${host}:${restPort}`, key)));
   t.same(
     again,
     drawn.map((draw) => ({ ...draw, isReplayed: true })),
-    "each acknowledged draw is known by its key",
+    "each acknowledged draw is replayed for its key",
   );
   t.equal(new Set(drawn.map(({ counter }) => counter)).size, drawn.length, "no number was drawn twice");
 });

@@ -70,7 +70,7 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   await killLeader();
   await load.more(3000);
   await until(async () => ((await archiveAt(await agreedLeader(cluster)))?.lag_seconds ?? 0) > 3);
-  t.pass("draws continue during the outage, and the lag shows");
+  t.pass("draws continue during the outage, and the archive's lag is reported");
   await recover();
   await until(async () => ((await archiveAt(await agreedLeader(cluster)))?.lag_seconds ?? 9) < 1);
   await killLeader();
@@ -105,14 +105,14 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   for (let at = 0; at < asked.length; at += 100) await Promise.all(asked.slice(at, at + 100).map(ask));
   const lostMs = Math.max(...forgotten);
   t.comment(`${issued.size} documents; ${forgotten.length - 1} of the last ${lostMs.toFixed(0)} ms were lost`);
-  t.ok(lostMs <= LOST_MS_MAX, "the restored cluster knows every document but those of the last two seconds");
-  t.same(repeated, [], "and repeats no number");
+  t.ok(lostMs <= LOST_MS_MAX, "the restore loses at most the last two seconds of draws");
+  t.same(repeated, [], "the restored cluster repeats no number");
 
   const { cluster_id: id } = JSON.parse(restore.stdout);
   const shown = async () =>
     JSON.parse((await folio(["restore", env.BACKUP_TO, "--dry-run"], store.env)).stdout || "{}");
   await until(async () => (await shown()).cluster_id === id);
-  t.pass("it continues the archive");
+  t.pass("the restored cluster writes to the archive");
 }
 
 t.test(

@@ -119,6 +119,6 @@ t.test("an event consumer sees every event exactly once while leaders are killed
   const expected = Array.from({ length: last }, (_, place) => place + 1);
   for (const { name, counters, nodes } of readers) {
     t.same(counters, expected, name);
-    if (nodes.size > 0) t.ok(nodes.size > 1, `${name} went on at another node`);
+    if (nodes.size > 0) t.ok(nodes.size > 1, `${name} resumed on another node`);
   }
 });

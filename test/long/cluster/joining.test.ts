@@ -130,7 +130,7 @@ t.test("joining a running cluster", async (t) => {
     t.same(
       nodes.map(({ id }) => id),
       [1, 2, 3, 4],
-      "all its lives were one member",
+      "the restarted node joined only once",
     );
   });
 });

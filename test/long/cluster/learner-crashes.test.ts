@@ -43,6 +43,6 @@ t.test(
     await until(() => early.lastLines().some((line) => line.includes("has assigned the id")));
     early.signal("SIGTERM");
     t.match(await exitOf(early), { code: 0, signal: null });
-    t.same(await learnersOf(cluster), [], "what it was given just then it has given up");
+    t.same(await learnersOf(cluster), [], "a learner that is stopped just after getting its id leaves the cluster");
   },
 );

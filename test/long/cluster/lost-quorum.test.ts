@@ -46,7 +46,7 @@ t.test("a node is restarted if removing it from the cluster fails", async (t) =>
   const views = [undefined, { ready: true, healthy: false, nodes: [] }];
   const reasons = views.map((view) => whyNoQuorum(view, () => false)).join("|");
   await t.rejects(cluster.addNode(), { name: "LaunchError", message: new RegExp(`^cannot add a node: (${reasons})$`) });
-  t.notOk(existsSync(cluster.logPath(4)), "nothing was started");
+  t.notOk(existsSync(cluster.logPath(4)), "the new node wasn't started");
   t.same(cluster.members, { ids: [1, 2, 3], joined: [] });
 });
 

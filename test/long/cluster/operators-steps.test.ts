@@ -119,7 +119,7 @@ t.test("a three-node Compose cluster with a learner grows to five by adding two 
   await machines.ready(6);
   t.ok(
     (await machines.reached(6)).includes(`10000 learner ${machines.address(6)}`),
-    "it leaves the low ids to named nodes",
+    "the learner's id is outside the range of configured ids",
   );
 
   const five = machines.peers(1, 2, 3, 4, 5);
@@ -182,7 +182,7 @@ t.test("empty nodes can be added manually to a cluster created by restore or rec
   const PEERS = machines.peers(1, 2, 3);
   for (const id of [1, 2, 3]) await machines.start(id, { PEERS });
   await machines.ready(1);
-  t.equal(await machines.draw(1), 102, "it serves alone meanwhile");
+  t.equal(await machines.draw(1), 102, "node 1 serves alone until the others are added");
   for (const id of [2, 3]) {
     const added = await machines.members(`add ${id} ${machines.address(id)} --voter`);
     t.equal(added.code, 0, added.stderr);

@@ -59,7 +59,7 @@ t.test(
         t.match(await (await fetch(`${origin}/ready`)).json(), { ready: true });
       } else {
         child.signal("SIGTERM");
-        t.match(await exitOf(child), { code: 0, signal: null }, "as one that runs");
+        t.match(await exitOf(child), { code: 0, signal: null }, "a waiting node exits cleanly on SIGTERM");
         t.match(child.lastLines().at(-1), '"msg":"stopped"');
       }
     }

@@ -11,7 +11,7 @@ t.test(
     await nodes.stop(1, 4, 5);
     await nodes.wipe(1);
     await nodes.up(1);
-    t.equal(await nodes.draw(1), 1, "nothing tells it of the survivors yet");
+    t.equal(await nodes.draw(1), 1, "the new cluster serves until it detects a survivor");
 
     await nodes.start(4);
     await nodes.until(1, ({ ready }) => !ready);
@@ -39,7 +39,7 @@ t.test(
     await nodes.logged(6, /the other one is the registered member/);
     await nodes.logged(6, /give this node its own NODE_ID/);
     await nodes.stop(2);
-    t.equal(await nodes.draw(3), 1, "the majority needs the real node 3");
+    t.equal(await nodes.draw(3), 1, "the real node 3 still counts toward the majority");
     await nodes.stop(6);
 
     t.match(await nodes.folio("members remove 2 --final"), { code: 0, stdout: /can't rejoin automatically/ });

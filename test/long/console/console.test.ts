@@ -50,7 +50,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("button", { name: "New sequence" }).click();
     await page.getByLabel("Prefix", { exact: true }).pressSequentially("WEB", { delay: 200 });
     await page.getByText("WEB2").first().waitFor();
-    t.equal(await page.getByLabel("Key", { exact: true }).count(), 0, "nobody is asked for a key while typing");
+    t.equal(await page.getByLabel("Key", { exact: true }).count(), 0, "typing doesn't trigger a prompt for a key");
     t.equal(await page.getByLabel("Prefix", { exact: true }).inputValue(), "WEB");
     await page.getByLabel("Format", { exact: true }).fill("{PREFIX}-{SEQ:3}");
     await page.getByRole("combobox", { name: "Restarts" }).selectOption("never");
@@ -323,7 +323,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByLabel("Status").selectOption("cancelled");
     await press("Show");
     await page.waitForURL(/status=cancelled/);
-    t.equal(await page.getByLabel("Status").inputValue(), "cancelled", "the filter stays to be seen");
+    t.equal(await page.getByLabel("Status").inputValue(), "cancelled", "the filter keeps its value");
     await page.getByRole("link", { name: "Customers" }).click();
     for (const answer of ["no", "yes"]) {
       await press("Change Ada Lovelace");
@@ -332,7 +332,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       await page.getByText("may not order", { exact: true }).waitFor({ state: answer === "no" ? "visible" : "hidden" });
       await press("Change Ada Lovelace");
       const shown = await page.getByLabel("May order").locator("option:checked").textContent();
-      t.equal(shown, answer, "the form shows how it is");
+      t.equal(shown, answer, "the form shows the saved value");
       await submit("Cancel");
     }
     const order = () =>
@@ -444,5 +444,5 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText("2 of 3 nodes").waitFor();
   });
 
-  t.same(complaints, [], "the browser complained about nothing");
+  t.same(complaints, [], "the browser reported no errors");
 });

@@ -154,7 +154,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     const many = Array.from({ length: 3000 }, (_, place) => `INV2018-${String(place + 1).padStart(4, "0")}`);
     await choose(`Invoice\n${many.join("\n")}\n`);
     await page.getByText(/^There are more\. folio reconcile INV FILE lists them all\.$/).waitFor();
-    t.equal(await rows.count(), 501, "with the titles");
+    t.equal(await rows.count(), 501, "the table has a header row and 500 findings");
     await close(page, "Close");
   });
 
@@ -173,8 +173,12 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await rows.filter({ hasText: "invoice-1" }).filter({ hasText: "Drawn" }).waitFor();
       t.match(page.url(), new RegExp(`from=${year}-01-01`));
       await press(page, "When");
-      t.match(await rows.nth(1).textContent(), /Created/, "the oldest record is the first now");
-      t.notMatch(await page.locator("main").textContent(), /key:|periodClosed|takenOver/, "codes stay in the API");
+      t.match(await rows.nth(1).textContent(), /Created/, "the oldest record is now first");
+      t.notMatch(
+        await page.locator("main").textContent(),
+        /key:|periodClosed|takenOver/,
+        "the page shows no internal codes",
+      );
       await requireAccessible(t, page, "the trail");
     },
   );
@@ -227,7 +231,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await press(page, "Order for 39.90");
     await page.getByRole("heading", { name: "Order 1", exact: true }).waitFor();
     await page.getByText(/Order 1 was placed by/).waitFor();
-    t.notMatch(await page.locator("main").textContent(), /key:/, "codes stay in the API");
+    t.notMatch(await page.locator("main").textContent(), /key:/, "the page shows no internal codes");
     await requireAccessible(t, page, "an order");
   });
 
@@ -235,7 +239,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await follow("Demos");
     await press(page, "Run: An abandoned invoice");
     await page.locator("p.good-text").waitFor();
-    t.notMatch(await page.locator("main").textContent(), /on-cycle/, "codes stay in the API");
+    t.notMatch(await page.locator("main").textContent(), /on-cycle/, "the page shows no internal codes");
     await requireAccessible(t, page, "a demonstration");
     await follow("Live");
     await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();

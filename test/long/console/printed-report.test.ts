@@ -22,7 +22,11 @@ t.test("the printed report is complete and legible on paper", { skip: noBrowser 
     }
   }
   const { stdout } = await folio("report DN 2026-11 -o table", env);
-  t.match(stdout, /1 to 50 \(50\) +site HAMBURG.*1 to 50 \(50\) +site SINGAPORE/s, "bare counters name their site");
+  t.match(
+    stdout,
+    /1 to 50 \(50\) +site HAMBURG.*1 to 50 \(50\) +site SINGAPORE/s,
+    "counters are shown with their site",
+  );
   t.match(stdout, /unknown \(unnamed login \w{8}\).*An unnamed login doesn't identify its user/s);
 
   const page = await (await openBrowser(t)).newPage({ viewport: { width: 672, height: 1000 } });

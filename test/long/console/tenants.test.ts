@@ -150,7 +150,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await go("numbers?tenant=globex");
   });
 
-  await t.test("the switcher finds one of many tenants by keyboard, and the pages follow it", async (t) => {
+  await t.test("the tenant switcher can be searched by keyboard, and the pages show the selected tenant", async (t) => {
     await Promise.all(Array.from({ length: 60 }, (_, index) => call(`tenants/a-acme-${index}`, {})));
     await button("globex: switch tenant").press("Enter");
     await see("There are more. Type to find them.");
@@ -283,5 +283,5 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await link("PO000002").waitFor();
   });
 
-  t.same(forbidden, [], "no page made a call that its key can't make");
+  t.same(forbidden, [], "no page made a request that its key isn't allowed to make");
 });

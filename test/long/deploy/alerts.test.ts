@@ -146,7 +146,7 @@ function testOf({ series, every = "1m" }: Situation, firing: readonly string[]):
 
 t.test("each alert scenario fires the expected alert and no others", { skip: noPrometheus }, async (t) => {
   const alerts = (await alertRules()).map(({ alert }) => alert);
-  t.same(Object.keys(SITUATIONS), alerts, "none is untried");
+  t.same(Object.keys(SITUATIONS), alerts, "every alert has a scenario");
   const folder = await temporaryFolder(t);
   for (const [alert, situation] of Object.entries(SITUATIONS)) {
     const file = join(folder, `${alert}.yml`);
@@ -155,7 +155,7 @@ t.test("each alert scenario fires the expected alert and no others", { skip: noP
   }
   const quiet = join(folder, "quiet.yml");
   await writeFile(quiet, testOf({ series: {} }, []));
-  await t.resolves(promtool("test", "rules", quiet), "a cluster that is well");
+  await t.resolves(promtool("test", "rules", quiet), "no alert fires for a healthy cluster");
 });
 
 t.test("each alert links to a runbook section with its meaning, diagnosis and remedy", async (t) => {

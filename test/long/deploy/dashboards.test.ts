@@ -145,14 +145,14 @@ t.test("every panel has data, and alerts fire when nodes are down", { skip: noPr
     // Nothing new shows before the next scrape.
     await pause(500);
   }
-  t.same([...unseen], [], "every panel has data");
-  t.same(await firing(prometheus), [], "nobody is called for a cluster that is well");
+  t.same([...unseen], []);
+  t.same(await firing(prometheus), [], "no alert fires for a healthy cluster");
 
   const leader = await agreedLeader(cluster);
   const [second = 0] = cluster.ids.filter((id) => id !== leader);
   await cluster.kill(second, "SIGTERM");
   await until(async () => (await firing(prometheus)).includes("FolioNodeDown"));
-  t.notOk((await firing(prometheus)).includes("FolioNoLeader"), "two of three go on");
+  t.notOk((await firing(prometheus)).includes("FolioNoLeader"), "the two remaining nodes have a leader");
   await cluster.kill(leader, "SIGTERM");
   await until(async () => (await firing(prometheus)).includes("FolioNoLeader"));
 });

@@ -98,11 +98,15 @@ t.test(
     t.ok(await serves(`http://${host}:${rest}`));
     await unlessEnded(() => messages.lastIndexOf("WATCHDOG=1") > messages.indexOf("READY=1"));
     node.kill("SIGTERM");
-    t.same(await exited, [0, null], "it stops in order", { output: await output });
+    t.same(await exited, [0, null], "the node exits cleanly", { output: await output });
     await until(() => messages.includes("EXTEND_TIMEOUT_USEC=20001000"));
 
     const final = Number(valuesOf("folio.service", "RestartPreventExitStatus"));
-    t.same(await start({ PORT: "x" }).exited, [final, null], "invalid settings stop it for good");
+    t.same(
+      await start({ PORT: "x" }).exited,
+      [final, null],
+      "invalid settings exit with the code that prevents a restart",
+    );
     t.same(valuesOf("folio.service", "StartLimitIntervalSec"), ["0"], "any other failure is retried without limit");
   },
 );

@@ -162,7 +162,7 @@ async function follow(t: Test, desk: PageEnvironment, commands: readonly Command
     const { code = Number.NaN, output = "" } = outcomes[place] ?? {};
     const isRefusal = shown.includes("urn:folio:problem:");
     t.equal(code === 0, !isRefusal, `${page}: ${line}`, { code, output });
-    t.equal(difference(shown, output), undefined, `${page} shows what comes: ${line}`, { output });
+    t.equal(difference(shown, output), undefined, `the output matches ${page}: ${line}`, { output });
   });
 }
 

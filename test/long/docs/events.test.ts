@@ -98,7 +98,7 @@ t.test(
       );
     await until(async () => (await stateNow())[confirmed] === "released");
     const tooLate = Array.from({ length: confirmed - 1 }, () => "released");
-    t.same(await stateNow(), [...tooLate, "confirmed", "released"], "time released it");
+    t.same(await stateNow(), [...tooLate, "confirmed", "released"], "the expired reservation was released");
     const states = await db.query(
       "SELECT period, document_ref, state, count(*)::integer FROM numbers WHERE prefix = 'YEAR' GROUP BY 1, 2, 3 ORDER BY 3",
     );

@@ -120,7 +120,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
   await t.test("an invoice gets its number in the transaction that posts it", async (t) => {
     const id = await draft();
     t.equal(await issue(id), "INV2026-0001");
-    t.equal(await issue(id), "INV2026-0001", "the same again");
+    t.equal(await issue(id), "INV2026-0001", "a retry returns the same number");
     t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [
       { number: "INV2026-0001" },
     ]);
@@ -133,8 +133,8 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await t.rejects(issue(id), { message: /constraint "broken"/ });
     t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [{ number: null }]);
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
-    t.equal(await issue(await draft()), "INV2026-0003", "another invoice was faster");
-    t.equal(await issue(id), "INV2026-0002", "the number waited for its invoice");
+    t.equal(await issue(await draft()), "INV2026-0003", "another invoice gets the next number");
+    t.equal(await issue(id), "INV2026-0002", "the retry gets the number that was drawn before the rollback");
   });
 
   await t.test("an abandoned invoice's number is released with a reason", async (t) => {
@@ -143,7 +143,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await t.rejects(issue(id), { message: /constraint "broken"/ });
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
     for (const _ of ["once", "again"]) await drop(id, "the order was cancelled");
-    await t.rejects(issue(id), { message: /^there is no invoice/ }, "it draws no more");
+    await t.rejects(issue(id), { message: /^there is no invoice/ }, "a discarded invoice can't be issued");
     t.match((await admin.gaps("INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
   });
 
@@ -152,13 +152,13 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     for (let count = 0; count < 40; count++) await draft(night);
     const later = await draft("2026-01-01");
     await Promise.all([issueAll(night), issueAll(night)]);
-    t.equal(await issueAll(night), 0, "none is left");
+    t.equal(await issueAll(night), 0, "a rerun finds nothing to issue");
     const { rows } = await db.query("SELECT number FROM invoices WHERE dated = $1 ORDER BY number", [night]);
     const expected = Array.from({ length: 40 }, (_, place) => `INV2025-${String(place + 1).padStart(4, "0")}`);
     t.strictSame(
       rows.map(({ number }) => number),
       expected,
-      "of the old year, without a gap",
+      "the numbers belong to the previous year and have no gap",
     );
     t.equal(await issue(later), "INV2026-0005");
   });
@@ -168,10 +168,10 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     const year = new Date().getUTCFullYear();
     const numbers = await Promise.all([submitted(form), submitted(form), submitted(form)]);
     t.equal(new Set(numbers).size, 1);
-    t.equal(await submitted(form), numbers[0], "a reload, too");
+    t.equal(await submitted(form), numbers[0], "a reload returns the same number");
     t.match(numbers[0], `INV${year}-`);
     t.equal((await db.query("SELECT FROM invoices WHERE amount = 99.90")).rowCount, 1);
-    t.equal((await admin.status("INV")).currentCounter, Number(numbers[0]?.split("-")[1]), "and drew nothing else");
+    t.equal((await admin.status("INV")).currentCounter, Number(numbers[0]?.split("-")[1]), "no other number was drawn");
   });
 
   await t.test("an invoice that is discarded while being issued keeps its number", async (t) => {
@@ -211,7 +211,11 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
       numbers.map(({ documentRef }) => documentRef),
       ["deleted"],
     );
-    t.match(JSON.parse(await run("unconfirmed")), { numbers: { length: 0 } }, "none is older than an hour");
+    t.match(
+      JSON.parse(await run("unconfirmed")),
+      { numbers: { length: 0 } },
+      "no unconfirmed number is older than an hour",
+    );
   });
 
   await t.test("a number that is drawn after its draft was discarded is listed as unconfirmed", async (t) => {
@@ -264,11 +268,11 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await till.refill(3);
     const synced = foldersSynced(t);
     t.equal(till.take(), "TILL-7-000001");
-    t.same(synced, [dirname(path)], "a power cut brings no number back");
+    t.same(synced, [dirname(path)], "the folder is synced, so a power cut can't bring the number back");
     const restarted = new TillNumbers("7", path);
     t.equal(restarted.take(), "TILL-7-000002");
     const refills = Promise.all([restarted.refill(2), restarted.refill(2)]);
-    t.equal(restarted.take(), "TILL-7-000003", "while it is refilled");
+    t.equal(restarted.take(), "TILL-7-000003", "a number can be taken during a refill");
     await refills;
 
     const interrupted = readFileSync(path, "utf8");
@@ -277,9 +281,13 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     const again = new TillNumbers("7", path);
     await again.refill(2);
     const numbers = Array.from({ length: 4 }, () => again.take());
-    t.strictSame(numbers, ["TILL-7-000004", "TILL-7-000005", "TILL-7-000006", "TILL-7-000007"], "each once, none lost");
+    t.strictSame(
+      numbers,
+      ["TILL-7-000004", "TILL-7-000005", "TILL-7-000006", "TILL-7-000007"],
+      "no number is repeated or lost",
+    );
     t.throws(() => again.take());
     await new TillNumbers("8", join(t.testdir(), "other.json")).refill(1);
-    t.equal((await admin.status("TILL", { site: "8" })).currentCounter, 1, "each till counts for itself");
+    t.equal((await admin.status("TILL", { site: "8" })).currentCounter, 1, "each till has its own counter");
   });
 });

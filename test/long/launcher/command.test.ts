@@ -23,9 +23,12 @@ t.test(
     const first = folioCluster(t, ...parameters);
     await first.shows("Try:");
     t.match(first.output(), `curl -X POST ${one}/api/v1/next `);
-    t.ok(first.output().trimEnd().endsWith(`${one}/console/#/demos?key=admin-demo`), "the demonstration comes last");
+    t.ok(
+      first.output().trimEnd().endsWith(`${one}/console/#/demos?key=admin-demo`),
+      "the output ends with the link to the demos",
+    );
     t.equal(await next(one, "SG"), "SG000001");
-    t.equal(await next(two, "SG"), "SG000002", "one sequence across all nodes");
+    t.equal(await next(two, "SG"), "SG000002", "all nodes share one sequence");
     t.match(await next(three, "INV"), /^INV2\d{3}-0001$/);
     t.equal(await next(one, "PO"), "PO00000001");
     t.equal(await next(two, "QUO"), "QUO000001");
@@ -41,10 +44,10 @@ t.test(
     process.kill(killed, "SIGKILL");
     await first.shows("Node 3 was killed by SIGKILL. Restarting it; the other nodes keep serving.\n");
     await until(async () => (await fetch(`${three}/ready`).catch(() => undefined))?.ok === true);
-    t.not(pids().at(-1), killed, "under another process id");
+    t.not(pids().at(-1), killed, "the restarted node has a new process id");
     first.child.kill("SIGINT");
     t.equal(await first.exited, 0, first.output());
-    t.notMatch(first.output(), '"level"', "JSON is for the log files");
+    t.notMatch(first.output(), '"level"', "no JSON log lines are printed");
     t.match(first.output(), /Stopped\. Your data is kept\.\n$/);
 
     const second = folioCluster(t, ...parameters);
@@ -56,9 +59,13 @@ t.test(
     const rival = folioCluster(t, "--data-dir", join(folder, "rival"), "--port-offset", String(offset));
     t.equal(await rival.exited, 1);
     t.match(rival.output(), `port ${localPorts(1, offset).rest} (REST of node 1) is already in use`);
-    t.match(rival.output(), `members --server 127.0.0.1:${localPorts(1, offset).rest}\n`, "the one that runs may do");
+    t.match(
+      rival.output(),
+      `members --server 127.0.0.1:${localPorts(1, offset).rest}\n`,
+      "the error suggests using the running cluster",
+    );
     t.match(rival.output(), `cluster --port-offset ${offset + 100} --data-dir `);
-    t.notMatch(rival.output(), /\n {4}at /, "a sentence, not a stack");
+    t.notMatch(rival.output(), /\n {4}at /, "no stack trace is printed");
 
     second.child.kill("SIGTERM");
     t.equal(await second.exited, 0, second.output());

@@ -23,5 +23,5 @@ t.test("waiting for a node that never serves times out, even after garbage colle
     name: "LaunchError",
     message: /^node 1 failed to serve: /,
   });
-  t.equal(cluster.pid(1), undefined, "and the node is stopped");
+  t.equal(cluster.pid(1), undefined, "the node is stopped after the timeout");
 });

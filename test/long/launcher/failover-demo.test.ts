@@ -16,6 +16,6 @@ t.test("the failover demo kills the leader while numbers are drawn, whichever no
   const report = (await response.json()) as { steps: string[]; sequences: number[] };
   t.match(report, { success: true, summary: /no duplicates, no gaps/ }, report.steps.join("\n"));
   t.equal(killed.length, 1);
-  t.not(killed[0], leader, "it handed over first");
+  t.not(killed[0], leader, "the node that ran the demo handed over leadership first");
   t.ok(report.sequences.length > 100);
 });

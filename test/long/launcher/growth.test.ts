@@ -52,23 +52,23 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
   t.match(first.output(), `cluster add --data-dir ${dataDir}`);
   t.equal(await next(origin(1), "SG"), "SG000001");
   const rival = folioCluster(t, ...place, "--port-offset", String(offset));
-  t.equal(await rival.exited, 1, "a second one on the same folder fails, and takes nothing from the first");
+  t.equal(await rival.exited, 1, "a second launcher on the same folder fails");
   const added = folioCluster(t, "add", ...place);
   t.equal(await added.exited, 0, added.output());
   t.match(added.output(), `Node 4 has joined and is a voter:\n  node 4   REST ${origin(4)}`);
-  t.match(first.output(), "Node 4 has joined", "the cluster's own terminal says so, too");
+  t.match(first.output(), "Node 4 has joined", "the launcher's terminal also reports the new node");
   t.equal(await next(origin(4), "SG"), "SG000002");
 
   const unknown = folioCluster(t, "remove", "7", ...place);
-  t.equal(await unknown.exited, 2, "no such node: the value is not valid");
+  t.equal(await unknown.exited, 2, "an unknown node id is a usage error");
   t.match(unknown.output(), "node 7 not found: the nodes are 1, 2, 3, 4");
   const removed = folioCluster(t, "remove", "1", ...place);
   t.equal(await removed.exited, 0, removed.output());
   t.match(removed.output(), "Node 1 was stopped and removed; the members are now 2, 3, 4.");
   const [kept = ""] = readdirSync(dataDir).filter((name) => name.startsWith("node-1.removed-"));
-  t.ok(existsSync(join(dataDir, kept, "log")), "what it had is kept");
+  t.ok(existsSync(join(dataDir, kept, "log")), "the removed node's data is kept");
   t.equal(await next(origin(3), "SG"), "SG000003");
-  await t.rejects(fetch(`${origin(1)}/livez`), "it does not run");
+  await t.rejects(fetch(`${origin(1)}/livez`), "the removed node has stopped");
   first.child.kill("SIGINT");
   t.equal(await first.exited, 0, first.output());
   t.notOk(existsSync(join(dataDir, "control.json")));
@@ -84,25 +84,25 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
     second.output(),
     /Continuing without node 2: node 2 exited with code 1: .*repair --rejoin.*; its log is .*node-2\.log\n/,
   );
-  t.equal(await next(secure(4), "SG", ca), "SG000004", "from now on with TLS");
+  t.equal(await next(secure(4), "SG", ca), "SG000004", "the restarted cluster serves over TLS");
   const door = JSON.parse(readFileSync(join(dataDir, "control.json"), "utf8")) as { readonly port: number };
   const stranger = await fetch(`http://${host}:${door.port}`, { method: "POST", body: '{"kind":"add"}' });
-  t.equal(stranger.status, 403, "only who can read the data is heard");
+  t.equal(stranger.status, 403, "a control request without the secret is rejected");
   await t.rejects(askLauncher(join(dataDir, "node-2"), { kind: "add" }), { name: "LaunchError" });
   for (const words of [["remove", "2"], ["add"]]) {
     const told = folioCluster(t, ...words, ...place);
     t.equal(await told.exited, 0, told.output());
   }
-  t.equal(await next(secure(1), "SG", ca), "SG000005", "the least free id");
+  t.equal(await next(secure(1), "SG", ca), "SG000005", "the added node gets the lowest free id");
 
   const learner = await startLearner(dataDir, offset);
   t.teardown(() => learner.signal("SIGKILL"));
   await until(async () => (await serves(secure(5), ca)()) === undefined);
-  t.equal(await next(secure(5), "SG", ca), "SG000006", "a learner has an id from the cluster, and TLS");
+  t.equal(await next(secure(5), "SG", ca), "SG000006", "the learner serves over TLS");
   t.equal((await readClaim(join(dataDir, "learner")))?.nodeId, 10_000);
   learner.signal("SIGTERM");
   t.match(await exitOf(learner), { code: 0 });
-  t.same(readdirSync(join(dataDir, "learner")), [], "it has left");
+  t.same(readdirSync(join(dataDir, "learner")), [], "the learner has left and emptied its folder");
   second.child.kill("SIGTERM");
   t.equal(await second.exited, 0, second.output());
 });

@@ -21,7 +21,7 @@ t.test(
     for (const id of [1, 3]) damageLog(join(dataDir, `node-${id}`));
     const stuck = folioCluster(t, ...place);
     t.equal(await stuck.exited, 1);
-    t.match(stuck.output(), "recover --new-cluster", "the advice that is followed now");
+    t.match(stuck.output(), "recover --new-cluster", "the error suggests `folio recover`");
     rmSync(join(dataDir, "node-3"), { recursive: true });
     const node = ["--data-dir", join(dataDir, "node-2"), "--node-id", "2", "--safety-distance", "10", "--yes"];
     const recovered = await folio(["recover", "--new-cluster", ...node]);
@@ -39,7 +39,7 @@ t.test(
     t.equal(await after.exited, 0, after.output());
     const again = folioCluster(t, ...place);
     await again.shows("Try:");
-    t.match(again.output(), "Starting 2 nodes,", "who is out is remembered");
+    t.match(again.output(), "Starting 2 nodes,", "the excluded nodes stay excluded after a restart");
     again.child.kill("SIGINT");
     t.equal(await again.exited, 0, again.output());
   },

@@ -23,7 +23,7 @@ t.test(
     const { stock, metrics } = inventoryPorts(offset);
     const { store, page } = storePorts(1, offset);
     const node = `http://${host}:${localPorts(1, offset + NODES_MOVE_BY).rest}`;
-    t.equal(await next(node, "SG"), "SG000001", "the nodes have made way");
+    t.equal(await next(node, "SG"), "SG000001", "the nodes move to other ports");
     const samples = await folio(`stock import --samples --server http://${host}:${stock} --api-key admin-demo`);
     t.match(samples.stdout, "100 of 100");
 

@@ -65,7 +65,7 @@ t.test(
   async (t) => {
     t.equal(proposeDistance(50, 3_590_000), 360_000);
     t.equal(proposeDistance(0, 3_600_000), 100);
-    t.equal(proposeDistance(1000, -5000), 20_000, "a clock that is behind doesn't shrink it");
+    t.equal(proposeDistance(1000, -5000), 20_000, "a clock that is behind doesn't reduce the distance to zero");
     const world = await archiveWorld(t);
     await drawAndStop(world, "old", 5000);
     const shown = JSON.parse((await folio(["restore", world.archive, "--dry-run"])).stdout);
@@ -91,11 +91,15 @@ t.test("restore --until discards later commands but never reissues a number reco
   const restored = await world.start("new");
   t.equal(await restored.draw("INV", { documentRef: "kept" }), 1);
   t.equal(await restored.draw("INV"), 42);
-  t.equal(await restored.draw("NEW"), 8, "a sequence that was created later, too");
+  t.equal(await restored.draw("NEW"), 8, "a sequence created after the restore point also skips its numbers");
   await restored.stop();
 
   t.match(await world.restore(world.archive, "newer", "--until", time, "--safety-distance", "0"), { code: 0 });
-  t.equal(await drawAndStop(world, "newer", 1), 43, "a time before the last restore is found in its predecessor");
+  t.equal(
+    await drawAndStop(world, "newer", 1),
+    43,
+    "a time before the last restore is found in the previous cluster's archive",
+  );
   const early = await world.restore(world.archive, "never", "--until", "2020-01-01", "--safety-distance", "0");
   t.match(early, { code: 2, stderr: /is before the archive's start/ });
 });
@@ -183,12 +187,12 @@ t.test("restore --replace fails and keeps the existing data if replacing it woul
 
   t.match(await replace("10"), { code: 4, stderr: /INV has reached 25.* --safety-distance to at least 20/ });
   t.match(await replace("20", "--dry-run"), { code: 0 });
-  t.same(await readdir(world.path("node")), names, "neither changes anything");
+  t.same(await readdir(world.path("node")), names, "neither the rejected restore nor the dry run changes the folder");
 
   t.match(await replace("20"), { code: 0 });
   t.match(await readdir(world.path("other")), { length: 1, 0: /^before-restore-/ });
   t.equal(await drawAndStop(world, "node", 1, off), 26);
-  t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "the same restore twice");
+  t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "repeating the same restore is rejected");
   t.match(await replace("auto"), { code: 0 });
   const running = await world.start("node", off);
   t.ok((await running.draw("INV")) > 26);

@@ -121,7 +121,7 @@ t.test(
       ]);
       if (opened.kind !== "holds") continue;
       t.same((await readdir(dataDir)).sort(), ["log", "state"], JSON.stringify(filled));
-      t.ok((await readdir(join(dataDir, "log"))).includes("CURRENT"), "it does not serve from files that are gone");
+      t.ok((await readdir(join(dataDir, "log"))).includes("CURRENT"), "a node that started still has its log files");
       if (filled.kind === "done") t.equal(opened.storeId, filled.storeId);
       await node.tell("go on");
     }

@@ -53,7 +53,7 @@ t.test("pruning leaves locked objects for later, but reports other refusals", as
   await prune(target, await cluster(), 6000);
   t.match((await cluster()).fulls, [{ index: 1500 }, { index: 5000 }]);
   t.match(await listSegments(target, ID, 0), [{ first: 1600 }, { first: 2500 }, { first: 3500 }, { first: 5100 }]);
-  t.equal(refusals, 2, "it stops at the first locked segment");
+  t.equal(refusals, 2, "pruning stops at the first locked segment");
 
   hooks.intercept = ({ method }, response) => method === "DELETE" && refuse(response, 403, "AccessDenied", "Denied");
   await t.rejects(prune(target, await cluster(), 6000), /Denied/);
@@ -79,7 +79,7 @@ t.test("a truncated listing without a new token is an error", async (t) => {
   }
 });
 
-t.test("a read that breaks off continues where it was", async (t) => {
+t.test("an interrupted read resumes at the same offset", async (t) => {
   const { target, hooks, objects } = await mockS3(t);
   const bytes = randomBytes(18_000_000);
   objects.set("large", bytes);
@@ -91,7 +91,7 @@ t.test("a read that breaks off continues where it was", async (t) => {
   };
   const patient = withRetries(target, (message) => new Error(message), [0, 0]);
   t.ok((await buffer(Readable.from(patient.read("large")))).equals(bytes));
-  t.equal(requests, 5, "three ranges, two of them twice");
+  t.equal(requests, 5, "three ranges were requested, and two of them were retried");
 });
 
 t.test("a restore retries a flaky store, and names an object that stays unreadable", async (t) => {

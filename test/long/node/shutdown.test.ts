@@ -131,7 +131,7 @@ t.test(
       idempotencyKey: "",
     });
     t.match(await underWay, { kind: "drawn", ranges: [{ first: 1, last: 1 }] });
-    t.equal(backend.cluster().leaderId, leader, "nobody took over");
+    t.equal(backend.cluster().leaderId, leader, "the leader hasn't changed");
     await stopped;
     t.pass("the node has stopped");
   },
@@ -186,7 +186,7 @@ t.test("on shutdown, a keep-alive client gets a response to every call before it
     [],
   );
   const last = outcomes.find((outcome) => outcome !== "200 keep-alive");
-  t.equal(last, "200 close", "the connection ends with a call that was served");
+  t.equal(last, "200 close", "the last response is successful and closes the connection");
   t.ok(outcomes.slice(before + 1).every((outcome) => outcome !== "200 keep-alive"));
 });
 

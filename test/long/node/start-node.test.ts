@@ -39,7 +39,7 @@ t.test(
       seen.push(ranges[0]?.firstCounter ?? 0);
       if (seen.length === 3) break;
     }
-    t.same(seen, [1, 2, 3], "streams come through the thread as well");
+    t.same(seen, [1, 2, 3], "streaming also works with an embedded node");
     t.match((await folio.health()).details, { version: /^\d+\.\d+\.\d+/ });
     await t.rejects(folio.withRole("reader").next("INV"), { code: "FORBIDDEN" });
     await t.rejects(startNode({ dataDir }), /already open in this process/);
@@ -73,7 +73,7 @@ t.test("an embedded node that is killed at any point never loses or duplicates a
     t.same(
       counters,
       counters.map((_, place) => (counters[0] ?? 0) + place),
-      "each once, in order",
+      "the counters are consecutive",
     );
     drawn = counters.at(-1) ?? 0;
   }

@@ -58,12 +58,20 @@ for (const level of [1, 6, 7]) {
       t.match(results.get(3), { code: "INTERNAL_ERROR", message: /changed nothing.* 4-1\.$/ });
       t.match(results.get(4), { ranges: [{ first: 3 }], replayed: false });
 
-      t.equal(node.apply(log.one(SESSION, 3, draw("A")), SESSION).size, 0, "its tag never acts again");
+      t.equal(
+        node.apply(log.one(SESSION, 3, draw("A")), SESSION).size,
+        0,
+        "a retry of the failed command isn't executed",
+      );
       node.apply(log.one(SESSION, 5, doomed(draw("B"))));
       t.same(logged, ["draw A: a bug", "draw B: a bug"], "each failure is logged once");
       node.checkpoint();
       const copy = nodeFromSnapshot(node);
-      t.match(copy.replicated.recall(SESSION, 3), { result: { code: "INTERNAL_ERROR" } }, "a snapshot has the outcome");
+      t.match(
+        copy.replicated.recall(SESSION, 3),
+        { result: { code: "INTERNAL_ERROR" } },
+        "a snapshot includes the failed command's result",
+      );
       t.same(readLastFailure(copy.state), { index: 6, ordinal: 0, time: log.time, description: "draw B" });
     },
   );
@@ -117,7 +125,7 @@ t.test("a fault that is local to one node stops that node", async (t) => {
   const log = started(node);
   const commands = [{ request: 1, machine: SEQUENCE_MACHINE_ID, payload: Uint8Array.of(0xfa, 0x07, 0) }];
   const unknown = log.raise(Group.encode({ session: SESSION, lowWater: 1, commands }).finish());
-  t.throws(() => node.apply(unknown), /unknown command type/, "a command of a later version");
+  t.throws(() => node.apply(unknown), /unknown command type/, "an unknown command from a later version throws");
 });
 
 t.test("a partially written row from a command that threw never leaks into another row", async (t) => {

@@ -20,8 +20,9 @@ async function sample(t: Test, harm: Harm, count: number): Promise<readonly Dama
       .join(", ")}`,
   );
   for (const outcome of outcomes) {
-    if (outcome.result === "wrong") t.fail(`neither what was there nor a refusal: ${JSON.stringify(outcome)}`);
-    if (outcome.result === "refused") t.match(outcome.says, /^[A-Z_]+: .*\.$/, "a refusal is a sentence");
+    if (outcome.result === "wrong") t.fail(`the store opened with wrong data: ${JSON.stringify(outcome)}`);
+    if (outcome.result === "refused")
+      t.match(outcome.says, /^[A-Z_]+: .*\.$/, "the error has a code and a full sentence");
   }
   return outcomes;
 }
@@ -30,8 +31,8 @@ t.test("a flipped bit in any storage file is detected, has no effect, or loses a
   const outcomes = await sample(t, "flip", COUNT);
   for (const { result, lost, file } of outcomes) {
     if (result !== "shortened") continue;
-    t.match(file, /\.log$/, "only where a torn write would look the same");
-    t.equal(lost, 1, "and only that one write");
+    t.match(file, /\.log$/, "data is only lost from the write-ahead log, where a flip looks like a torn write");
+    t.equal(lost, 1, "only the last write is lost");
   }
   t.ok(outcomes.some(({ result }) => result === "refused"));
 });
@@ -39,15 +40,15 @@ t.test("a flipped bit in any storage file is detected, has no effect, or loses a
 t.test("a store with a truncated file either fails to open or opens in a consistent earlier state", async (t) => {
   const outcomes = await sample(t, "truncate", Math.ceil(COUNT / 2));
   for (const { result, file } of outcomes) {
-    if (result === "shortened")
-      t.match(file, /\.log$/, "LevelDB's write-ahead log just ends: the replica compares it with the state");
+    if (result === "shortened") t.match(file, /\.log$/, "only a truncated write-ahead log opens with less data");
   }
 });
 
 t.test("a store with a missing file opens only if no data was lost", async (t) => {
   const outcomes = await sample(t, "remove", Math.ceil(COUNT / 3));
   for (const { result, file } of outcomes) {
-    if (result === "same") t.match(file, /^LO(CK|G)/, "LevelDB's lock and its own diary");
+    if (result === "same")
+      t.match(file, /^LO(CK|G)/, "only LevelDB's LOCK and LOG files can be missing without effect");
     else t.equal(result, "refused", file);
   }
 });

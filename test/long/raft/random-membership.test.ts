@@ -143,7 +143,7 @@ t.test("random membership changes cause no lost or duplicated commands", async (
     t.same(
       cluster.nodes.flatMap(({ failures }) => failures),
       [],
-      `seed ${seed}: nobody ended by itself`,
+      `seed ${seed}: no node failed`,
     );
     t.same(
       cluster.nodes.flatMap(({ divergences }) => divergences),

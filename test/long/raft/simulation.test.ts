@@ -32,14 +32,14 @@ t.test("many simulated runs violate no invariant", async (t) => {
     return;
   }
   t.comment(`${commands} commands`);
-  t.ok(commands > SEEDS * 20, "the runs did something");
+  t.ok(commands > SEEDS * 20, "the runs executed enough commands");
 });
 
 t.test("the same seed produces a byte-identical trace", async (t) => {
   const [one, again, other] = [await outcomeOf(1), await runSeed(1, { isTraced: true }), await outcomeOf(2)];
   t.equal(again.trace?.digest, one.trace?.digest);
-  t.ok(Math.min(one.trace?.lines.length ?? 0, other.trace?.lines.length ?? 0) > 500, "both were traced");
-  t.not(other.trace?.digest, one.trace?.digest, "another seed is another run");
+  t.ok(Math.min(one.trace?.lines.length ?? 0, other.trace?.lines.length ?? 0) > 500, "both runs were traced");
+  t.not(other.trace?.digest, one.trace?.digest, "a different seed produces a different trace");
 });
 
 t.test("the simulator ignores a queued heartbeat once its stream has closed (seed 200000863)", async (t) => {
@@ -49,7 +49,7 @@ t.test("the simulator ignores a queued heartbeat once its stream has closed (see
   queue.schedule(1, "input", time, () => {}).heartbeat = { term: 2, stream };
   time.pause();
   const event = queue.take();
-  t.ok(event !== undefined && !time.offer(event), "it waits until the node goes on");
+  t.ok(event !== undefined && !time.offer(event), "the event is held while the node is paused");
   t.equal(time.isHeartbeatWaiting(2, 300), true);
   stream.open = false;
   t.equal(time.isHeartbeatWaiting(2, 300), false);
@@ -60,7 +60,7 @@ t.test("the simulator treats a faulty node as sound once it starts on a peer's s
   const node = { integrity: "sound", status: "off", durable: { stateGeneration: 1 } } as WorldNode;
   divergence.begin(node);
   divergence.opened(node, 1);
-  t.equal(node.integrity, "faulty", "a restart on the same state changes nothing");
+  t.equal(node.integrity, "faulty", "a node that restarts on the same state stays faulty");
   divergence.opened(node, 2);
   t.equal(node.integrity, "sound");
 });
@@ -78,7 +78,7 @@ t.test("a seed gives the same run in another thread, with or without tracing", a
   });
   await Promise.all(runners.map((runner) => runner.close()));
   t.equal(runs, 3);
-  t.same([...bySeed.keys()].sort(), [1, 2, 3], "each seed once");
+  t.same([...bySeed.keys()].sort(), [1, 2, 3], "each seed ran once");
   for (const [seed, result] of bySeed) t.same(result, asSeedResult(await outcomeOf(seed)), `seed ${seed}`);
 });
 
@@ -97,7 +97,7 @@ t.test("a failing run is shrunk to a smaller one that shows the same violation",
   const small = await shrink(plan, "the bug", { runsMax: 600, runPlan: runWithBug });
   t.same(small.plan.operations, needed);
   t.same(small.plan.faults, []);
-  t.ok(small.plan.chaosMs < plan.chaosMs, "in less time");
+  t.ok(small.plan.chaosMs < plan.chaosMs, "the shrunk run is shorter");
   t.ok(small.runs < 100, `${small.runs} runs`);
 });
 

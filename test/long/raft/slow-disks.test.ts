@@ -31,8 +31,8 @@ function elect(cluster: VirtualCluster, candidates: readonly VirtualNode[], sync
 }
 
 function isQuick(t: Test, { took, winners }: Election): void {
-  t.ok(took <= 8, `within the time of ${took.toFixed(1)} writes`);
-  t.equal(winners, 1, "nobody is deposed by those that were done earlier");
+  t.ok(took <= 8, `the election took as long as ${took.toFixed(1)} writes`);
+  t.equal(winners, 1, "only one leader is elected");
 }
 
 for (const slow of ["one survivor", "both survivors"]) {
@@ -88,7 +88,7 @@ t.test("two candidates don't keep splitting the vote when messages from the thir
     await cluster.leader.crash();
     for (const node of cluster.nodes) if (node.replica === undefined) await node.start();
     const { took } = elect(cluster, cluster.nodes, 600);
-    t.ok(took <= 12, `seed ${seed}: within the time of ${took.toFixed(1)} writes`);
+    t.ok(took <= 12, `seed ${seed}: the election took as long as ${took.toFixed(1)} writes`);
   }
 });
 
@@ -110,7 +110,7 @@ t.test("a starting node's repeated session registrations don't queue up at a slo
   const answer = restarted?.propose("drawn", 60_000);
   cluster.time.until(() => answer?.result !== undefined, 60_000);
   const writes = Math.round((cluster.time.now - beganAt) / syncMs);
-  t.equal(writes, 3, "the one in flight, the registration's and its own");
+  t.equal(writes, 3, "the command waits for three writes: the one in flight, the registration and its own");
 });
 
 for (const role of ["follower", "leader"]) {
@@ -122,7 +122,7 @@ for (const role of ["follower", "leader"]) {
     node.syncMs = 20_000;
     cluster.leader.propose("hangs");
     cluster.time.advance(4000);
-    t.ok(node.isReady, "a slow write is no reason yet");
+    t.ok(node.isReady, "the node stays ready for the first seconds of a slow write");
     cluster.time.advance(3000);
     t.match(node.replica?.view(), { ready: false, reason: /disk has not finished a write/ });
     t.match(JSON.stringify(node.propose("refused")), /NOT_EXECUTED/);

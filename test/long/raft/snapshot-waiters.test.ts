@@ -29,9 +29,13 @@ t.test(
       t.equal(acted.result, undefined);
       setApart(cluster, away, false);
       cluster.time.until(() => [acted, lost, late].every(({ result }) => result !== undefined));
-      t.equal(fetched(away), 1, "it came with a snapshot, not with entries");
+      t.equal(fetched(away), 1, "the node caught up from a snapshot");
       const lines = cluster.settledLines();
-      t.equal(lines[(acted.result ?? 0) - 1], "acted while away", "the very result that its apply returned");
+      t.equal(
+        lines[(acted.result ?? 0) - 1],
+        "acted while away",
+        "the caller gets the result of the original execution",
+      );
       for (const line of ["acted while away", "lost on its way", "never sent"]) {
         t.equal(lines.filter((other) => other === line).length, 1, line);
       }
@@ -92,13 +96,13 @@ t.test("a crash during a snapshot install leaves either the old state or the new
     if (appliedAfter > appliedBefore) diedInstalled++;
     else {
       diedBefore++;
-      t.equal(appliedAfter, appliedBefore, "the old state, as it was");
+      t.equal(appliedAfter, appliedBefore, "the old state is unchanged");
     }
     cluster.untilReady();
     load.run(cluster.nodes, 10);
     load.untilAnswered();
     t.equal(load.violation(), undefined);
-    t.equal(away.stateDisks.generations.length, 1, "nothing is left over");
+    t.equal(away.stateDisks.generations.length, 1, "only one state generation is left on disk");
   }
   t.ok(diedInstalled > 5 && diedBefore > 5, `${diedBefore} died before the switch, ${diedInstalled} after`);
 });

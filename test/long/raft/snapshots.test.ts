@@ -37,7 +37,7 @@ t.test(
       await away.crash();
       await away.start();
       cluster.untilReady();
-      t.equal(load.violation(), undefined, "the installed state is what a restart finds");
+      t.equal(load.violation(), undefined, "the installed snapshot survives a restart");
     }
   },
 );
@@ -54,7 +54,7 @@ t.test("if the leader dies while sending a snapshot, the next leader sends its o
   const { leader } = cluster;
   load.run(others(), 20);
   load.untilAnswered();
-  t.ok(isFetching(away), "it is on its way");
+  t.ok(isFetching(away), "the snapshot transfer is in progress");
   await leader.crash();
   load.runUntil(others, () => away.isReady);
   load.untilAnswered();
@@ -83,7 +83,7 @@ t.test(
     const { leader } = cluster;
     load.run([leader], 20);
     load.untilAnswered();
-    t.ok(isFetching(away), "it is on its way");
+    t.ok(isFetching(away), "the snapshot transfer is in progress");
     leader.time.pause();
     // Without the one that was away the other has no majority: it has to come in before anything can be drawn.
     cluster.time.until(() => fetched(away) === 1, LIMITS.snapshotStallMs / 2);
@@ -226,7 +226,7 @@ t.test("lost snapshot chunks only delay the transfer", async (t) => {
   cluster.time.advance(10_000);
   t.ok(
     away.snapshots.length >= 3 && away.snapshots.length < 12,
-    `${away.snapshots.length} attempts, further and further apart`,
+    `${away.snapshots.length} attempts were made, with backoff`,
   );
   t.equal(fetched(away), 0);
   t.same(away.stateDisks.generations.length <= 2, true);
@@ -270,7 +270,7 @@ t.test(
       draw(5);
       most = Math.max(most, cluster.leader.replica?.core?.entryCount ?? 0);
     }
-    t.ok(lag() < entriesMax, "it keeps up");
+    t.ok(lag() < entriesMax, "the node keeps up with the leader");
     t.equal(fetched(away), 1);
     t.ok(most <= 2 * entriesMax + 600, `the log stayed within its hard limit: ${most}`);
   },
@@ -289,7 +289,7 @@ t.test("a node that can't fetch its snapshot doesn't flood the log with session 
   await away.start();
   const before = cluster.leader.replica?.appliedIndex ?? 0;
   cluster.time.advance(600_000);
-  t.ok((cluster.leader.replica?.appliedIndex ?? 0) - before < 5, "ten minutes of nothing");
+  t.ok((cluster.leader.replica?.appliedIndex ?? 0) - before < 5, "fewer than five entries are appended in ten minutes");
   cluster.loses = () => false;
   cluster.untilReady();
 });
@@ -317,5 +317,5 @@ t.test("a node whose id is reassigned during a log write finishes the write and 
   await stopped;
   await node.crash();
   await node.start();
-  t.equal(node.replica?.core, undefined, "its disk says that the id belongs to another store");
+  t.equal(node.replica?.core, undefined, "the node stays out after a restart, because its id was reassigned");
 });

@@ -35,21 +35,24 @@ for (const [seconds, idleSeconds] of [
   [60, 0],
   [5, 20],
 ] as const) {
-  t.test(`the archive heals after ${seconds} s of draws and ${idleSeconds} s without into a mount point`, async (t) => {
-    const { site, node } = await running({ predecessors: ["a".repeat(32)] });
-    const share = site.objects;
-    site.objects = new Map();
-    await node.work(seconds);
-    await site.pass(idleSeconds * 1000);
-    if (seconds >= 5) t.ok(site.objects.has(`${ID}/continues-${"a".repeat(32)}`), "the marker is written again");
-    site.objects = share;
-    await (idleSeconds === 0 ? node.work(10) : site.pass(MINUTE_MS));
-    t.ok(await site.canRestore(node));
-    t.match(node.status, { problem: /check that it is mounted/, lagMs: 0 });
-    t.equal(node.closure, undefined);
-    await site.pass(61 * MINUTE_MS);
-    t.equal(node.status.problem, "", "the alert ends");
-  });
+  t.test(
+    `the archive recovers after ${seconds} s of draws and ${idleSeconds} s of idling on an unmounted target`,
+    async (t) => {
+      const { site, node } = await running({ predecessors: ["a".repeat(32)] });
+      const share = site.objects;
+      site.objects = new Map();
+      await node.work(seconds);
+      await site.pass(idleSeconds * 1000);
+      if (seconds >= 5) t.ok(site.objects.has(`${ID}/continues-${"a".repeat(32)}`), "the marker is written again");
+      site.objects = share;
+      await (idleSeconds === 0 ? node.work(10) : site.pass(MINUTE_MS));
+      t.ok(await site.canRestore(node));
+      t.match(node.status, { problem: /check that it is mounted/, lagMs: 0 });
+      t.equal(node.closure, undefined);
+      await site.pass(61 * MINUTE_MS);
+      t.equal(node.status.problem, "", "the alert clears");
+    },
+  );
 }
 
 const DAMAGE: Record<string, (site: Site) => unknown> = {
@@ -109,10 +112,10 @@ t.test("a leader stops issuing numbers if the archive has overtaken it", async (
 
   site.objects = new Map([...site.objects].map(([key, bytes]) => [key.replace(/^./, "d"), bytes]));
   await site.pass(MINUTE_MS);
-  t.match(node.closure, { scope: "writes" }, "a mount point with another cluster's objects doesn't release it");
+  t.match(node.closure, { scope: "writes" }, "writes stay blocked when the archive holds another cluster's objects");
 });
 
-t.test("a check lists few folders, and reaches an old hole in turn", async (t) => {
+t.test("a check lists only a few folders, and eventually finds an old hole", async (t) => {
   const { site, node } = await running({ limits: { revisitedFolders: 5 } });
   for (let folders = 0; folders < 20; folders++) {
     for (let count = 0; count < 1000; count++) node.draw();
@@ -135,7 +138,7 @@ t.test("segments are written while a check waits for its listings", async (t) =>
   t.ok(await site.canRestore(node));
 });
 
-t.test("a failing full backup shows as a problem and as lag, and is retried less and less often", async (t) => {
+t.test("a failing full backup is reported as a problem and as lag, and is retried with backoff", async (t) => {
   const { site, node } = await running({ limits: { fullAfterMs: 20_000 } });
   let attempts = 0;
   site.before = (call, key) => call === "write" && key.endsWith(".backup") && ++attempts && refuse();
@@ -229,5 +232,5 @@ t.test("a follower rarely lists the archive, but reports the lag if its leader s
   t.ok(follower.status.lagMs > MINUTE_MS);
   const next = new ScriptedNode(site, { journal: leader.journal });
   await next.work(20);
-  t.ok(follower.status.lagMs < 1000, "and stops reporting the lag once it is over");
+  t.ok(follower.status.lagMs < 1000, "the reported lag drops once a new leader archives");
 });

@@ -46,7 +46,7 @@ t.test(
 
     t.match(await world.restore(world.archive, "third", ...options), { code: 0 });
     const third = await world.start("third");
-    t.equal(await third.draw("NEW"), 8, "only the first cluster drew from it");
+    t.equal(await third.draw("NEW"), 8, "a sequence that only the first cluster drew from skips its numbers too");
     t.equal(await third.draw("INV"), 3);
   },
 );
@@ -66,7 +66,7 @@ t.test(
     t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
     const now = Date.now;
     t.capture(Date, "now", () => now() + 3_600_000);
-    t.equal(await drawAndStop(world, "new", 1), 3, "the reservation has expired");
+    t.equal(await drawAndStop(world, "new", 1), 3, "the number isn't reused after the reservation expires");
   },
 );
 

@@ -89,7 +89,7 @@ t.test(
     t.same(await after(1499), [[10, 1500, 2_000_000], [900, 1400, 1600, 1_999_000, 2_000_100], 2_000_100]);
     t.same(await after(1500), [[1500, 2_000_000], [1600, 1_999_000, 2_000_100], 2_000_100]);
     t.same(await after(Number.MAX_SAFE_INTEGER), [[2_000_000], [2_000_100], 2_000_100]);
-    t.ok((await readdir(join(archive, ID, "full"))).includes("notes.txt"), "other files stay");
+    t.ok((await readdir(join(archive, ID, "full"))).includes("notes.txt"), "unrelated files are kept");
   },
 );
 

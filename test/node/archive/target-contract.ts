@@ -19,13 +19,13 @@ export async function checkTarget(t: Test, target: Store): Promise<void> {
   const chunks = Array.from({ length: 18 }, () => randomBytes(1_000_000));
   await target.write("large", chunks);
   t.equal(await target.size("large"), 18_000_000);
-  t.ok((await read("large")).equals(Buffer.concat(chunks)), "an object of several parts reads as it was written");
+  t.ok((await read("large")).equals(Buffer.concat(chunks)), "a multipart object is read back unchanged");
   function* failing() {
     yield* chunks;
     throw new Error("the source failed");
   }
   await t.rejects(target.write("a/half", failing()), /the source failed/);
   await target.remove("a", ["1", "never-there"]);
-  t.same((await target.list("a")).files, ["2"], "a failed write leaves nothing");
+  t.same((await target.list("a")).files, ["2"], "a failed write leaves no object");
   target.close();
 }

@@ -30,7 +30,11 @@ t.test("a node that was restored below level 10 compares times, as 0.9.0 does", 
   t.equal(verdict(restore, cluster("old", 50, 100)), "agrees");
   t.equal(verdict(restore, cluster("old", 50, 101)), "foreign");
   const old = cluster("old", 50, 90, { predecessors: ["older"] });
-  t.equal(verdict(restore, old, cluster("older", 70, 200)), "agrees", "a marker replaces a history that went on");
+  t.equal(
+    verdict(restore, old, cluster("older", 70, 200)),
+    "agrees",
+    "a history that a marker lists as a predecessor is ignored, even if it is newer",
+  );
 });
 
 t.test("from level 10, a restored node compares positions and hashes, whatever the clocks say", async (t) => {
@@ -40,8 +44,16 @@ t.test("from level 10, a restored node compares positions and hashes, whatever t
     ends: [{ clusterId: "old", index, entryHash }],
   });
   t.equal(verdict(seenAt(50, HASH), cluster("old", 50, 999)), "agrees");
-  t.equal(verdict(seenAt(50, HASH), cluster("old", 49, 999)), "agrees", "objects were deleted");
+  t.equal(
+    verdict(seenAt(50, HASH), cluster("old", 49, 999)),
+    "agrees",
+    "an archive that has lost objects still agrees",
+  );
   t.equal(verdict(seenAt(50, HASH), cluster("old", 51, 1)), "foreign");
-  t.equal(verdict(seenAt(50, "c".repeat(16)), cluster("old", 50, 1)), "foreign", "another entry at the same index");
+  t.equal(
+    verdict(seenAt(50, "c".repeat(16)), cluster("old", 50, 1)),
+    "foreign",
+    "a different entry at the same index is foreign",
+  );
   t.equal(verdict(seenAt(50, HASH), cluster("old", 51, 1, { isRetired: true })), "agrees");
 });

@@ -18,7 +18,7 @@ t.test(
     const empty = await world.start("empty", { REQUEST_DEADLINE_MS: "2000" });
     await empty.waitsWith(/holds the numbers of cluster .* `folio archive /);
     await t.rejects(empty.draw("INV"), { code: "NOT_EXECUTED" });
-    t.same(await world.objects(), before, "it archives nothing");
+    t.same(await world.objects(), before, "the waiting node writes nothing to the archive");
 
     t.match(await folio(["start-afresh", world.archive]), {
       code: 2,
@@ -99,7 +99,7 @@ t.test(
     await until(() => node.log.some((line) => line.includes("is resolved")));
     await node.stop();
     t.match(await world.restore(world.archive, "restored", "--safety-distance", "0"), { code: 0 });
-    t.equal(await drawAndStop(world, "restored", 1), 7, "the archive has caught up");
+    t.equal(await drawAndStop(world, "restored", 1), 7);
   },
 );
 

@@ -127,7 +127,7 @@ t.test("a new cluster takes its time zone from the configuration, and keeps it a
   await node.stop(1000);
   const later = await start({ ...config, timeZone: "Mars/Olympus" });
   await drawEagerly(later);
-  t.equal(later.backend.cluster().timeZone, "Asia/Singapore", "a later change has no effect");
+  t.equal(later.backend.cluster().timeZone, "Asia/Singapore", "changing the configured time zone later has no effect");
   await later.stop(1000);
   const unknown = await configOf(t, YEARLY, { TIME_ZONE: "Mars/Olympus" });
   await t.rejects(start({ ...unknown, sequencesFile: "" }), { name: "ConfigError", variable: "TIME_ZONE" });

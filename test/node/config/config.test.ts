@@ -303,7 +303,11 @@ t.test("each environment variable is validated against its own allowed range", (
   for (const [name, values] of Object.entries(wrong)) {
     for (const value of values) t.equal(fault({ [name]: value }).variable, name, `${name}=${value} is refused`);
   }
-  t.equal(loadConfig({ PORT: "0", GRPC_PORT: "0", PEER_PORT: "0" }).port, 0, "0 is any free port, several times");
+  t.equal(
+    loadConfig({ PORT: "0", GRPC_PORT: "0", PEER_PORT: "0" }).port,
+    0,
+    "several ports can be 0, which means any free port",
+  );
   t.end();
 });
 
@@ -371,8 +375,12 @@ t.test("the retained log tail must be smaller than the log limit", (t) => {
     variable: "LOG_TAIL_ENTRIES",
     message: "LOG_TAIL_ENTRIES is 5000; expected less than LOG_ENTRIES_MAX (5000), so that entries can be removed.",
   });
-  t.equal(loadConfig({ LOG_ENTRIES_MAX: "5000" }).logTailEntries, 500, "one that was not set is a tenth");
-  t.equal(loadConfig({ LOG_ENTRIES_MAX: "1000000" }).logTailEntries, 10_000, "and no more than ten thousand");
+  t.equal(loadConfig({ LOG_ENTRIES_MAX: "5000" }).logTailEntries, 500, "the default tail is a tenth of the limit");
+  t.equal(
+    loadConfig({ LOG_ENTRIES_MAX: "1000000" }).logTailEntries,
+    10_000,
+    "the default tail is at most 10 000 entries",
+  );
   t.equal(loadConfig({ LOG_ENTRIES_MAX: "5000", LOG_TAIL_ENTRIES: "4999" }).logTailEntries, 4999);
   t.end();
 });

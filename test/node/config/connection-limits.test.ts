@@ -37,7 +37,7 @@ t.test("the connection limit is a fraction of the file descriptor limit, up to a
   t.strictSame(connectionsMaxFor(1_048_576), { rest: 10_000, grpc: 10_000 });
   t.strictSame(connectionsMaxFor(Number.POSITIVE_INFINITY), { rest: 10_000, grpc: 10_000 });
   t.strictSame(connectionsMaxFor(undefined), { rest: 1000, grpc: 1000 });
-  t.strictSame(connectionsMaxFor(1), { rest: 1, grpc: 1 }, "0 would be no limit at all");
+  t.strictSame(connectionsMaxFor(1), { rest: 1, grpc: 1 }, "the limit is at least 1, because 0 would disable it");
   t.end();
 });
 

@@ -26,7 +26,7 @@ t.test("OTHER_PEERS adds addresses to probe, without turning an initial member i
 t.test("a joining node doesn't create a cluster, and becomes a voter by default", (t) => {
   const config = loadConfig({ ...joining, JOIN: "folio-1:7070, [::1]:7071,folio-1:7070" });
   t.match(config, { nodeId: 4, peers: [], voter: true, leave: false, dataDir: "./data/node-4" });
-  t.strictSame(config.join, ["folio-1:7070", "[::1]:7071"], "asking twice at one address wins nothing");
+  t.strictSame(config.join, ["folio-1:7070", "[::1]:7071"], "duplicate addresses are removed");
   const learner = loadConfig({
     NODE_ID: "auto",
     JOIN: "10.0.0.1:7070",

@@ -27,7 +27,7 @@ t.test("misspelt variable names are reported, and common environment variables a
   t.strictSame(
     misspelt({ PEER: "x", PEERS: "1=a:1", API_KEYS: "y", API_KEY: "z", PORTS: "" }),
     [],
-    "nothing is missing",
+    "a misspelling isn't reported if it is empty or the correct variable is set",
   );
   const common = [
     ...[
@@ -109,11 +109,7 @@ t.test("misspelt variable names are reported, and common environment variables a
     USER_SERVICE_HOST: "10.0.0.1",
     USER_SERVICE_PORT: "8081",
   };
-  t.strictSame(
-    misspelt(links),
-    [],
-    "what Kubernetes tells of services that are named folio, folio-peer, peers and user",
-  );
+  t.strictSame(misspelt(links), [], "the variables that Kubernetes sets for services aren't reported");
   t.end();
 });
 

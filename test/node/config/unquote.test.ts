@@ -98,7 +98,7 @@ t.test("quotes, spaces and carriage returns around any variable's value are stri
     STORE_PORT: "8084",
     STORE_PAGE_PORT: "3010",
   };
-  t.strictSame(Object.keys(plain).toSorted(), variableNames.toSorted(), "each is tried");
+  t.strictSame(Object.keys(plain).toSorted(), variableNames.toSorted(), "the test covers every variable");
   const expected = loadConfig(plain);
   const ways = [
     (text: string) => `${text}\r`,
@@ -109,7 +109,15 @@ t.test("quotes, spaces and carriage returns around any variable's value are stri
     const untidy = Object.fromEntries(Object.entries(plain).map(([name, text]) => [name, way(text)]));
     t.strictSame(loadConfig(untidy), expected);
   }
-  t.strictSame(loadConfig({ API_KEYS: '"k1", "k2"' }).apiKeys, ["k1", "k2"], "each of a list, too");
-  t.strictSame(loadConfig({ PORT: "\r", API_KEYS: '""' }), loadConfig({}), "what is left empty means the default");
+  t.strictSame(
+    loadConfig({ API_KEYS: '"k1", "k2"' }).apiKeys,
+    ["k1", "k2"],
+    "quotes are stripped from each item of a list",
+  );
+  t.strictSame(
+    loadConfig({ PORT: "\r", API_KEYS: '""' }),
+    loadConfig({}),
+    "a value that is empty after stripping means the default",
+  );
   t.end();
 });

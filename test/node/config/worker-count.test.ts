@@ -12,7 +12,7 @@ t.test("by default, the worker count is based on the CPUs that the main process 
     [4, 7, 8, 128].map((processors) => workerCountFor(processors)),
     [2, 2, 3, 3],
   );
-  t.equal(workerCountFor(16, GIBIBYTE / 2), 0, "a small container has no room for them");
+  t.equal(workerCountFor(16, GIBIBYTE / 2), 0, "a container with little memory gets no workers");
   t.equal(workerCountFor(16, GIBIBYTE), 3);
 });
 

@@ -24,13 +24,13 @@ t.test("a data directory is made readable only by its owner, even an existing on
   for (const name of ["log", "state", "."]) chmodSync(join(dataDir, name), 0o755);
   await closeStores(await open());
   t.same([...modes(dataDir)].sort(), ["file 600", "folder 700"]);
-  t.equal(lstatSync(join(dataDir, "../notes.txt")).mode & 0o777, 0o644, "what a link leads to stays as it is");
+  t.equal(lstatSync(join(dataDir, "../notes.txt")).mode & 0o777, 0o644, "a symlink's target keeps its permissions");
 
   if (process.getuid?.() !== 0) return;
   chownSync(dataDir, 1234, 0);
   chmodSync(dataDir, 0o770);
   process.umask(0o002);
   await closeStores(await open());
-  t.equal(lstatSync(dataDir).mode & 0o777, 0o770, "another user's folder is reached through its group");
+  t.equal(lstatSync(dataDir).mode & 0o777, 0o770, "a folder that belongs to another user keeps its group permissions");
   t.equal(process.umask(), 0o007);
 });

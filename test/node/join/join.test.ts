@@ -93,13 +93,13 @@ t.test(
     t.same(
       await claimIdentity(joining, "auto"),
       { nodeId: 4, store: { id: STORE, exists: false } },
-      "a restart asks nobody",
+      "a restart reuses the saved id",
     );
     t.equal(cluster.asked.length, 1);
     await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "opened" });
     t.same(await claimIdentity(joining, "auto"), { nodeId: 4, store: { id: STORE, exists: true } });
     await writeClaim(dataDir, { nodeId: 4, storeId: STORE, stage: "leaving" });
-    t.equal(await isIdentityKnown(dataDir, 4), false, "it has to make sure first that it has left");
+    t.equal(await isIdentityKnown(dataDir, 4), false, "a node that was leaving doesn't trust its saved id");
   },
 );
 
@@ -162,7 +162,11 @@ t.test("a stopping node doesn't retry its join request", async (t) => {
   const told = { ...joining, addresses: ["10.0.0.1:7070", "10.0.0.2:7070"], stopping: stopping.signal };
   await t.rejects(claimIdentity(told, "auto"), Interrupted);
   t.equal(cluster.asked.length, 1);
-  t.same(await readClaim(dataDir), { nodeId: undefined, storeId: STORE, stage: "claimed" }, "and may go on later");
+  t.same(
+    await readClaim(dataDir),
+    { nodeId: undefined, storeId: STORE, stage: "claimed" },
+    "the claim is kept, so the node can resume joining",
+  );
 });
 
 t.test("a node id assigned during shutdown is saved, and the node doesn't continue joining", async (t) => {
@@ -197,10 +201,14 @@ t.test("a learner that crashes while leaving finishes leaving, and its directory
     const fresh = { ...joining, randomId: () => "a".repeat(32) };
     const claimed = await claimIdentity(fresh, "auto");
     t.equal(claimed.store?.id, "a".repeat(32));
-    t.equal(cluster.members.get(4) === holder, holder === "f".repeat(32), "nobody else is removed");
-    t.notOk([...cluster.members.values()].includes(STORE), "the old store is no member");
+    t.equal(
+      cluster.members.get(4) === holder,
+      holder === "f".repeat(32),
+      "another store that holds the id isn't removed",
+    );
+    t.notOk([...cluster.members.values()].includes(STORE), "the old store is no longer a member");
     for (const name of ["log", "state", "state-12"]) t.notOk(existsSync(pathOf(dataDir, name)), name);
-    t.ok(existsSync(pathOf(dataDir, "statement")), "what is not a store stays");
+    t.ok(existsSync(pathOf(dataDir, "statement")), "unrelated files are kept");
   }
 });
 
@@ -215,7 +223,7 @@ t.test("a leaving node keeps its data directory and retries until its removal is
     reply("refused", { reason: "The node is shutting down." }),
   ];
   cluster.answer = (request) => {
-    t.ok(existsSync(pathOf(dataDir, "log")), "nothing is cleared while it asks");
+    t.ok(existsSync(pathOf(dataDir, "log")), "the data is kept until the removal is confirmed");
     return passing.shift() ?? decide(request);
   };
   t.same(await claimIdentity(joining, 5), { nodeId: 5, store: undefined });
@@ -240,9 +248,13 @@ t.test(
     cluster.answer = decide;
     for (const holder of [STORE, undefined, "f".repeat(32)]) {
       if (holder !== undefined) cluster.members.set(4, holder);
-      t.equal(await leave(joining, store, 1000), undefined, "as a member, as none, and where another store has the id");
+      t.equal(
+        await leave(joining, store, 1000),
+        undefined,
+        "leaving succeeds whether the id is this store's, unused or another store's",
+      );
     }
-    t.same([...cluster.members], [[4, "f".repeat(32)]], "nobody else is removed");
+    t.same([...cluster.members], [[4, "f".repeat(32)]], "another store that holds the id isn't removed");
   },
 );
 
@@ -268,7 +280,11 @@ t.test("a damaged identity file fails startup with instructions", async (t) => {
       message: /node's identity file is damaged.*claim\).*folio repair --rejoin/,
     };
     await t.rejects(claimIdentity(joining, "auto"), refused, text);
-    await t.rejects(claimIdentity(joining, "auto"), { message: JSON.stringify(text) }, "what may still tell the id");
+    await t.rejects(
+      claimIdentity(joining, "auto"),
+      { message: JSON.stringify(text) },
+      "the error quotes the file's contents",
+    );
   }
 });
 
@@ -279,7 +295,7 @@ t.test("a learner keeps requesting promotion until it becomes a voter", async (t
   let kind: "voter" | "learner" | undefined;
   void becomeVoter(asking(joining), 4, () => kind);
   await until(() => notices.length === 0);
-  t.same(cluster.asked, [], "one that is no member has nothing to ask for");
+  t.same(cluster.asked, [], "a node that isn't a member doesn't request promotion");
   kind = "learner";
   await until(() => cluster.asked.length === 3);
   kind = "voter";
@@ -331,7 +347,7 @@ t.test("LEAVE removes a learner from the cluster, but not a voter", async (t) =>
   }
   const voter = joiner(t);
   t.equal(await membershipOf(voter, true, own("voter")).leave(), false);
-  t.equal(await membershipOf(voter, false, own("learner")).leave(), false, "without LEAVE it comes back as itself");
+  t.equal(await membershipOf(voter, false, own("learner")).leave(), false, "without LEAVE, a learner stays a member");
   t.same(voter.cluster.asked, []);
   t.equal(await readClaim(voter.dataDir), undefined);
 });
@@ -346,7 +362,7 @@ t.test("a voter doesn't request promotion, and a node that is shutting down stop
   stopping.abort();
   const { length } = cluster.asked;
   await Promise.all([promotion, new Promise((resolve) => setTimeout(resolve, 500))]);
-  t.equal(cluster.asked.length, length, "nothing more was asked");
+  t.equal(cluster.asked.length, length, "no request is sent after shutdown begins");
 });
 
 /** As a node that runs asks: whom, it looks up each time. */

@@ -78,7 +78,7 @@ t.test("a request with an unknown outcome is retried, and is reported as unknown
   t.match(
     await askLeader(promote, { ask: never.ask, addresses: ["a"], deadlineMs: 250 }),
     { kind: "unknown", why: "it did not answer" },
-    "and why is what left it open, not what was heard afterwards",
+    "the reason comes from the unanswered attempt, not from later ones",
   );
 });
 
@@ -113,7 +113,7 @@ t.test(
     t.match(
       await askLeader(remove, { ask: never.ask, addresses: ["a"], deadlineMs: 5000 }),
       { kind: "refused" },
-      "whoever asked for nothing before has changed nothing",
+      "without an earlier unanswered attempt, the refusal is definite",
     );
   },
 );

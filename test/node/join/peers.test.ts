@@ -8,7 +8,11 @@ t.test("a node advertises its PEERS address, even behind a mapped port", (t) => 
   t.equal(own({ HOST: "0.0.0.0", ...mapped }), "hosta:17072");
   t.equal(own({ HOST: "0.0.0.0", ADVERTISE_ADDRESS: "hosta", ...mapped }), "hosta:17072");
   t.equal(own({ HOST: "::", ...mapped, NODE_ID: "3" }), "[2001:db8::3]:17073");
-  t.equal(own({ HOST: "0.0.0.0", ADVERTISE_ADDRESS: "10.0.0.2", ...mapped }), "10.0.0.2:7070", "told otherwise");
+  t.equal(
+    own({ HOST: "0.0.0.0", ADVERTISE_ADDRESS: "10.0.0.2", ...mapped }),
+    "10.0.0.2:7070",
+    "a different ADVERTISE_ADDRESS takes precedence",
+  );
   t.equal(own({ HOST: "10.0.0.4", JOIN: "hosta:17071", NODE_ID: "4", PEER_PORT: "7074" }), "10.0.0.4:7074");
   t.end();
 });

@@ -32,12 +32,16 @@ t.test(
     t.match(restore.stdout, /skip 1000 numbers at their first draw.*`folio end-skipping/);
 
     const node = await world.start("new", env);
-    t.equal(await node.draw("INV"), 1002, "a known series skips only once");
-    t.equal(await node.draw("YEAR", { documentDate: NEXT_YEAR }), 1001, "a period that the lost data may have begun");
+    t.equal(await node.draw("INV"), 1002, "a series from the backup skips only once");
+    t.equal(
+      await node.draw("YEAR", { documentDate: NEXT_YEAR }),
+      1001,
+      "a period that isn't in the backup skips ahead",
+    );
     t.equal(await node.draw("YEAR", { documentDate: NEXT_YEAR }), 1002);
     await node.folio("config", "set", "NEW", "--template", "N-{SEQ:5}");
     t.match(JSON.parse((await node.folio("status", "NEW")).stdout), { next_counter: 1001 });
-    t.equal(await node.draw("NEW"), 1001, "a new sequence");
+    t.equal(await node.draw("NEW"), 1001, "a new sequence skips ahead");
     await node.folio("config", "set", "HELD", "--template", "H-{SEQ:5}");
     t.match((await node.folio("reserve", "HELD", "--ttl", "60", "-o", "json")).stdout, "H-01001");
 

@@ -153,7 +153,7 @@ t.test("if the log is lost but the state store exists, the log isn't recreated a
         t.match(message, `The log is missing, but the state in ${state} exists`);
         t.match(message, /folio repair --rejoin.*folio restore/);
       }
-      t.same(await readdir(dataDir), before, "no other log is left behind");
+      t.same(await readdir(dataDir), before, "no new log was created");
       t.same(await readdir(join(dataDir, state)), files);
     }
   }
@@ -253,7 +253,7 @@ t.test("a failed restore leaves the data directory unchanged", async (t) => {
   for (const dataDir of [join(folder, "a", "b"), there]) {
     await t.rejects(fillStores({ dataDir, nodeId: 1, notice: () => undefined }, fail), full);
   }
-  t.same(await readdir(folder), ["there"], "nor is a folder left that was made for it");
+  t.same(await readdir(folder), ["there"], "a folder that the restore created is removed");
   t.same(await readdir(there), []);
   const stores = await openStores(there);
   const { storeId } = stores.log;
@@ -263,7 +263,7 @@ t.test("a failed restore leaves the data directory unchanged", async (t) => {
     message: /is not empty/,
   });
   const same = await openStores(there);
-  t.equal(same.log.storeId, storeId, "what is a node's is never touched");
+  t.equal(same.log.storeId, storeId, "an existing node's store is unchanged");
   await close(same);
 });
 

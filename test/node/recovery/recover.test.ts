@@ -122,9 +122,9 @@ t.test(
     const next = directory.open();
     t.match(survey(next, 1), { configuration, kind: "voter", term: 5, applied: { index: 11, term: 5 } });
     const { replicated, machine } = replicatedOf(next);
-    t.same(replicated.configuration, configuration, "it is committed: the old cluster is not heard any more");
-    t.equal(replicated.isSessionOpen(2), false, "a session of a node that is lost acts no more");
-    t.equal(machine.tables.series("INV", "2026", "")?.current, 6, "what was in the log is applied");
+    t.same(replicated.configuration, configuration, "the new configuration is committed");
+    t.equal(replicated.isSessionOpen(2), false, "a lost node's session is closed");
+    t.equal(machine.tables.series("INV", "2026", "")?.current, 6, "the log's entries are applied");
     t.equal(checkChain(next, 8), 5);
     const core = await leadAlone(next);
     t.same([core.roleName, core.term, core.applicableIndex], ["leader", 6, 12]);
@@ -159,7 +159,7 @@ t.test(
       t.ok(["c0ffee", "facade"].includes(configuration.clusterId), `after ${work}`);
       seen.add(`${outcome} ${configuration.clusterId}`);
       const isMarked = directory.plan !== undefined;
-      t.equal(isMarked, outcome === "died", "nothing starts on what an interrupted run left");
+      t.equal(isMarked, outcome === "died", "only an interrupted recovery leaves the marker that blocks startup");
       // The operator waits a day and asks for a smaller distance. The first run's plan still applies.
       const later = { ...CLUSTER, now: first.now + DAY_MS, clusterId: "decade", safetyDistance: 3 };
       const report = await recoverNewCluster(again, later, directory.planKeeper());

@@ -139,11 +139,7 @@ t.test("an API key that was revoked after the backup was taken stays revoked aft
     await close(stores);
     const ring = new SequenceMachine(directory.open().state).tables.keyRing();
     t.equal(ring.key("a".repeat(16), 0) !== undefined, keepsKeys);
-    t.same(
-      [ring.isClosed, ring.holders.length],
-      [true, 2],
-      "nobody gets in without a key, and callers stay who they are",
-    );
+    t.same([ring.isClosed, ring.holders.length], [true, 2], "keys stay mandatory, and their owners are kept");
   }
 });
 
@@ -192,7 +188,7 @@ t.test("a restored cluster continues from its backup, with one member and no old
   t.same(keyed, { ...old.results[1], replayed: true });
   t.same(document, { ...old.results[2], replayed: true, created: false });
   t.same(number?.kind === "drawn" && fullNumbers(number), ["INV2026-0004"]);
-  t.match(unknown, { code: "NOT_FOUND" }, "the settings are those of the backup");
+  t.match(unknown, { code: "NOT_FOUND" }, "the backup's settings are restored");
   await close(next);
 });
 
@@ -292,7 +288,7 @@ t.test("the audit trail records the skipped range and the reason", async (t) => 
       reason: "restored from the backup of cluster c0ffee as of entry 3 of 2026-11-20T08:00:00.000Z",
     },
   ]);
-  t.ok(readJournal(stores.state, report.end.index), "the last entry is journalled");
+  t.ok(readJournal(stores.state, report.end.index), "the last entry is in the journal");
   await close(stores);
 });
 
@@ -329,7 +325,11 @@ t.test("a number from before a restore isn't reused if it is released afterwards
   const giveBack = (counter: number) => release({ prefix: "INV", counter, date: "2026-11-20" });
   const results = await goOn(stores, [giveBack(2), draw("INV"), giveBack(14), draw("INV")]);
   const drawn = { kind: "drawn", ranges: [{ first: 14 }] };
-  t.match(results, [{ kind: "released" }, drawn, { kind: "released" }, drawn], "the lost data may have reused 2");
+  t.match(
+    results,
+    [{ kind: "released" }, drawn, { kind: "released" }, drawn],
+    "number 2 isn't reused, because the lost data may have reused it",
+  );
   await close(stores);
 });
 
@@ -552,7 +552,11 @@ t.test("a restore killed at any point leaves an empty directory or a complete cl
     const after = directory.open();
     if (after.log.recovery.empty) {
       seen.add(`${outcome} empty`);
-      t.match(await restore(after, partsOf(bytes), cluster), { end: { index: 12 } }, `again, after ${work}`);
+      t.match(
+        await restore(after, partsOf(bytes), cluster),
+        { end: { index: 12 } },
+        `a second restore succeeds after ${work}`,
+      );
     } else {
       seen.add(`${outcome} restored`);
       t.match(survey(after, 1), { configuration: { clusterId: "facade" }, kind: "voter" });

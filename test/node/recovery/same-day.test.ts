@@ -82,7 +82,7 @@ t.test(
     }
     for (const { prefix, order, counter } of invoices.slice(1)) t.equal(await draw(prefix, order), counter, order);
     t.equal(await bill("INV"), 1004);
-    t.equal(await draw("NEW"), 1, "a new sequence");
+    t.equal(await draw("NEW"), 1, "a new sequence starts at 1 once skipping has ended");
   },
 );
 
@@ -94,7 +94,7 @@ t.test("one list covers all tenants, including one that was created in the lost 
   await stopArchiving();
   for (const tenant of ["busy", "lost", "lost", "returned", "returned"]) await bill(`${tenant}:INV`);
   await restore();
-  t.same([await bill("busy:INV"), await bill("returned:INV")], [1003, 1001], "draws before the import");
+  t.same([await bill("busy:INV"), await bill("returned:INV")], [1003, 1001], "draws before the import skip ahead");
 
   for (const words of await exportList()) t.match(await folio(...words), { code: 0 }, `${words[0]}`);
   for (const { prefix, order, counter } of invoices.slice(2)) t.equal(await draw(prefix, order), counter, order);

@@ -88,7 +88,7 @@ t.test(
     await wentOn;
     await scrub.stop();
     const asked = () => {
-      t.fail("nothing is checked");
+      t.fail("a check ran although the interval is 0");
       return [];
     };
     const never = startScrub({ directories: asked, intervalMs: 0, logger, finished, fatal });

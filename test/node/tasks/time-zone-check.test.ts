@@ -44,7 +44,11 @@ t.test("outdated time zone rules are reported, and one command updates them", as
   t.equal(code, 0, stderr);
   t.match(JSON.parse(stdout), { renewed: [{ prefix: "OLD", version: 2 }] });
   const { zoneTransitions } = BERLIN;
-  t.same(definitionOf("OLD"), { ...old, version: 2, zoneTransitions, updatedAt: world.time }, "nothing else changed");
+  t.same(
+    definitionOf("OLD"),
+    { ...old, version: 2, zoneTransitions, updatedAt: world.time },
+    "only the zone's transitions changed",
+  );
   t.equal(definitionOf("NEW")?.version, 1);
   t.equal(definitionOf("P100")?.version, 1);
 

@@ -26,7 +26,7 @@ t.test(
     let written = 0;
     while (output.dropped < 10) output.write(line(written++));
     const kept = written - 10;
-    t.ok(output.waiting > 1900, "two hundred thousand characters of lines");
+    t.ok(output.waiting > 1900, "about 200 000 characters of lines are buffered");
     let text = "";
     await until(() => {
       text += pipe.read();
@@ -34,7 +34,7 @@ t.test(
     });
     output.write(line(written));
     text += pipe.read();
-    t.ok(text === `${lines(0, kept - 1)}10 dropped\n${line(written)}`, "every line is whole and in order");
+    t.ok(text === `${lines(0, kept - 1)}10 dropped\n${line(written)}`, "every line is complete and in order");
     t.equal(output.dropped, 10);
   },
 );
@@ -66,7 +66,7 @@ t.test("a log file contains every line once and in order, including those writte
   const path = join(t.testdir(), "log");
   const output = new LineOutput(opened(path, "a", true), () => undefined);
   for (let number = 0; number < 3000; number++) output.write(line(number));
-  t.equal(readFileSync(path, "utf8"), "", "writing is left to another thread");
+  t.equal(readFileSync(path, "utf8"), "", "the lines aren't written synchronously");
   await until(() => output.waiting === 0);
   output.write(line(3000));
   output.write(line(3001));

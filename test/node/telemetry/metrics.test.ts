@@ -138,7 +138,7 @@ t.test("the replica's events are exported as raft_ and storage_ metrics", async 
   replica.checkpointWritten({ bytes: 1000, durationMs: 10 });
   replica.transition({ kind: "leaderChanged", leader: 1, term: 2 });
   replica.entryApplied({ index: 2, commands: 0 });
-  t.equal(await sample(registry, "raft_entry_duration_seconds_count"), 1, "another leader's entry is not this one's");
+  t.equal(await sample(registry, "raft_entry_duration_seconds_count"), 1, "an entry from another leader isn't timed");
   t.equal(await sample(registry, "raft_commands_per_entry_count"), 2);
   t.equal(await sample(registry, "raft_commands_per_entry_sum"), 8);
   t.equal(await sample(registry, "raft_packed_bytes_total"), 150);

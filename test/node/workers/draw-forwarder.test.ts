@@ -78,7 +78,7 @@ t.test("the node authenticates a forwarded draw, and the worker process holds no
     { provenance: { principal: "token:abc" } },
   ]);
   t.equal(proposed.length, 3);
-  t.equal(messages.length, 1, "what comes at once goes in one message");
+  t.equal(messages.length, 1, "concurrent draws are forwarded in one message");
 });
 
 t.test("each response tells a worker process whether its node is the leader", async (t) => {

@@ -25,10 +25,10 @@ t.test("if no caller is waiting for an entry, followers learn of its commit from
   t.same(commits(), [2, 2, 1]);
   cluster.propose(leader, "b", new Set([1]));
   cluster.settle();
-  t.same(commits(), [3, 2, 2], "the request with the entry told of the one before");
+  t.same(commits(), [3, 2, 2], "an append carries the commit index of the previous entry");
   cluster.timeOut(leader);
   cluster.settle();
-  t.same(commits(), [3, 3, 3], "a heartbeat tells at the latest");
+  t.same(commits(), [3, 3, 3], "the next heartbeat carries the commit index");
   t.end();
 });
 
@@ -39,10 +39,10 @@ t.test("heartbeats slow down when every peer is fully caught up", (t) => {
     const { state } = leader.core;
     return state.role.name === "leader" ? Math.round(heartbeatDeadline(state, state.role) - state.role.heartbeatAt) : 0;
   };
-  t.equal(pause(), 33, "three in an election timeout");
+  t.equal(pause(), 33, "an idle leader sends three heartbeats per election timeout");
   cluster.propose(leader, "a", new Set([1]));
   cluster.settle();
-  t.equal(pause(), 20, "the others have not heard that it has committed");
+  t.equal(pause(), 20, "heartbeats are faster while peers don't know of the latest commit");
   cluster.timeOut(leader);
   cluster.settle();
   t.equal(pause(), 33);
@@ -65,9 +65,9 @@ t.test("an append reply wakes the leader only if it commits an entry or a read i
   cluster.turn(leader);
   cluster.completeWrite(leader);
   t.notOk(answer(core.lastIndex - 1));
-  t.ok(answer(core.lastIndex), "the entry has committed");
+  t.ok(answer(core.lastIndex), "a reply that commits the entry wakes the leader");
   t.notOk(answer(core.lastIndex));
   core.readIndex(1, cluster.now);
-  t.ok(answer(core.lastIndex), "a read waits for answers");
+  t.ok(answer(core.lastIndex), "a reply wakes the leader while a read is pending");
   t.end();
 });

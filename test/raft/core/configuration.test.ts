@@ -66,7 +66,7 @@ t.test("a truncated configuration is rolled back, and the rollback is reported",
       { index: 2, term: 3, body: { kind: "configuration", configuration: { ...founding, clusterId: "other" } } },
     ],
   });
-  t.equal(first.core.configuration.clusterId, "other", "in force on append (§4.1)");
+  t.equal(first.core.configuration.clusterId, "other", "a configuration takes effect when it is appended (§4.1)");
   cluster.deliver({
     ...message,
     from: 3,
@@ -75,7 +75,7 @@ t.test("a truncated configuration is rolled back, and the rollback is reported",
     prevLogTerm: 0,
     entries: [{ index: 1, term: 4, body: command }],
   });
-  t.equal(first.core.configuration, founding, "rolled back on truncation");
+  t.equal(first.core.configuration, founding, "truncation restores the previous configuration");
   t.same(clusterIdsToldBy(cluster, 1), ["other", ""]);
   t.equal(second.core.term, 3);
   t.end();

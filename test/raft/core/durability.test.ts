@@ -9,15 +9,15 @@ t.test("a sole voter leads only after its own vote is on disk", (t) => {
   const node = cluster.node(1);
   cluster.now = node.core.nextDeadline;
   cluster.tick(node);
-  t.equal(node.core.roleName, "candidate", "its term could still be forgotten and used again");
-  t.same(cluster.mail, [], "so the learner hears nothing of it");
+  t.equal(node.core.roleName, "candidate", "the node stays a candidate until its term is on disk");
+  t.same(cluster.mail, [], "nothing is sent to the learner before the term is on disk");
   cluster.completeWrite(node);
   t.equal(node.core.roleName, "leader");
   t.same(
     cluster.mail.map(({ type, term }) => ({ type, term })),
     [{ type: "appendRequest", term: 1 }],
   );
-  t.equal(node.core.commitIndex, 0, "its opening entry is not on disk yet");
+  t.equal(node.core.commitIndex, 0, "the leader's first entry isn't on disk yet");
   cluster.completeWrite(node);
   t.equal(node.core.commitIndex, 1);
   t.end();
@@ -50,7 +50,7 @@ t.test("a commit received in a term that isn't on disk yet is not applied", (t) 
   }
   cluster.completeWrite(deposed);
   cluster.mail = [];
-  t.equal(deposed.core.lastIndex, 3, "its opening entry, which nobody else has");
+  t.equal(deposed.core.lastIndex, 3, "the deposed leader has appended its first entry, which no other node has");
 
   // Node 2 wins term 3 with the same two, and commits: entry 3 of term 1 with it.
   for (const id of [2, 3, 4]) cluster.node(id).aheadMs = 300;
@@ -72,15 +72,15 @@ t.test("a commit received in a term that isn't on disk yet is not applied", (t) 
   bystander.checkpoint();
   cluster.crash(bystander, "lost");
   cluster.start(bystander);
-  t.ok(bystander.core.term < leader.core.term, "the term was lost");
+  t.ok(bystander.core.term < leader.core.term, "the crash lost the new term");
   // The deposed leader's next messages have a later term than any that node 5 knows.
   cluster.mail = [];
   timeOut(deposed);
-  t.equal(deposed.core.roleName, "leader", "it does not know yet");
+  t.equal(deposed.core.roleName, "leader", "the deposed leader doesn't know of the new term yet");
   for (let round = 0; round < 4; round++) {
     for (const message of [...cluster.take(1, 5), ...cluster.take(5, 1)]) cluster.deliver(message);
     cluster.completeWrite(bystander);
   }
-  t.equal(entryAt(bystander.disk, 3), entryAt(deposed.disk, 3), "it takes what it may");
+  t.equal(entryAt(bystander.disk, 3), entryAt(deposed.disk, 3), "the bystander accepts the deposed leader's entry");
   t.end();
 });

@@ -162,7 +162,11 @@ t.test("joinedIndex is the index at which the member's latest uninterrupted memb
     }),
   );
   const log = emptyLog();
-  t.equal(log.joinedIndex({ id: 1, storeId: "another store" }), undefined, "an id belongs to a store");
+  t.equal(
+    log.joinedIndex({ id: 1, storeId: "another store" }),
+    undefined,
+    "a member with another storage id has no joined index",
+  );
   t.end();
 });
 
@@ -203,7 +207,7 @@ t.test("an invalid log operation raises an invariant violation", (t) => {
   t.throws(() => log.compact(0), /compaction index \d+ must be in the log/);
   t.throws(() => log.compact(2), /compaction index \d+ must be in the log/);
   log.compact(1);
-  t.throws(() => log.truncate(1), /truncation index \d+ must be in the log/, "what was cut away is not truncated");
+  t.throws(() => log.truncate(1), /truncation index \d+ must be in the log/, "a compacted entry can't be truncated");
   t.throws(() => log.compact(1), /compaction index \d+ must be in the log/);
   t.throws(() => log.configurationAt(0), /must have a configuration at index 0/);
   t.end();

@@ -41,12 +41,12 @@ t.test("node ids and storage ids map one-to-one", (t) => {
   const newcomer = memberOf(4, "learner");
   const add = (member: Partial<typeof newcomer>) =>
     answer(cluster, { kind: "addLearner", member: { id: 4, storeId: "store-4", address: "node-4:7070", ...member } });
-  t.equal(add({ id: 3 }), "identityTaken", "store-3 has it");
-  t.equal(add({ storeId: "store-3" }), "identityTaken", "it has id 3");
+  t.equal(add({ id: 3 }), "identityTaken", "an id that belongs to another store is rejected");
+  t.equal(add({ storeId: "store-3" }), "identityTaken", "a store that already has an id is rejected");
   t.equal(add({}), "appended");
   run(cluster, 30);
-  t.equal(add({}), "unchanged", "asked again, as after a lost answer");
-  t.equal(add({ address: "moved:7070" }), "appended", "it moved meanwhile");
+  t.equal(add({}), "unchanged", "a repeated request changes nothing");
+  t.equal(add({ address: "moved:7070" }), "appended", "a new address is recorded");
   run(cluster, 30);
   t.match(cluster.node(2).core.configuration.members[3], { id: 4, kind: "learner", address: "moved:7070" });
   t.end();
@@ -99,7 +99,11 @@ t.test("a learner can be removed whether or not the voters respond", (t) => {
   run(cluster, 150);
   t.equal(answer(cluster, { kind: "remove", id: 4 }), "appended");
   run(cluster, 150);
-  t.equal(answer(cluster, { kind: "remove", id: 2 }), "quorumAtRisk", "one of two would be left to decide for both");
+  t.equal(
+    answer(cluster, { kind: "remove", id: 2 }),
+    "quorumAtRisk",
+    "removing a voter is rejected if too few live voters would remain",
+  );
   t.end();
 });
 
@@ -173,9 +177,9 @@ t.test("a leader keeps replicating to a removed node until that node learns of i
   cluster.crash(cluster.node(3), "lost");
   t.equal(answer(cluster, { kind: "remove", id: 3 }), "appended");
   run(cluster, 150);
-  t.same(leader.core.peers, [2, 3, 4], "it may yet come back and hear of it");
+  t.same(leader.core.peers, [2, 3, 4], "the removed node is still a peer, in case it comes back");
   run(cluster, 100);
-  t.same(leader.core.peers, [2, 4], "two election timeouts after the commit nobody waits any more");
+  t.same(leader.core.peers, [2, 4], "the removed node is dropped two election timeouts after the commit");
   t.end();
 });
 
@@ -211,7 +215,7 @@ t.test("a leader whose own removal has committed rejects proposals and transfers
   cluster.turn(leader);
   t.equal(leader.core.roleName, "follower");
   const told = cluster.mail.filter(({ type }) => type === "timeoutNow");
-  t.equal(told.length, 1, "one voter is told to stand");
+  t.equal(told.length, 1, "one voter is told to campaign");
   cluster.settle();
   t.equal(cluster.leader?.id, told[0]?.to);
   t.end();
@@ -241,12 +245,12 @@ t.test("a leader whose only peers are learners commits on its own", (t) => {
   const leader = cluster.node(1);
   cluster.addLearner(leader, 2);
   cluster.completeWrite(leader);
-  t.equal(leader.core.commitIndex, 2, "nobody else is asked");
+  t.equal(leader.core.commitIndex, 2, "a sole voter commits without an acknowledgement");
   run(cluster, 30);
   t.equal(cluster.node(2).core.commitIndex, 2);
   t.equal(answer(cluster, { kind: "promote", id: 2 }), "appended");
   cluster.completeWrite(leader);
-  t.equal(leader.core.commitIndex, 2, "now two are needed");
+  t.equal(leader.core.commitIndex, 2, "after the promotion, a commit needs both nodes");
   cluster.settle();
   t.equal(leader.core.commitIndex, 3);
   t.end();

@@ -85,18 +85,18 @@ t.test(
   "whether a peer needs a snapshot depends on the log's compaction point and the index at which the peer joined",
   (t) => {
     const progress = startingAt(11, 4);
-    t.equal(progress.floor(2), 4, "a newcomer never replays configurations without itself");
+    t.equal(progress.floor(2), 4, "a new member never replays entries from before it joined");
     t.equal(progress.floor(9), 9);
     progress.matched(6, 2);
     progress.sent(8);
     progress.awaitSnapshot();
-    t.equal(progress.inFlightCount, 0, "nothing is in flight to one that waits for a snapshot");
+    t.equal(progress.inFlightCount, 0, "no appends are in flight to a peer that awaits a snapshot");
     progress.probeOutstanding = true;
     progress.awaitSnapshot();
-    t.equal(progress.probeOutstanding, true, "told once is told, until the next heartbeat");
-    t.equal(progress.isCurrentRejection(8), false, "it was not asked, so a refusal is an old one");
+    t.equal(progress.probeOutstanding, true, "the snapshot isn't offered again before the next heartbeat");
+    t.equal(progress.isCurrentRejection(8), false, "a rejection is stale while the peer awaits a snapshot");
     progress.matched(7, 9);
-    t.equal(progress.mode, "snapshot", "what matches lies below the base");
+    t.equal(progress.mode, "snapshot", "a match below the log's base still needs a snapshot");
     t.equal(progress.matchIndex, 7);
     progress.matched(9, 9);
     t.match(progress, { mode: "replicate", nextIndex: 10, probeOutstanding: false });
@@ -114,9 +114,9 @@ t.test("an acknowledgement frees the in-flight window up to its index", (t) => {
   t.equal(progress.inFlightCount, 3);
   progress.matched(4, 0);
   t.equal(progress.inFlightCount, 1);
-  t.equal(progress.nextIndex, 6, "what is in flight stays on its way");
+  t.equal(progress.nextIndex, 6, "entries in flight aren't sent again");
   progress.matched(2, 0);
-  t.equal(progress.matchIndex, 4, "late answers change nothing");
+  t.equal(progress.matchIndex, 4, "a late acknowledgement doesn't lower the match index");
   t.end();
 });
 
@@ -124,10 +124,10 @@ t.test("while probing a follower, only a rejection of the current probe is acted
   const progress = startingAt(11);
   t.equal(progress.isCurrentRejection(10), true);
   progress.probeFrom(6);
-  t.equal(progress.isCurrentRejection(10), false, "the same refusal again");
+  t.equal(progress.isCurrentRejection(10), false, "a duplicate rejection is ignored");
   t.equal(progress.isCurrentRejection(5), true);
   progress.matched(5, 0);
-  t.equal(progress.isCurrentRejection(5), false, "what matched is not refused");
+  t.equal(progress.isCurrentRejection(5), false, "a rejection of a matched index is ignored");
   t.end();
 });
 
@@ -138,7 +138,7 @@ t.test("while replicating, a rejection for an index that was never sent is ignor
   t.equal(progress.isCurrentRejection(7), false);
   t.equal(progress.isCurrentRejection(6), true);
   progress.probeFrom(2);
-  t.equal(progress.nextIndex, 4, "never below what is known to match");
+  t.equal(progress.nextIndex, 4, "probing never goes below the match index");
   t.equal(progress.inFlightCount, 0);
   t.end();
 });

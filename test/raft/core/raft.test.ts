@@ -80,11 +80,11 @@ t.test("a learner receives the log, but its acknowledgements and votes don't cou
   cluster.propose(leader, "a");
   cluster.settle([1, 4, 5]);
   t.equal(cluster.node(4).disk.entries.length, 2);
-  t.equal(leader.core.commitIndex, 1, "three of five copies, but one of three voters'");
+  t.equal(leader.core.commitIndex, 1, "one voter and two learners aren't a quorum");
   cluster.now += 500;
   cluster.tick(cluster.node(4));
-  t.equal(cluster.node(4).core.roleName, "follower", "a learner never stands");
-  t.equal(cluster.transfer(leader, 4), false, "nor is leadership handed to it");
+  t.equal(cluster.node(4).core.roleName, "follower", "a learner never campaigns");
+  t.equal(cluster.transfer(leader, 4), false, "leadership can't be transferred to a learner");
   t.end();
 });
 
@@ -195,9 +195,9 @@ t.test("in every role, the next timer deadline is in the future after each tick 
 t.test("the end of a leadership transfer is reported, whatever the outcome", (t) => {
   const cluster = led();
   const ended = () => cluster.transitions.filter(({ transition }) => transition.kind === "transferEnded").at(-1);
-  t.equal(cluster.transfer(cluster.node(1), 1), false, "not to itself");
+  t.equal(cluster.transfer(cluster.node(1), 1), false, "a leader can't transfer to itself");
   t.equal(cluster.transfer(cluster.node(1), 2), true);
-  t.equal(cluster.transfer(cluster.node(1), 3), false, "one at a time");
+  t.equal(cluster.transfer(cluster.node(1), 3), false, "a second concurrent transfer is rejected");
   cluster.mail = [];
   cluster.settle();
   cluster.now += 60;
@@ -239,7 +239,7 @@ t.test("when the connection to the leader breaks, a follower starts a PreVote wi
   const cluster = led();
   const { core } = cluster.node(2);
   core.peerUnreachable(3, cluster.now);
-  t.ok(core.nextDeadline - cluster.now >= 60, "another peer's connection means nothing");
+  t.ok(core.nextDeadline - cluster.now >= 60, "a broken connection to another follower doesn't shorten the timeout");
   core.peerUnreachable(1, cluster.now);
   const patience = core.nextDeadline - cluster.now;
   t.ok(patience >= 20 && patience < 40, `${patience} ms at a heartbeat of 20 ms`);
@@ -269,7 +269,7 @@ t.test("a follower considers a reconnected leader alive again as soon as its nex
   cluster.propose(leader, "still here");
   cluster.settle();
   t.equal(core.leader, 1);
-  t.ok(core.nextDeadline - cluster.now >= 100, "the whole election timeout again");
+  t.ok(core.nextDeadline - cluster.now >= 100, "the full election timeout applies again");
   t.end();
 });
 
@@ -279,10 +279,10 @@ t.test("a leader doesn't mistake its own stall for unresponsive followers", (t) 
   cluster.now += 500;
   core.resume(cluster.now);
   core.tick(cluster.now);
-  t.equal(core.roleName, "leader", "it gets the time to hear the others");
+  t.equal(core.roleName, "leader", "the leader waits for replies after its stall");
   cluster.now += 101;
   core.tick(cluster.now);
-  t.equal(core.roleName, "follower", "and steps down when it does not");
+  t.equal(core.roleName, "follower", "the leader steps down if no replies arrive");
   t.end();
 });
 
@@ -322,8 +322,8 @@ function patienceOfVoter(writeMs: number): number {
 // Found by the simulator (seed 3826): the candidate was gone, and no other node could win.
 t.test("a voter can campaign again soon after a temporary disk stall", (t) => {
   const patienceMs = patienceOfVoter(700);
-  t.ok(patienceMs >= 100, "the candidate gets the time to say that it leads");
-  t.ok(patienceMs < 200, `not longer than that: ${patienceMs} ms`);
+  t.ok(patienceMs >= 100, "the voter gives the candidate time to announce its win");
+  t.ok(patienceMs < 200, `the voter waits less than two election timeouts: ${patienceMs} ms`);
   t.end();
 });
 
@@ -336,8 +336,8 @@ t.test("a node that learns of a newer term from a PreVote reply persists the ter
     cluster.mail = [];
     cluster.deliver({ type: "voteReply", from: 2, to: 1, term: 5, preVote: true, granted: false });
     cluster.completeWrite(node);
-    t.same(cluster.take(1, 2), [], "nothing is asked before input is read");
-    t.equal(node.core.nextDeadline, cluster.now, "and there is no waiting after that");
+    t.same(cluster.take(1, 2), [], "no vote is requested before pending input is read");
+    t.equal(node.core.nextDeadline, cluster.now, "the node is ready to campaign immediately afterwards");
     const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0, round: 1, entries: [] };
     if (isLed) cluster.deliver({ type: "appendRequest", from: 2, to: 1, term: 5, ...heartbeat });
     cluster.tick(node);

@@ -8,8 +8,8 @@ t.test("random clusters keep every invariant through compaction, snapshots and m
   if (!isReplay && failed.length === 0) {
     t.ok(total.committed > 20 * count, "entries commit");
     t.ok(total.installed > count, "snapshots are installed");
-    t.ok(total.changed > 3 * count, "members come and go");
-    t.ok(total.wiped > count / 20, "nodes come back with another store");
+    t.ok(total.changed > 3 * count, "members are added and removed");
+    t.ok(total.wiped > count / 20, "nodes restart with wiped disks");
   }
   t.end();
 });

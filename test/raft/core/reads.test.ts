@@ -36,7 +36,7 @@ t.test("a read is rejected when there is no leader or the leader steps down", (t
   const { node } = { node: cluster.node(1) };
   cluster.now += 300;
   cluster.tick(node);
-  t.equal(node.core.roleName, "follower", "CheckQuorum");
+  t.equal(node.core.roleName, "follower", "CheckQuorum makes the leader step down");
   t.equal(read.outcome, "refused");
   t.end();
 });
@@ -99,7 +99,7 @@ t.test("a sole voter serves reads as soon as it has committed an entry in its te
   cluster.timeOut(node);
   cluster.completeWrite(node);
   const early = cluster.read(node);
-  t.equal(early.outcome, "waiting", "the opening entry is not durable yet");
+  t.equal(early.outcome, "waiting", "the read waits until the leader's first entry is durable");
   cluster.completeWrite(node);
   t.equal(early.outcome, 1);
   t.equal(cluster.read(node).outcome, 1);

@@ -88,10 +88,14 @@ t.test("a follower that needs an offered snapshot starts fetching it and notifie
   const { send, snapshotWanted } = core.takeEffects(1);
   t.same(snapshotWanted, { from: 2, least: 5 });
   t.match(send, [{ type: "appendReply", to: 2, round: 7, outcome: { kind: "installing" } }]);
-  t.equal(core.leader, 2, "it counts as a heartbeat");
+  t.equal(core.leader, 2, "a snapshot offer counts as a heartbeat");
   t.ok(core.nextDeadline > 100);
   core.receive(told(5, 3), 2);
-  t.same(core.takeEffects(2).snapshotWanted, { from: 2, least: 5 }, "said again each time: the host may have failed");
+  t.same(
+    core.takeEffects(2).snapshotWanted,
+    { from: 2, least: 5 },
+    "every offer is passed to the host, in case a fetch has failed",
+  );
   t.equal(core.takeEffects(2).snapshotWanted, undefined);
   t.end();
 });
@@ -101,7 +105,7 @@ t.test("a follower doesn't report that it is fetching a snapshot until the term 
   core.receive(told(5, 3), 1);
   const { send, snapshotWanted } = core.takeEffects(1);
   t.same(send, []);
-  t.same(snapshotWanted, { from: 2, least: 5 }, "fetching promises nothing");
+  t.same(snapshotWanted, { from: 2, least: 5 }, "the fetch itself starts without waiting for the disk");
   written(core);
   t.match(core.takeEffects(1).send, [{ outcome: { kind: "installing" } }]);
   t.end();
@@ -110,7 +114,7 @@ t.test("a follower doesn't report that it is fetching a snapshot until the term 
 t.test("a follower skips a snapshot whose last entry it already has, and replies with its durable match index", (t) => {
   const core = coreWith([1, 1, 3], { hardState: { term: 3, votedFor: undefined } });
   core.receive(told(2, 1), 1);
-  t.equal(core.commitIndex, 2, "the leader has committed what it has cut away");
+  t.equal(core.commitIndex, 2, "the offer's index is known to be committed");
   t.match(core.takeEffects(1), { snapshotWanted: undefined, send: [{ round: 7, outcome: { matchIndex: 2 } }] });
   core.receive(appended({ index: 3, term: 3 }, [command(4, 3)]), 1);
   core.receive(told(4, 3), 1);
@@ -118,7 +122,7 @@ t.test("a follower skips a snapshot whose last entry it already has, and replies
   t.match(
     core.takeEffects(1).send,
     [{ round: 7, outcome: { matchIndex: 3 } }],
-    "entry 4 is not on disk, and the heartbeat is answered all the same",
+    "the reply is sent at once, and excludes entry 4, which isn't on disk",
   );
   t.end();
 });
@@ -256,9 +260,13 @@ t.test("a snapshot from a higher term advances the node's term", (t) => {
   t.equal(core.installSnapshot(snapshotAt(9, 3, { term: 6 }), 1), "logReplaced");
   t.match(core, { term: 6, leader: undefined, commitIndex: 9 });
   t.match(written(core), { hardState: { term: 6, votedFor: undefined }, base: { position: { index: 9 } } });
-  t.same(core.takeEffects(1).send, [], "so nothing is promised to the leader of term 4");
+  t.same(core.takeEffects(1).send, [], "nothing is acknowledged to the leader of term 4");
   core.receive(appended({ index: 4, term: 4 }, [], { term: 4 }), 1);
-  t.match(core.takeEffects(1).send, [{ term: 6, outcome: { kind: "conflict" } }], "it is told that it was deposed");
+  t.match(
+    core.takeEffects(1).send,
+    [{ term: 6, outcome: { kind: "conflict" } }],
+    "the old leader is told of the newer term",
+  );
   t.end();
 });
 
@@ -274,7 +282,7 @@ t.test("a candidate that installs a snapshot stops campaigning", (t) => {
   const write = core.takeWrite();
   t.match(write?.log, { hardState: { term: 4, votedFor: 1 }, base: { position: { index: 9 } } });
   core.persisted(write?.ticket ?? 0, now);
-  t.same(core.takeEffects(now).send, [], "no vote is asked for");
+  t.same(core.takeEffects(now).send, [], "no vote request is sent");
   t.end();
 });
 

@@ -29,7 +29,7 @@ t.test("election timeouts are uniformly distributed over [T, 2T), and are reprod
   const draws = 20_000;
   for (let count = 0; count < draws; count++) {
     const timeout = drawElectionTimeout(state);
-    if (timeout < 100 || timeout >= 200) t.fail(`${timeout} is outside`);
+    if (timeout < 100 || timeout >= 200) t.fail(`${timeout} is outside [100, 200)`);
     const bucket = Math.floor((timeout - 100) / 10);
     buckets[bucket] = (buckets[bucket] ?? 0) + 1;
   }
@@ -43,7 +43,7 @@ t.test("election timeouts are uniformly distributed over [T, 2T), and are reprod
 
 t.test("adjacent seeds give different first timeouts, so nodes 1, 2 and 3 don't campaign together", (t) => {
   const firsts = Array.from({ length: 200 }, (_, seed) => coreWith(seed).nextDeadline);
-  t.ok(new Set(firsts.map(Math.floor)).size > 70, "spread over most of the hundred milliseconds");
+  t.ok(new Set(firsts.map(Math.floor)).size > 70, "the first timeouts are spread over most of the 100 ms range");
   t.end();
 });
 
@@ -70,10 +70,10 @@ t.test("a newer append acknowledgement replaces an older one that is still queue
   sendWhenDurable(state, match(2, 4));
   t.same(queue, [match(2, 4)]);
   sendWhenDurable(state, match(1, 5));
-  t.same(queue, [match(2, 4), match(1, 5)], "a newer round with less is kept: neither says what the other does");
+  t.same(queue, [match(2, 4), match(1, 5)], "an acknowledgement with a newer round but a lower index replaces nothing");
   const other = { ...match(2, 6), to: 3 };
   sendWhenDurable(state, other);
-  t.same(queue, [match(2, 4), match(1, 5), other], "nor does an answer to somebody else");
+  t.same(queue, [match(2, 4), match(1, 5), other], "an acknowledgement to another leader replaces nothing");
   t.end();
 });
 
@@ -106,7 +106,7 @@ t.test("a completed write only marks entries as durable if they are still in the
   });
   t.same(follower.log.entries.at(-1), replacement);
   cluster.completeWrite(follower);
-  t.equal(follower.core.durableIndex, 1, "entry 2 on disk is another one than in the log");
+  t.equal(follower.core.durableIndex, 1, "the entry 2 that was written has since been replaced");
   t.same(cluster.take(2, 3), []);
   cluster.completeWrite(follower);
   t.equal(follower.core.durableIndex, 2);

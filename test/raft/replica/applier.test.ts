@@ -110,7 +110,7 @@ t.test("a slow entry is applied incrementally, with the same result as applying 
   const paused = { inTheMiddle: 0, turns: 1 };
   for (; turn(); paused.turns++) {
     t.ok(now() <= paused.turns * (LIMITS.applyMsPerTurnMax + COMMAND_MS), `turn ${paused.turns} ended in time`);
-    t.equal(settled.length % LONG, 0, "whoever waits hears of a whole entry");
+    t.equal(settled.length % LONG, 0, "callers only get results once their whole entry is applied");
     if (settled.length < LONG * 2) paused.inTheMiddle++;
   }
   t.ok(paused.inTheMiddle > 10, `${paused.inTheMiddle} pauses`);
@@ -145,9 +145,9 @@ t.test("readers of the full state never see a half-applied entry", async (t) => 
   t.equal(turn(), true);
   t.same(applied, [1]);
   const reading = applier.reading(async () => {
-    t.same(applied, [1, 2], "a query has the entry under way applied to its end");
+    t.same(applied, [1, 2], "a query first finishes the entry in progress");
     t.equal(turn(), false);
-    t.same(applied, [1, 2, 3], "and no other one is left in the middle while it reads");
+    t.same(applied, [1, 2, 3], "no entry is left half applied during a query");
   });
   await reading;
   const late = slowApplier(t, list);
@@ -156,11 +156,11 @@ t.test("readers of the full state never see a half-applied entry", async (t) => 
   late.applier.checkpoint(() => {
     isWritten = true;
   });
-  t.same(late.applied, [1, 2], "a checkpoint is of whole entries");
+  t.same(late.applied, [1, 2], "a checkpoint first finishes the entry in progress");
   late.world.settleWrites();
   t.ok(isWritten);
   t.equal(late.applier.checkpointed.position.index, 2);
   t.equal(late.turn(), true);
-  late.applier.hold(() => t.same(late.applied, [1, 2, 3], "and so is what a snapshot replaces"));
+  late.applier.hold(() => t.same(late.applied, [1, 2, 3], "a snapshot install first finishes the entry in progress"));
   t.same(world.replicated.digest, late.world.replicated.digest);
 });

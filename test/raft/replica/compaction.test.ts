@@ -14,13 +14,13 @@ t.test("the log size stays bounded under sustained load, on both the leader and 
   }
   load.untilAnswered();
   t.ok(cluster.nodes.every((node) => (node.replica?.core?.baseIndex ?? 0) > 1800));
-  t.ok(most < 60 + 200, `${most} entries at most: what comes between two checkpoints is added`);
+  t.ok(most < 60 + 200, `the log peaked at ${most} entries, including those between two checkpoints`);
   for (const node of cluster.nodes) {
     await node.crash();
     await node.start();
   }
   cluster.untilReady();
-  t.equal(load.violation(), undefined, "a restart goes on from checkpoint and tail");
+  t.equal(load.violation(), undefined, "no command is lost or repeated after a restart");
 });
 
 t.test("the log stays within its byte limit even when it contains only a few large entries", async (t) => {
@@ -32,7 +32,7 @@ t.test("the log stays within its byte limit even when it contains only a few lar
     for (const node of cluster.nodes) most = Math.max(most, node.replica?.core?.logBytes ?? 0);
   }
   load.untilAnswered();
-  t.ok(most < 2_000_000, `${most} bytes at most, of 10 million`);
+  t.ok(most < 2_000_000, `the log peaked at ${most} of the 10 million bytes written`);
   t.equal(load.violation(), undefined);
 });
 
@@ -53,8 +53,8 @@ t.test("log entries that follow a snapshot being transferred are retained, but n
   cluster.time.until(() => cluster.leader.snapshots.length === 0 && (cluster.leader.replica?.appliedIndex ?? 0) > 300);
   const from = core().lastIndex;
   load.run(others, 80, 10);
-  t.ok(core().baseIndex <= from, "more than the maximum is kept");
+  t.ok(core().baseIndex <= from, "the log may exceed its limit during a transfer");
   load.run(others, 200, 10);
-  t.ok(core().baseIndex > from, "beyond twice the maximum, the receiver has to begin anew");
+  t.ok(core().baseIndex > from, "the log is compacted once it exceeds twice its limit");
   t.ok(core().entryCount < 2 * SMALL.logEntriesMax + 100);
 });

@@ -187,14 +187,18 @@ t.test("a diverged leader transfers leadership, and stays out of service until i
   });
   await wrong.crash();
   await wrong.start();
-  t.match(wrong.propose("at once"), { failure: "NOT_EXECUTED", reason: OUT }, "before it has heard from a peer");
+  t.match(
+    wrong.propose("at once"),
+    { failure: "NOT_EXECUTED", reason: OUT },
+    "the restarted node rejects commands before it hears from a peer",
+  );
   const since = wrong.transitions.length;
   for (let round = 0; round < 8; round++) {
     cluster.time.advance(1000);
     const { leader } = cluster;
     await leader.crash();
     cluster.time.advance(2000);
-    t.type(call(cluster, cluster.leader, `round ${round}`).result, "number", "its vote still counts");
+    t.type(call(cluster, cluster.leader, `round ${round}`).result, "number", "the diverged node's vote still counts");
     await leader.start();
   }
   t.notMatch(JSON.stringify(wrong.transitions.slice(since)), /andidate/);
@@ -225,7 +229,7 @@ t.test(
     const { cluster, leader, wrong, third } = await tie();
     await wrong.crash();
     await wrong.start();
-    t.equal(wrong.replica?.isDistrusted, true, "before it has heard from a peer");
+    t.equal(wrong.replica?.isDistrusted, true, "the restarted node is distrusted before it hears from a peer");
     for (const node of [leader, wrong]) t.match(call(cluster, node, "tied"), { failure: "NOT_EXECUTED", reason: TIE });
     await third.start();
     cluster.time.until(() => leader.isReady && third.isReady && OUT.test(reasonOf(wrong)));
@@ -431,7 +435,7 @@ t.test("on a low-traffic cluster, row digests are compared at the first log entr
   wrong?.machine?.spoil(3);
   load.run(cluster.nodes, 200);
   const divergences = () => cluster.nodes.flatMap((node) => node.divergences);
-  t.same(divergences(), [], "nobody looks at a row within the day");
+  t.same(divergences(), [], "rows aren't compared before the day ends");
   for (const { time } of cluster.nodes) time.wallOffsetMs += DAY_MS;
   load.run(cluster.nodes, 1);
   cluster.time.until(() => OUT.test(wrong?.replica?.view().reason ?? ""));
@@ -439,9 +443,9 @@ t.test("on a low-traffic cluster, row digests are compared at the first log entr
   const [found] = divergences();
   t.ok(
     divergences().every(({ what, index }) => what === "rows" && index === found?.index),
-    "all at the same entry",
+    "all nodes detect the divergence at the same entry",
   );
-  t.equal(divergences().length, 4, "it differs from both, and both from it");
+  t.equal(divergences().length, 4, "both sides report each of the two mismatches");
 });
 
 t.test("a node that was offline at midnight runs the daily row digest comparison when it catches up", async (t) => {
@@ -463,7 +467,7 @@ t.test("a node that was offline at midnight runs the daily row digest comparison
   t.same(
     away?.divergences.map(({ what }) => what),
     ["rows", "rows"],
-    "it differs from both",
+    "the node reports a mismatch with both peers",
   );
 });
 

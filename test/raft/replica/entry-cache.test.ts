@@ -42,7 +42,7 @@ t.test("entries are returned in order, whether they are read from the cache, the
   const { log, disk } = newLog();
   const cache = new EntryCache(log, { nextIndex: 1, bytesMax: 5 * BYTES });
   for (const entry of entries(1, 20)) cache.add(entry);
-  t.same(told(cache.range(1, 20)), told(entries(1, 20)), "nothing is durable yet: all of it is here");
+  t.same(told(cache.range(1, 20)), told(entries(1, 20)), "entries that aren't durable yet stay in the cache");
   log.write({ hardState: { term: 1, votedFor: 1 }, entries: entries(1, 20) }, written);
   disk();
   cache.trim(20);

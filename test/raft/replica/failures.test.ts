@@ -32,7 +32,7 @@ t.test("a failed log write halts all activity on the node and requires the proce
     );
     t.equal(leader.failures.length, 1);
     t.match(leader.failure, { code: "WRITE_FAILED" });
-    t.notOk(sent.includes(leader.id), "it is silent");
+    t.notOk(sent.includes(leader.id), "the failed node sends no messages");
     t.equal(leader.replica?.appliedIndex, applied);
     await leader.crash();
     cluster.untilReady();
@@ -48,7 +48,7 @@ t.test("a failed checkpoint stops the node, just as a failed log write does", as
   cluster.time.until(() => node?.failure !== undefined);
   t.match(node?.failure, { code: "WRITE_FAILED" });
   t.equal(node?.failures.length, 1);
-  t.equal(answer?.result, 1, "it had committed");
+  t.equal(answer?.result, 1, "the committed command still got its result");
   cluster.time.advance(2000);
   t.equal(cluster.leader.replica?.view().healthy, true);
 });
@@ -97,7 +97,7 @@ t.test("a state machine that throws stops the node at once, without a retry or a
   cluster.time.advance(3000);
   t.equal(node.failures.length, 1);
   t.match(node.failure, { message: "broken" });
-  t.equal(node.machine.lines.length, lines, "nothing is applied any more");
+  t.equal(node.machine.lines.length, lines, "no further entries are applied");
   t.same(
     answers.slice(1).map(({ failure }) => failure),
     ["OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN"],
@@ -105,7 +105,11 @@ t.test("a state machine that throws stops the node at once, without a retry or a
   await node.crash();
   await node.start();
   cluster.untilReady();
-  t.same(cluster.settledLines(), ["harmless", "poison", "behind it"], "mended, it goes on from its checkpoint");
+  t.same(
+    cluster.settledLines(),
+    ["harmless", "poison", "behind it"],
+    "once the fault is fixed, the node resumes from its checkpoint",
+  );
 });
 
 /** Ways for something to throw in the middle of what a node does. */
@@ -232,17 +236,17 @@ for (const { where, happen } of breaks) {
       node.replica?.read(10_000, reader);
       reconnect(cluster, node);
       cluster.time.advance(3000);
-      t.same(sent, [], "it is silent, on new streams, too");
-      t.same(rowsOf(), rows, "it writes nothing");
+      t.same(sent, [], "the node sends nothing, even on new streams");
+      t.same(rowsOf(), rows, "the node writes nothing");
       t.equal(waiting.result, undefined);
-      t.not(waiting.failure, undefined, "who waited was told");
+      t.not(waiting.failure, undefined, "the pending command fails");
       t.equal(late.failure, "NOT_EXECUTED");
       t.same(reads, ["failed", "failed"]);
-      t.equal(node.failures.length, 1, "the process was told to end, once");
+      t.equal(node.failures.length, 1, "the fatal error is reported once");
       const others = cluster.nodes.filter((other) => other !== node);
       t.ok(
         others.every((other) => other.failure === undefined && other.isReady),
-        "the others go on",
+        "the other nodes keep serving",
       );
     },
   );

@@ -21,9 +21,9 @@ t.test("shutdown doesn't hang when a pending request's callback throws", async (
     silence: () => {
       throw new Error("who waits is broken");
     },
-    fatal: () => t.fail("a stop is no failure"),
+    fatal: () => t.fail("the shutdown was reported as a fatal error"),
   });
-  let lastWorkIsDone: () => void = () => t.fail("there is last work");
+  let lastWorkIsDone: () => void = () => t.fail("the shutdown's last task wasn't started");
   const stopped = life.stop((done) => {
     lastWorkIsDone = done;
   });

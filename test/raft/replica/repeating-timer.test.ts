@@ -40,5 +40,5 @@ t.test("an idle timer switches to its shorter interval when a request starts wai
   timer.cancel();
   timer.hasten();
   time.advance(1000);
-  t.same(calls, [100, 250, 750], "a cancelled one stays silent");
+  t.same(calls, [100, 250, 750], "a cancelled timer doesn't fire");
 });

@@ -58,7 +58,7 @@ t.test("when the leader dies under load, the remaining nodes respond to every re
     cluster.untilReady();
     const lines = cluster.settledLines();
     for (const { line, answer } of answers) t.equal(lines[(answer.result ?? 0) - 1], line);
-    t.equal(lines.length, answers.length, `seed ${seed}: nothing acted twice`);
+    t.equal(lines.length, answers.length, `seed ${seed}: no command was executed twice`);
   }
 });
 
@@ -77,9 +77,9 @@ t.test("every acknowledged command survives a crash of all nodes", async (t) => 
     cluster.untilReady();
     const lines = cluster.settledLines();
     for (const { line, answer } of answers) {
-      if (answer.result !== undefined) t.equal(lines[answer.result - 1], line, `seed ${seed}: ${line} is there`);
+      if (answer.result !== undefined) t.equal(lines[answer.result - 1], line, `seed ${seed}: ${line} survived`);
     }
-    t.equal(new Set(lines).size, lines.length, `seed ${seed}: nothing acted twice`);
+    t.equal(new Set(lines).size, lines.length, `seed ${seed}: no command was executed twice`);
   }
 });
 
@@ -103,7 +103,7 @@ t.test("a follower that stalls for five seconds causes no election and no failed
   t.equal(
     leader.transitions.filter(({ kind }) => kind === "roleChanged").length,
     3,
-    "one PreVote, one election, no change since",
+    "the leader's role hasn't changed since its election",
   );
   t.equal(cluster.settledLines().length, 1001);
 });
@@ -120,7 +120,7 @@ t.test("a wiped voter doesn't vote, because its storage id has changed", async (
   cluster.time.advance(5000);
   t.equal(first?.isReady, false);
   t.match(first?.notices.join("\n"), /cannot join the cluster: node \d is registered with storage id/);
-  t.equal(leader.replica?.view().healthy, false, "the wiped node does not count");
+  t.equal(leader.replica?.view().healthy, false, "the wiped node doesn't count toward the quorum");
   const answer = leader.propose("nobody hears it", 1000);
   cluster.time.until(() => answer.failure !== undefined);
   await second?.start();
@@ -140,7 +140,10 @@ t.test("a wiped node rejects draws and reads immediately, with a definite outcom
   t.match(wiped.replica?.view().reason, /cannot join the cluster/);
   const late = wiped.propose("afterwards");
   let refusal = "";
-  wiped.replica?.read(10_000, { ready: () => t.fail("it knows nothing"), fail: (message) => (refusal = message) });
+  wiped.replica?.read(10_000, {
+    ready: () => t.fail("a wiped node served a read"),
+    fail: (message) => (refusal = message),
+  });
   cluster.time.until(() => late.failure !== undefined && refusal !== "", 100);
   t.same([early.failure, late.failure], ["NOT_EXECUTED", "NOT_EXECUTED"]);
   t.match([early.reason, late.reason, refusal], Array(3).fill(/node \d is registered with storage id/));
@@ -243,11 +246,11 @@ t.test(
       const answer = asked?.propose(line);
       cluster.time.until(() => answer?.result !== undefined, 2000);
     }
-    t.notOk(leader.replica?.isLeader, "another leads");
+    t.notOk(leader.replica?.isLeader, "the slow node is no longer the leader");
     t.match(leader.notices.join(), /Transferring leadership because this node's disk is slower/);
     const { term } = cluster.leader.replica?.core ?? {};
     cluster.time.advance(10_000);
-    t.equal(cluster.leader.replica?.core?.term, term, "and goes on leading");
+    t.equal(cluster.leader.replica?.core?.term, term, "no further election follows");
   },
 );
 

@@ -68,9 +68,13 @@ t.test("a snapshot restores sessions, idempotency records and lastApplied, so no
   setApart(cluster, away, false);
   cluster.time.until(() => unanswered.result !== undefined);
   cluster.untilReady();
-  t.equal(fetched(away), 1, "it came with a snapshot, not with entries");
-  t.match(unanswered.result, numbers(2), "its own draw acted before the snapshot, and acts no second time");
-  t.match(answered(away, order), { ...numbers(3, 5), replayed: true }, "the key's own numbers");
+  t.equal(fetched(away), 1, "the node caught up from a snapshot");
+  t.match(unanswered.result, numbers(2), "a draw that the snapshot includes isn't executed again");
+  t.match(
+    answered(away, order),
+    { ...numbers(3, 5), replayed: true },
+    "the idempotency key returns its original numbers",
+  );
   // Each draw goes on where the one before it ended, wherever it is asked for: commands of all sessions act on all nodes.
   t.match(answered(away, draw("INV")), numbers(last + 1));
   t.match(answered(leader, draw("INV")), numbers(last + 2));

@@ -47,12 +47,16 @@ t.test("a deposed leader's entry may still commit, so its outcome is unknown, no
   const answer = leader.propose("committed by another", 250);
   cluster.time.until(() => followers.some((node) => node.replica?.isLeader === true));
   cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined);
-  t.equal(answer.failure, "OUTCOME_UNKNOWN", "the deposed leader's client is told the truth");
+  t.equal(answer.failure, "OUTCOME_UNKNOWN", "the deposed leader reports an unknown outcome");
   cluster.filter = (_from, _to, messages) => messages;
   cluster.untilReady();
   const next = cluster.leader.propose("the next one");
   cluster.time.until(() => next.result !== undefined);
-  t.equal(cluster.settledLines().filter((line) => line === "committed by another").length, 1, "it did commit, once");
+  t.equal(
+    cluster.settledLines().filter((line) => line === "committed by another").length,
+    1,
+    "the entry was committed exactly once",
+  );
 });
 
 t.test("given enough time, the deposed leader's client gets the result of the committed entry", async (t) => {
@@ -64,7 +68,11 @@ t.test("given enough time, the deposed leader's client gets the result of the co
   cluster.time.until(() => followers.some((node) => node.replica?.isLeader === true));
   cluster.filter = (_from, _to, messages) => messages;
   cluster.time.until(() => answer.result !== undefined);
-  t.equal(cluster.settledLines().filter((line) => line === "committed by another").length, 1, "once");
+  t.equal(
+    cluster.settledLines().filter((line) => line === "committed by another").length,
+    1,
+    "the entry was committed exactly once",
+  );
 });
 
 /** A command on its way to whom its node takes for the leader, and a refusal on its way back. */
@@ -104,7 +112,7 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
   };
   former.replica?.transferLeadership(next.id);
   cluster.time.until(() => former.replica?.core?.leader === next.id && next.replica?.isLeader === true, 100);
-  t.equal(origin.replica?.core?.leader, former.id, "it still takes the former one for the leader");
+  t.equal(origin.replica?.core?.leader, former.id, "the sender doesn't know of the new leader yet");
   const answer = origin.propose("to the wrong one first");
   cluster.time.advance(20);
   const [first] = forwards;
@@ -112,7 +120,7 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
   t.same(
     refusals,
     [{ from: former.id, to: origin.id, forwardId: first?.forwardId, tags: [] }],
-    "that very one comes back",
+    "the former leader returns the forwarded command",
   );
   t.equal(answer.result, undefined);
   // It asks again and again, and hears of the other leader at last.
@@ -122,20 +130,20 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
   t.same(
     refusals.map(({ forwardId }) => forwardId),
     forwards.filter(({ to }) => to === former.id).map(({ forwardId }) => forwardId),
-    "each that went astray came back, once",
+    "each command sent to the former leader was returned once",
   );
   t.same(
     forwards.filter(({ from }) => from !== origin.id),
     [],
-    "nobody passed on what was not its own",
+    "no node forwarded another node's command",
   );
   t.ok(
     forwards.some(({ to }) => to === next.id),
-    "its own node sent it to the next leader",
+    "the sender forwarded the command to the new leader",
   );
-  t.equal(new Set(forwards.flatMap(({ tags }) => tags)).size, 1, "under one tag all the way");
+  t.equal(new Set(forwards.flatMap(({ tags }) => tags)).size, 1, "every attempt used the same tag");
   t.ok(forwards.length <= 10, `${forwards.length} forwards: no loop`);
-  t.same(cluster.settledLines(), ["to the wrong one first"], "it acted once");
+  t.same(cluster.settledLines(), ["to the wrong one first"], "the command was executed once");
 });
 
 t.test("a command that is retried with the same tag across leader changes executes only once", async (t) => {
@@ -170,7 +178,7 @@ t.test("a paused node reads its buffered heartbeats before acting on its electio
   cluster.time.advance(5000);
   stopped?.time.resume();
   cluster.time.advance(5000);
-  t.same(askers, [], "nobody asked for votes");
+  t.same(askers, [], "no node requested votes");
   t.equal(leader.replica?.isLeader, true);
 });
 
@@ -185,7 +193,10 @@ t.test("a ReadIndex reply from before a restart doesn't complete a read after it
   let isHeard = false;
   cluster.filter = (from, to, messages) =>
     messages.filter(({ type }) => !(to === leader.id && type === "appendReply" && !(isHeard && from === other.id)));
-  reader.replica?.read(1000, { ready: () => t.fail("nobody confirmed it"), fail: () => {} });
+  reader.replica?.read(1000, {
+    ready: () => t.fail("a read completed without the leader's confirmation"),
+    fail: () => {},
+  });
   cluster.time.advance(2);
   await reader.crash();
   await reader.start();

@@ -64,15 +64,19 @@ t.test(
     cluster.clock += YEAR_MS;
     t.equal(cluster.number("INV"), "INV2027-0001");
     cluster.clock = PRESENT + 1000;
-    t.equal(cluster.number("INV"), "INV2027-0002", "by itself, time never goes back");
+    t.equal(cluster.number("INV"), "INV2027-0002", "the cluster's clock doesn't go back by itself");
 
     const done = { kind: "clockSetBack", from: PRESENT + YEAR_MS, to: cluster.clock };
     const [, first, repeated, between] = cluster.run(draw("A"), SET_BACK, SET_BACK, draw("INV"));
     t.same([first, repeated], [done, done]);
-    t.match(between, { kind: "drawn", period: "2027" }, "an entry has one time");
+    t.match(between, { kind: "drawn", period: "2027" }, "a draw in the same entry still uses the old time");
     t.equal(cluster.node.replicated.time, cluster.clock);
     t.equal(cluster.number("INV"), "INV2026-0002");
-    t.match(cluster.run(SET_BACK), [{ from: cluster.clock, to: cluster.clock }], "there is nothing to set back");
+    t.match(
+      cluster.run(SET_BACK),
+      [{ from: cluster.clock, to: cluster.clock }],
+      "setting back a correct clock changes nothing",
+    );
     cluster.clock += YEAR_MS;
     t.equal(cluster.number("INV"), "INV2027-0004");
   },
@@ -97,16 +101,16 @@ t.test(
     const applied = cluster.entries.length;
     cluster.run(SET_BACK);
     t.equal(cluster.drawn("P", "ahead").replayed, true);
-    t.equal(cluster.drawn("P", "before").replayed, false, "it had expired");
+    t.equal(cluster.drawn("P", "before").replayed, false, "an expired key stays expired");
     t.equal(cluster.drawn("P", "before").replayed, true);
     t.equal(swept.machine.tables.keyUsage().total, 2);
     cluster.clock += DAY_MS - 2000;
-    t.equal(cluster.drawn("P", "ahead").replayed, true, "a second before its day is over");
+    t.equal(cluster.drawn("P", "ahead").replayed, true, "a key is still valid just before its 24 hours end");
     cluster.clock += 2000;
     t.equal(cluster.drawn("P", "ahead").replayed, false);
     cluster.clock += DAY_MS + 3_600_000;
     cluster.drawn("P", "last");
-    t.equal(swept.machine.tables.keyUsage().total, 1, "no key of the future counts for a year");
+    t.equal(swept.machine.tables.keyUsage().total, 1, "keys from the future expire on schedule, not a year later");
 
     for (const entry of cluster.entries.slice(applied)) lazy.apply(entry);
     t.same(lazy.replicated.digest, swept.replicated.digest);

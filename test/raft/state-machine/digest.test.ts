@@ -113,7 +113,7 @@ t.test(
         `level ${level}`,
       );
       right.checkpoint();
-      t.same(nodeFromSnapshot(right).replicated.digest, right.replicated.digest, "a snapshot has it");
+      t.same(nodeFromSnapshot(right).replicated.digest, right.replicated.digest, "a snapshot preserves the digest");
     }
   },
 );

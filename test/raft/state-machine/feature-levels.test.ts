@@ -46,11 +46,11 @@ t.test("a restarted node replays each log entry at its original feature level", 
   const { machine, levels } = witness();
   before.disk.crash("lost");
   const after = new World({ disk: before.disk, machines: [machine] });
-  t.equal(after.replicated.level, FIRST_LEVEL, "the raise was not durable yet");
+  t.equal(after.replicated.level, FIRST_LEVEL, "the raise is lost if it wasn't checkpointed");
   after.apply(entry(2, 100, levelRaise(2)));
   after.apply(entry(3, 100, draw(1, 1)));
   after.checkpoint();
-  t.equal(after.reopened().replicated.level, 2, "and now it is");
+  t.equal(after.reopened().replicated.level, 2, "the raise survives once it is checkpointed");
   t.same(levels, [2]);
 });
 
@@ -82,6 +82,6 @@ t.test("versions that predate feature levels can open the state only while it is
   t.match(identityText(world.disk), /format=1 /);
   world.apply(entry(2, 100, levelRaise(2)));
   world.checkpoint();
-  t.match(identityText(world.disk), /format=2 /, "these read up to format 1");
+  t.match(identityText(world.disk), /format=2 /, "level 2 writes format 2, which those versions can't open");
   t.equal(world.reopened().replicated.level, 2);
 });

@@ -40,7 +40,7 @@ t.test(
         [3, 9, 1, "nobody's", ""],
       ],
     );
-    t.equal(readJournal(world.state, 1)?.commands[0]?.machine, 0, "registrations are journalled as well");
+    t.equal(readJournal(world.state, 1)?.commands[0]?.machine, 0, "a session registration is journalled too");
     t.equal(readJournal(world.state, 3), undefined);
   },
 );
@@ -72,7 +72,7 @@ t.test("a journal block contains the original bytes of its log entry", async (t)
   world.apply({ index: 2, term: 1, body: { kind: "command", payload } });
   const bytes = world.state.get(journalKey(2));
   t.same(bytes && Buffer.from(JournalBlock.decode(bytes).payload), Buffer.from(payload));
-  t.equal(bytes && JournalBlock.decode(bytes).time, 100, "the effective time, not the stamp");
+  t.equal(bytes && JournalBlock.decode(bytes).time, 100, "the block has the effective time, not the entry's timestamp");
 });
 
 t.test("scan progress is estimated from the last key read", async (t) => {

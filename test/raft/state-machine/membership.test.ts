@@ -57,7 +57,7 @@ t.test("an address change, a promotion or a new learner doesn't affect sessions"
 
 t.test("a non-member can't open or close a session, and isn't told that its registration succeeded", async (t) => {
   const world = founded();
-  t.same(world.registered, [2, 3, 4], "all three share the nonce that this world waits for");
+  t.same(world.registered, [2, 3, 4], "all three members' registrations are reported");
   world.apply(entry(5, 100, registrationOf(9, "this life")));
   t.equal(world.replicated.isSessionOpen(5), false);
   world.apply(configuration(6, [member(1), member(2, { storeId: "a new disk" }), member(3)]));

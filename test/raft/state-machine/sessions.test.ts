@@ -32,9 +32,13 @@ t.test("a delayed session registration from before a restart closes the node's n
   const table = new SessionTable([]);
   table.register(registration(5, 1, "first life"));
   table.register(registration(6, 1, "second life"));
-  t.equal(table.register(registration(7, 1, "first life")), 7, "it cannot be told from a new one, and gets a new id");
+  t.equal(
+    table.register(registration(7, 1, "first life")),
+    7,
+    "the delayed registration is treated as new, and gets a new id",
+  );
   t.equal(table.admit(6, 1).kind, "closed");
-  t.equal(table.register(registration(8, 1, "second life")), 8, "the living one registers again");
+  t.equal(table.register(registration(8, 1, "second life")), 8, "the running node can register again");
   t.same(
     [5, 6, 7, 8].map((id) => table.isOpen(id)),
     [false, false, false, true],
@@ -49,14 +53,14 @@ t.test(
     t.equal(table.admit(5, 2).kind, "execute");
     table.recordApplied(5, 2, { index: 6, ordinal: 1 });
     t.same(table.admit(5, 2), { kind: "repeated", position: { index: 6, ordinal: 1 } });
-    t.equal(table.admit(5, 1).kind, "execute", "an earlier number may come later");
+    t.equal(table.admit(5, 1).kind, "execute", "a lower request number can arrive later");
     table.raiseLowWater(5, 2);
-    t.equal(table.admit(5, 1).kind, "finished", "given up before it came");
+    t.equal(table.admit(5, 1).kind, "finished", "a request below the low-water mark isn't executed");
     t.equal(table.admit(5, 2).kind, "repeated");
     table.raiseLowWater(5, 3);
     t.equal(table.admit(5, 2).kind, "finished");
     table.raiseLowWater(5, 1);
-    t.equal(table.admit(5, 2).kind, "finished", "the mark never goes back");
+    t.equal(table.admit(5, 2).kind, "finished", "the low-water mark never decreases");
   },
 );
 

@@ -53,7 +53,7 @@ t.test("a request executed before a snapshot doesn't execute again after it", as
   const first = log.one(2, 3, draw("INV"));
   const nodes = three(log.entries);
   const repeated = same(nodes, { ...first, index: first.index + 1 }, 2);
-  t.equal(repeated.size, 0, "it is repeated, and does nothing");
+  t.equal(repeated.size, 0);
   log.append({ kind: "noop" });
   const next = same(nodes, log.one(2, 4, draw("INV")), 2).get(4);
   t.match(next, { ranges: [{ first: 2, last: 2 }] });
@@ -102,7 +102,7 @@ t.test("a snapshot includes settings, definitions, time, members, sessions and t
   for (const copy of copies) t.equal(copy.replicated.time, log.time + 10_000);
   t.match(same(nodes, log.one(2, 7, draw("INV")), 2).get(7), { definition: { version: 2, padding: 7 } });
   for (const each of nodes) each.checkpoint();
-  for (const copy of copies) t.same(copy.rows(), node.rows(), "also the journal, block by block");
+  for (const copy of copies) t.same(copy.rows(), node.rows(), "the copy has the same rows, including the journal");
 });
 
 t.test("a node restored from a snapshot taken at any point behaves like the original", async (t) => {
@@ -134,5 +134,5 @@ t.test("a node restored from a snapshot taken at any point behaves like the orig
     },
   );
   await fc.assert(property, { numRuns: 60 });
-  t.pass("in 60 histories");
+  t.pass("the property holds for 60 random histories");
 });

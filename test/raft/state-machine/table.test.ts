@@ -23,7 +23,7 @@ test("a table caches rows up to its capacity", async (t) => {
   for (let round = 0; round < 3; round++) {
     for (let key = 0; key < 100; key++) t.equal(table.get(String(key))?.value, key);
   }
-  t.same(loaded, [], "none was read again");
+  t.same(loaded, [], "no row was loaded again");
 });
 
 test("beyond its capacity, a table evicts unused rows and reloads them on demand", async (t) => {
@@ -33,7 +33,7 @@ test("beyond its capacity, a table evicts unused rows and reloads them on demand
     table.flush();
     t.equal(table.get("0")?.value, 0);
   }
-  t.ok(loaded.length <= 20, "a row that is asked for again and again leaves once in a round at most");
+  t.ok(loaded.length <= 20, "a frequently used row is evicted at most once per round");
   loaded.length = 0;
   t.equal(table.get("1")?.value, 1);
   t.same(loaded, ["1"]);

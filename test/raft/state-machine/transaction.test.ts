@@ -135,7 +135,7 @@ t.test("if either part of a transaction is rejected, neither executes", async (t
   t.match(drawResult(refused), { kind: "refused", field: "count" });
   t.equal(node.shelf.left, 1);
   const next = node.apply([groupOf(6, [[drawPart()]])]).get(6);
-  t.match(next, { ranges: [{ first: 1, last: 1 }] }, "no number was lost on them");
+  t.match(next, { ranges: [{ first: 1, last: 1 }] }, "the rejected transactions consumed no number");
 });
 
 t.test(
@@ -155,7 +155,11 @@ t.test(
         [sequencePart({ kind: "configure", provenance, prefix: PREFIX, change: { maximum: 5 }, ifAbsent: false })],
       ]),
     ]);
-    t.same(shelfResult(node.apply([groupOf(7, [both("l")])]).get(7)), shelfResult(exhausted), "a refusal stays one");
+    t.same(
+      shelfResult(node.apply([groupOf(7, [both("l")])]).get(7)),
+      shelfResult(exhausted),
+      "a retry gets the original rejection",
+    );
     t.equal(node.shelf.left, 8);
   },
 );
@@ -235,6 +239,6 @@ t.test(
       }),
       { numRuns: 40 },
     );
-    t.pass("in 40 histories");
+    t.pass("the property holds for 40 random histories");
   },
 );

@@ -28,7 +28,7 @@ t.test("the memory disk lets the simulator decide when a write becomes durable",
     durable = true;
   });
   t.equal(durable, false);
-  t.equal(disk.get(recordKey(1)), undefined, "nothing is on the disk before that");
+  t.equal(disk.get(recordKey(1)), undefined, "nothing is on disk until the write is completed");
   for (const callback of later) callback();
   t.equal(durable, true);
   t.end();
@@ -43,8 +43,12 @@ t.test("after a log write fails, none of it is on disk and all later writes fail
   t.equal(failure.code, "WRITE_FAILED");
   t.match(failure.message, /no space left on device/);
   disk.failWrites(undefined);
-  t.equal(await failureOf(writeLog(store, { entries: [command(3, 1)] })), failure, "even if the disk is well again");
-  t.throws(() => store.read(2, 2), InvariantViolation, "nobody knows what is there now");
+  t.equal(
+    await failureOf(writeLog(store, { entries: [command(3, 1)] })),
+    failure,
+    "writes keep failing after the disk recovers",
+  );
+  t.throws(() => store.read(2, 2), InvariantViolation, "the entry of the failed write can't be read");
   disk.crash("lost");
   t.same(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.terms, [1, 1]);
 });
@@ -81,5 +85,9 @@ t.test("the memory disk lets the simulator corrupt stored rows", async (t) => {
   t.match(thrownBy(() => store.read(1, 3)).message, /entry 2 has a checksum mismatch \(in disk of node 1\)/);
   disk.crash("lost");
   t.equal(thrownBy(() => openMemoryLogStore({ disk, nodeId: 1, randomId })).code, "DAMAGED");
-  t.equal(thrownBy(() => openMemoryLogStore({ disk, nodeId: 1, randomId })).code, "DAMAGED", "and not that it is open");
+  t.equal(
+    thrownBy(() => openMemoryLogStore({ disk, nodeId: 1, randomId })).code,
+    "DAMAGED",
+    "a second attempt reports the damage again, not a held lock",
+  );
 });

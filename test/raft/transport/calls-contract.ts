@@ -80,7 +80,11 @@ export function callsContract(t: Test, name: string, makeWorld: () => World): vo
     const members = [{ id: 1, kind: "voter", storeId: "5ca1ab1e", address: "10.0.0.1:7070" }] as const;
     const member: Description = { ...description, configuration: { clusterId: "c0ffee", members } };
     one.witness.description = member;
-    t.strictSame(await world.calls.describe(one.address, 10_000), member, "and whom it takes for members");
+    t.strictSame(
+      await world.calls.describe(one.address, 10_000),
+      member,
+      "the description includes the peer's configuration",
+    );
     one.witness.description = { ...description, clusterId: "", empty: true };
     t.strictSame(await world.calls.describe(one.address, 10_000), { ...description, clusterId: "", empty: true });
   });

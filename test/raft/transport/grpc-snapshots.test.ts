@@ -150,7 +150,7 @@ t.test("a slow receiver still gets the last chunk before the end of the stream",
     // A whole other transfer takes longer than the end of this one takes to arrive.
     two.transport.fetchSnapshot(1, 5, later);
     t.equal(await later.untilEnded(), "whole");
-    t.strictSame(basket.endings, [], "not before everything was taken");
+    t.strictSame(basket.endings, [], "the stream doesn't end before every chunk is consumed");
     held.open();
     t.equal(await basket.untilEnded(), "whole");
     t.equal(basket.count, 3);

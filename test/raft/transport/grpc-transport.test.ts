@@ -219,7 +219,7 @@ t.test("a member whose address changes dials even its higher-id peers, which the
   three.transport.setPeers([one]);
   three.transport.send(1, [forward(1)]);
   await one.witness.untilSaw("frame 3");
-  t.strictSame(three.witness.log, ["connected 1"], "the stream that came in is no stream to the old address");
+  t.strictSame(three.witness.log, ["connected 1"], "the incoming stream is kept when the address changes");
 });
 
 t.test("a member whose address changed keeps its new stream when its peers learn the new address", async (t) => {
@@ -346,7 +346,7 @@ t.test("messages to a slow peer are buffered up to a limit, then dropped", async
   const { framesDropped } = one.transport.stats;
   t.ok(framesDropped >= 32 && framesDropped < 64, `${framesDropped} of 64 MiB were dropped`);
   one.transport.send(99, [forward(1)]);
-  t.equal(one.transport.stats.framesDropped, framesDropped + 1, "so is what is sent to a node without a stream");
+  t.equal(one.transport.stats.framesDropped, framesDropped + 1, "a message to a node without a stream is dropped too");
 });
 
 t.test("an oversized message is dropped and reported, and the stream stays open", async (t) => {

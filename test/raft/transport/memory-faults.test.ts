@@ -83,7 +83,7 @@ t.test("cutting a link ends only the transfers over that link", async (t) => {
   two.transport.fetchSnapshot(3, 5, undisturbed);
   world.run(() => basket.count === 4);
   world.network.cut(2, 1);
-  t.strictSame([source.closed, basket.endings], [1, []], "not from within the call");
+  t.strictSame([source.closed, basket.endings], [1, []], "the receiver isn't notified synchronously");
   world.run();
   t.strictSame(basket.endings, ["could not fetch a snapshot from node 1: the connection was lost"]);
   t.strictSame([undisturbed.endings, other.closed, basket.count], [["whole"], 1, 4]);

@@ -59,7 +59,7 @@ t.test("partitioned nodes disconnect, and reconnect when the partition heals", a
   await Promise.all([one.witness.untilSaw("connected 2", 2), two.witness.untilSaw("connected 1", 2)]);
   one.transport.send(2, [forward(3)]);
   await two.witness.untilSaw("frame 1");
-  t.strictSame(two.witness.forwardIds(1), [3], "what was under way when the stream was cut is lost");
+  t.strictSame(two.witness.forwardIds(1), [3], "messages in flight during the cut are lost");
 });
 
 t.test("a filter decides which messages of a frame arrive", async (t) => {

@@ -96,7 +96,7 @@ for (const { code, times, notices } of [
       link.dialAt(two.address);
       link.tick();
       await witness.untilSaw("connected 2");
-      t.equal(two.calls.length, times + 1, "whatever stood against it is over");
+      t.equal(two.calls.length, times + 1, "the first dial after the rejections succeeds");
       t.strictSame(told, notices === 0 ? [] : [`warn: node 2 cannot be reached at ${two.address}; retrying`]);
     },
   );

@@ -31,7 +31,10 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
         to.transport.fetchSnapshot(sender, 17, basket);
         t.equal(await basket.untilEnded(), "whole");
         t.strictSame([basket.count, basket.bytes], [40, 40 * 3 * KIB]);
-        t.ok(from.witness.log.includes(`snapshot ${receiver} 17`), "the sender heard who asked, and for how much");
+        t.ok(
+          from.witness.log.includes(`snapshot ${receiver} 17`),
+          "the sender is told the receiver's id and the minimum index",
+        );
         await source.untilClosed;
         t.strictSame([source.asked, source.closed, basket.endings], [41, 1, ["whole"]]);
       },
@@ -54,7 +57,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     one.witness.onSnapshot = (_from, _least, done) => setImmediate(() => done({ refusal: "this node is no member" }));
     const basket = new Basket();
     two.transport.fetchSnapshot(1, 5, basket);
-    t.equal(basket.endings.length, 0, "never from within the call");
+    t.equal(basket.endings.length, 0, "the refusal isn't delivered synchronously");
     t.match(await basket.untilEnded(), /^could not fetch a snapshot from node 1: .*this node is no member$/);
   });
 
@@ -96,7 +99,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     const [another, next] = [new CountingSource({ chunks: 3 }), new Basket()];
     offers(one.witness, another);
     two.transport.fetchSnapshot(1, 5, next);
-    t.equal(await next.untilEnded(), "whole", "the next one is not in its way");
+    t.equal(await next.untilEnded(), "whole", "a later transfer succeeds");
     t.strictSame([basket.count, basket.endings, source.closed], [count, [], 1]);
   });
 
@@ -131,7 +134,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
     two.transport.fetchSnapshot(1, 5, basket);
     await basket.until(() => basket.count === 3);
     await one.transport.stop();
-    t.equal(source.closed, 1, "when stop has resolved");
+    t.equal(source.closed, 1, "the source is closed by the time stop() resolves");
     t.match(await basket.untilEnded(), /^could not fetch a snapshot from node 1: /);
     t.equal(basket.endings.length, 1);
   });
@@ -171,7 +174,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
       await refused.untilEnded(),
       /^could not fetch a snapshot from node 1: .*\d+ snapshots are already being sent$/,
     );
-    t.equal(one.witness.count("snapshot 2 5"), asked, "the host is not even asked");
+    t.equal(one.witness.count("snapshot 2 5"), asked, "the request is refused without asking the host");
     fetches.at(-1)?.cancel();
     await Promise.any(sources.map((source) => source.untilClosed));
     three.transport.fetchSnapshot(1, 5, last);
@@ -194,7 +197,7 @@ export function snapshotContract(t: Test, name: string, makeWorld: () => World):
       one.transport.send(2, [forward(round, 64 * KIB)]);
       await two.witness.untilSaw("frame 1", round);
     }
-    t.equal(basket.count, 3, "no chunk came before the one before was taken");
+    t.equal(basket.count, 3, "no chunk is delivered until the previous one is consumed");
     t.ok(source.asked < 60, `${source.asked} chunks of 200 have left the source`);
     held.open();
     t.equal(await basket.untilEnded(), "whole");

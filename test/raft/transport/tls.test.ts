@@ -171,7 +171,7 @@ t.test("new certificate files are used for the next connection, but an incomplet
     const socket = connectTls({ ...options, ...next }, () => resolve("taken"));
     socket.on("error", (error: NodeJS.ErrnoException) => resolve(String(error.code)));
   });
-  t.match(older, /PROTOCOL_VERSION|ECONNRESET/, "the least version outlasts the change");
+  t.match(older, /PROTOCOL_VERSION|ECONNRESET/, "the minimum TLS version still applies after the reload");
 });
 
 t.test("streams close once the peer's CA is no longer trusted", async (t) => {
@@ -212,7 +212,7 @@ t.test("nodes switch to TLS one at a time without losing contact, then reject pl
       other.witness.messages.length = 0;
       await speak(restarted, other);
       [one, two] = id === 1 ? [restarted, two] : [one, restarted];
-      t.pass(`node ${id} speaks ${next}`);
+      t.pass(`node ${id} switched to ${next}`);
     }
   }
   t.match(await exchange(one.address, PLAIN_PEERS, { as: 2, to: 1 }), { code: status.UNAVAILABLE });

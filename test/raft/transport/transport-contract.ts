@@ -135,7 +135,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
       await to.witness.until(() => to.witness.messages.length === 10);
       const arrived = to.witness.messages[0]?.message;
       const body = arrived?.type === "appendRequest" ? arrived.entries[0]?.body : undefined;
-      t.ok(body?.kind === "command" && Buffer.compare(body.payload, payload) === 0, "the payload is whole");
+      t.ok(body?.kind === "command" && Buffer.compare(body.payload, payload) === 0, "the payload arrives intact");
       t.strictSame(to.witness.forwardIds(from.id), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     }
   });
@@ -177,7 +177,7 @@ export function transportContract(t: Test, name: string, makeWorld: () => World)
       three.transport.send(2, [forward(2)]);
       await two.witness.untilSaw("frame 3");
       t.strictSame(two.witness.forwardIds(3), [2]);
-      t.equal(three.witness.count("disconnected 1"), 0, "the stream to the peer that stayed was left alone");
+      t.equal(three.witness.count("disconnected 1"), 0, "the stream to the remaining peer stays open");
     },
   );
 

@@ -107,6 +107,10 @@ t.test("a fiscal year is named after the year in which it ends", (t) => {
   t.equal(fiscalYear({ year: 2026, month: 4, day: 5 }, from(4, 6)), 2026);
   t.equal(fiscalYear({ year: 2026, month: 4, day: 6 }, from(4, 6)), 2027);
   t.equal(fiscalYear({ year: 2027, month: 2, day: 27 }, from(2, 30)), 2027);
-  t.equal(fiscalYear({ year: 2027, month: 2, day: 28 }, from(2, 30)), 2028, "the last of February");
+  t.equal(
+    fiscalYear({ year: 2027, month: 2, day: 28 }, from(2, 30)),
+    2028,
+    "a start day of 30 February means the last day of February",
+  );
   t.end();
 });

@@ -39,7 +39,11 @@ t.test(
     const september = draw("INV", { documentDate: "2026-09-30", provenance: ADMINISTRATOR });
     t.match(world.refused(september), { detail: /permanently closed from 2026-07-01 to 2026-09-30/ });
     t.match(world.refused(closePeriod("INV", "2026-09-01", "open")), { code: "CONFLICT", field: "period" });
-    t.match(world.apply(closePeriod("INV", "2026-09", "soft")), { changed: false }, "for good is more than softly");
+    t.match(
+      world.apply(closePeriod("INV", "2026-09", "soft")),
+      { changed: false },
+      "a soft close doesn't downgrade a hard close",
+    );
     t.match(world.refused(september), { detail: /permanently closed/ });
   },
 );
@@ -64,7 +68,11 @@ t.test("the counter of a hard-closed period can't be reset", (t) => {
   const world = new World();
   world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
   world.apply(closePeriod("INV", "2025-11", "hard"));
-  t.match(world.apply(reset("INV", 9, { period: "2025" })), { kind: "reset" }, "other months can take numbers still");
+  t.match(
+    world.apply(reset("INV", 9, { period: "2025" })),
+    { kind: "reset" },
+    "a year can be reset while some of its months are open",
+  );
   world.apply(closePeriod("INV", "2025", "hard"));
   t.match(world.refused(reset("INV", 10, { period: "2025" })), { code: "CONFLICT", field: "period" });
   t.match(world.apply(reset("INV", 10)), { kind: "reset", period: "2026" });
@@ -93,7 +101,11 @@ t.test("the number of closed date ranges per sequence is limited, and deleting t
     code: "CONFLICT",
     detail: /500 separate closed ranges/,
   });
-  t.match(world.apply(closePeriod("INV", dayText(day + 1), "soft")), { changed: true }, "what touches others is one");
+  t.match(
+    world.apply(closePeriod("INV", dayText(day + 1), "soft")),
+    { changed: true },
+    "a range that merges with its neighbours is accepted at the limit",
+  );
   const force = { kind: "delete", provenance: NOBODY, prefix: "INV", reason: "slip", force: true } as const;
   world.apply(force);
   t.equal(world.number("INV", { documentDate: dayText(day) }), "INV000001");
@@ -129,7 +141,7 @@ t.test("closed date ranges match a naive model that tracks each day separately",
         const before = closings[index - 1];
         return before !== undefined && (before.last >= first || (before.last + 1 === first && before.mode === mode));
       });
-      t.same(touching, [], "they are in order, and as few as can be");
+      t.same(touching, [], "the ranges are sorted and fully merged");
     }),
     { numRuns: 300 },
   );

@@ -52,7 +52,7 @@ t.test("the index reflects changes made while definitions are being loaded", asy
     world.configured("A", { template: "14{SEQ:7}" });
   });
   const response = await queries.run({ kind: "sharedNumbers", definitions: [asked] }, world.time);
-  t.ok(pauses > 1, "it was read in pieces");
+  t.ok(pauses > 1, "the definitions were loaded in several steps");
   t.match(response, { shared: [{ prefix: "A" }] });
   world.apply(remove("A"));
   t.equal(await sharedBy(world), undefined);
@@ -68,7 +68,11 @@ t.test("definitions in a list are checked for overlaps as if they were created o
     { ...asked, prefix: "TWICE" },
   ];
   const response = await world.query({ kind: "sharedNumbers", definitions });
-  t.match(response, { shared: [undefined, undefined, { prefix: "NEW" }, undefined] }, "the last one looks as before");
+  t.match(
+    response,
+    { shared: [undefined, undefined, { prefix: "NEW" }, undefined] },
+    "only the third definition overlaps with an earlier one",
+  );
 });
 
 t.test("checking a definition against thousands of others yields to the event loop", async (t) => {
@@ -80,7 +84,7 @@ t.test("checking a definition against thousands of others yields to the event lo
     pauses++;
   };
   t.match(await numbers.sharedBy({ ...asked, template: "C{SEQ}" }, pause), { prefix: "LAST" });
-  t.ok(pauses > 1, "others are served meanwhile");
+  t.ok(pauses > 1);
 });
 
 t.test("an incrementally updated index agrees with one rebuilt from all definitions", async (t) => {
@@ -103,5 +107,5 @@ t.test("an incrementally updated index agrees with one rebuilt from all definiti
     deepEqual(heard === undefined, read === undefined);
   });
   await fc.assert(property, { numRuns: 200 });
-  t.pass("in 200 histories");
+  t.pass("the property holds for 200 random histories");
 });

@@ -102,7 +102,7 @@ t.test("each country profile accepts the number formats that its jurisdiction al
     t.match(rejection, { code: "VALIDATION_ERROR", field }, `${profile} ${JSON.stringify(change)}`);
     t.match(rejection.detail, `profile ${profile}`);
   }
-  t.same(new Set(TAKEN.map(([profile]) => profile)), new Set(PROFILE_NAMES), "each is tried");
+  t.same(new Set(TAKEN.map(([profile]) => profile)), new Set(PROFILE_NAMES), "the test covers every profile");
   t.match(new World().refused(configure("INV", { profile: "atlantis" })), { field: "profile", detail: /one of free/ });
   t.end();
 });
@@ -123,7 +123,7 @@ t.test("a draw is rejected if its number would exceed the country profile's limi
 t.test("gap-free country profiles don't allow numbers to be skipped, repeated, reused or reserved in advance", (t) => {
   const world = new World();
   world.configured("F", { profile: "france", ...DATED });
-  t.match(world.apply(reset("F", 12)), { kind: "reset" }, "it goes on behind the numbers of the system before");
+  t.match(world.apply(reset("F", 12)), { kind: "reset" }, "a reset can continue from a previous system's numbers");
   t.equal(world.number("F", { documentDate: "2026-11-05" }), "F000013");
   t.match(world.refused(reset("F", 20)), { code: "CONFLICT", field: "newValue", detail: /14 to 20/ });
   t.match(world.refused(reset("F", 0, { force: true })), { code: "CONFLICT", field: "force" });

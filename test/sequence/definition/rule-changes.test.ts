@@ -50,7 +50,7 @@ t.test("after the reset rule changes, numbers drawn under the old rule aren't re
     t.same(await gaps(world), []);
     world.configured("P", { resetRule: "never", scope: "global", fiscalYearStart: 1 });
     t.equal(numberOf(), "0003");
-    t.same(await gaps(world), [], "nor are those of the new one gaps once the old rule is back");
+    t.same(await gaps(world), [], "restoring the old rule doesn't turn the new rule's numbers into gaps");
     t.equal(await skipped(world), 0);
   }
 });
@@ -92,16 +92,20 @@ t.test(
     const december = world.drawn(batch("P", 3));
     t.equal(december.period, "2027");
     world.configured("P", { fiscalYearStart: 1 });
-    t.equal(world.number("P"), "202612-0004", "this year goes on behind what it has");
+    t.equal(world.number("P"), "202612-0004", "the current year continues above its issued numbers");
     world.time = Date.UTC(2027, 0, 2);
     t.match(world.reset("P", 0), { oldValue: 0 });
-    t.match(world.reset("P", 0, { period: "2027" }), { period: "2027-FY01" }, "by its plain name, too");
+    t.match(
+      world.reset("P", 0, { period: "2027" }),
+      { period: "2027-FY01" },
+      "the plain year name refers to the new series",
+    );
     const january = world.drawn(draw("P"));
     t.match([january.period, january.epoch, january.ranges], ["2027-FY01", 0, [{ first: 1 }]]);
     world.apply(release({ prefix: "P", period: "2027", counter: 2, reason: "of December" }));
     t.same(await gaps(world), ["2027: 2 to 2, of December"]);
     world.time = Date.UTC(2028, 0, 2);
-    t.equal(world.drawn(draw("P")).period, "2028", "no fiscal year of that name was ever used");
+    t.equal(world.drawn(draw("P")).period, "2028", "a year that was never used as a fiscal year keeps its plain name");
     const found = await world.query({ kind: "number", fullNumber: "202701-0001", prefix: "P" });
     t.match(found, { numbers: [{ period: "2027-FY01", counter: 1 }] });
   },

@@ -12,7 +12,7 @@ t.test("a default sequence can switch to a yearly template whose numbers can't c
   world.configured("INV", { template: "%s%d-%04d", resetRule: "yearly" });
   t.equal(world.number("INV"), "INV2026-0001");
   world.configured("INV", { template: "", resetRule: "never", padding: 6 });
-  t.equal(world.number("INV"), "INV000002", "the old series goes on where it was");
+  t.equal(world.number("INV"), "INV000002", "the old series continues where it left off");
   t.end();
 });
 
@@ -41,7 +41,7 @@ t.test("a template that could repeat already issued numbers is rejected", (t) =>
   t.match(
     world.refused(configure("A", { template: "%s%08d" })),
     { code: "CONFLICT" },
-    "the first form is not forgotten",
+    "a template that collides with an earlier format is rejected too",
   );
   t.end();
 });
@@ -64,9 +64,13 @@ t.test(
     world.drawn(batch("INV", 1200));
     world.configured("INV", { resetRule: "yearly" });
     t.equal(world.number("INV"), "INV2026-1201");
-    t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-1201", "the sequence may have numbered 2025");
+    t.equal(
+      world.number("INV", { documentDate: "2025-06-01" }),
+      "INV2025-1201",
+      "an earlier year also starts above the issued numbers",
+    );
     world.time = Date.UTC(2027, 0, 1);
-    t.equal(world.number("INV"), "INV2027-0001", "nothing was ever issued for a day as late as that");
+    t.equal(world.number("INV"), "INV2027-0001", "a future year starts at 1");
     world.configured("INV", { resetRule: "never" });
     t.equal(world.number("INV"), "INV2027-1202");
     t.end();
@@ -80,7 +84,7 @@ t.test("changing the reset rule and reverting it before any draw doesn't affect 
   t.equal(world.number("FX"), "FX202611-0001");
   world.configured("FX", { resetRule: "monthly" });
   world.configured("FX", { resetRule: "yearly" });
-  t.equal(world.number("FX"), "FX202611-0002", "nobody numbered by months: there is nothing to stay above");
+  t.equal(world.number("FX"), "FX202611-0002");
   t.end();
 });
 
@@ -95,7 +99,7 @@ t.test(
     world.configured("FX", { resetRule: "yearly" });
     t.equal(world.number("FX"), "FX202611-0007");
     world.configured("FX", { template: "{PREFIX}/{YYYY}{MM}-{SEQ:4}" });
-    t.equal(world.number("FX"), "FX/202611-0008", "another spelling: the series of the year goes on");
+    t.equal(world.number("FX"), "FX/202611-0008", "a new template continues the year's counter");
     t.end();
   },
 );
@@ -119,9 +123,13 @@ t.test("later resets and other series never reuse numbers that a reset marked as
   t.match(world.refused(reset("INV", 3)), { code: "CONFLICT", detail: /up to 1003/ });
   t.match(world.refused(configure("INV", { maximum: 1000 })), { code: "CONFLICT" });
   world.configured("INV", { resetRule: "yearly" });
-  t.equal(world.number("INV"), "INV2026-1004", "though nobody drew in between");
+  t.equal(world.number("INV"), "INV2026-1004", "the marked numbers are skipped even without a draw in between");
   t.equal(world.number("INV", { documentDate: "2025-06-01" }), "INV2025-1004");
-  t.equal(world.number("INV", { documentDate: "2027-03-01" }), "INV2027-1004", "a lost document may be dated ahead");
+  t.equal(
+    world.number("INV", { documentDate: "2027-03-01" }),
+    "INV2027-1004",
+    "a future year skips them too, because a lost document may be postdated",
+  );
   t.end();
 });
 
@@ -166,7 +174,7 @@ t.test("the number of different formats per sequence is limited", (t) => {
   t.match(world.refused(configure("P", { template: "{SEQ}x" })), { code: "CONFLICT", detail: /another prefix/ });
   t.match(world.configured("P", { description: "fine" }), { changed: true });
   world.configured("P", { template: "A-{SEQ}" });
-  t.equal(world.number("P"), "A-34", "an old form can come back; the series is the same all the time");
+  t.equal(world.number("P"), "A-34", "an earlier format can be restored, and the counter continues");
   t.end();
 });
 
@@ -269,8 +277,8 @@ t.test("no full number is issued twice, for any mix of changes, unforced resets 
     }),
     { numRuns: 500 },
   );
-  t.ok(drawnNumbers > 20_000, "many numbers were drawn");
-  t.ok(changes > 1500, "many definitions were changed");
-  t.ok(floors > 500, "many numbers were drawn behind a floor");
+  t.ok(drawnNumbers > 20_000, "the runs drew enough numbers");
+  t.ok(changes > 1500, "the runs changed enough definitions");
+  t.ok(floors > 500, "the runs drew enough numbers above a floor");
   t.end();
 });

@@ -53,7 +53,7 @@ t.test("an update sets the given fields, keeps the rest, and increments the vers
     createdAt: 1000,
     updatedAt: 2000,
   });
-  t.equal(first.isActive, true, "the earlier version is as it was");
+  t.equal(first.isActive, true, "the previous version isn't mutated");
   t.end();
 });
 

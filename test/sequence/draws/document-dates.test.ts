@@ -55,14 +55,22 @@ t.test(
     t.equal(world.number("INV", { documentDate: "2026-11-10" }), "2026-2");
     await world.restart();
     t.match(world.refused(draw("INV", { documentDate: "2026-11-09" })), { code: "CONFLICT" });
-    t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1", "last year's series has dates of its own");
+    t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1", "each series has its own date order");
     t.equal(world.number("INV"), "2026-3");
-    t.equal(world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }), "2026-1", "a repeat draws nothing");
+    t.equal(
+      world.number("INV", { documentDate: "2026-11-10", documentRef: "A" }),
+      "2026-1",
+      "a retry with an earlier date is replayed",
+    );
     t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { code: "CONFLICT" });
     world.configured("INV", { chronological: false });
     t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-4");
     world.configured("INV", { chronological: true });
-    t.equal(world.number("INV", { documentDate: "2026-11-19" }), "2026-5", "the order goes on from the last one");
+    t.equal(
+      world.number("INV", { documentDate: "2026-11-19" }),
+      "2026-5",
+      "the order is checked against the most recent draw's date",
+    );
   },
 );
 
@@ -121,18 +129,22 @@ t.test("voiding a number that was dated ahead lets a chronological sequence cont
   const current = chronological(9);
   current.number("INV", ahead);
   t.match(current.apply(voidIt), { kind: "voided" });
-  t.match(current.apply(draw("INV")), { kind: "drawn" }, "drawn at level 9");
+  t.match(current.apply(draw("INV")), { kind: "drawn" }, "a number drawn at level 9 no longer blocks draws");
 
   const upgraded = chronological(8);
   upgraded.number("INV", ahead);
   upgraded.level = 9;
   t.match(upgraded.apply(voidIt), { kind: "voided" });
-  t.match(upgraded.apply(draw("INV")), { kind: "drawn" }, "drawn before the upgrade");
+  t.match(upgraded.apply(draw("INV")), { kind: "drawn" }, "a number drawn before the upgrade no longer blocks draws");
 
   const expired = chronological(9);
   expired.apply(reserve("INV", 1000, ahead));
   expired.time += 2000;
   t.match(expired.apply(voidIt), { kind: "voided" });
-  t.match(expired.apply(draw("INV")), { kind: "drawn" }, "voided after its reservation expired");
+  t.match(
+    expired.apply(draw("INV")),
+    { kind: "drawn" },
+    "a number voided after its reservation expired no longer blocks draws",
+  );
   t.end();
 });

@@ -13,7 +13,7 @@ t.test("a document keeps its number when its date changes, even to a different y
   const byKey = world.drawn(
     draw("INV", { documentRef: "order-77", documentDate: "2027-01-02", idempotencyKey: "2027-01-02" }),
   );
-  t.same(fullNumbers(byKey), ["INV2026-0001"], "under the key of the later call, too");
+  t.same(fullNumbers(byKey), ["INV2026-0001"], "a retry with a new idempotency key also gets the original number");
   t.equal(world.number("INV", { documentDate: "2026-12-11" }), "INV2026-0002");
 });
 
@@ -41,7 +41,7 @@ t.test(
     t.equal(world.number("T1", { documentRef: "7" }), "T1000002");
     t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
     const trail = await world.query({ kind: "audit", prefix: "T1", after: "", limit: 9, filter: { kinds: ["drawn"] } });
-    t.match(trail, { records: [{}, {}, {}], next: undefined }, "every number that was handed out is in the trail");
+    t.match(trail, { records: [{}, {}, {}], next: undefined }, "the audit trail has all three draws");
   },
 );
 
@@ -85,13 +85,13 @@ t.test(
       detail: /requires a document_ref/,
     });
     t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
-    t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001", "nothing was used up");
+    t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001");
     world.configured("INV", { documentRequired: false });
     t.equal(world.number("INV"), "INV000002");
     const older = new World();
     older.level = 4;
     older.configured("INV", { documentRequired: true });
-    t.equal(older.number("INV"), "INV000001", "as members of an earlier version decide");
+    t.equal(older.number("INV"), "INV000001", "level 4 doesn't enforce the setting");
     t.end();
   },
 );

@@ -18,7 +18,7 @@ t.test(
     t.match(world.apply(batch("SG", 2, key(1, 1))), { code: "IDEMPOTENCY_MISMATCH" });
     t.equal(world.number("DN", key(1, 2)), "DN000001");
     t.match(world.apply(draw("SG", key(1, 1))), TOO_LATE);
-    t.match(world.apply(draw("SG", key(1, 2))), TOO_LATE, "that turn drew from another sequence");
+    t.match(world.apply(draw("SG", key(1, 2))), TOO_LATE, "a turn that drew from another sequence can't be reused");
     world.apply(release({ prefix: "DN", counter: 1 }));
     t.match(world.apply(draw("DN", key(1, 2))), TOO_LATE);
     t.equal(world.number("SG", key(1, 3)), "SG000002");
@@ -58,7 +58,7 @@ t.test(
     const world = new World();
     world.level = 5;
     world.number("SG", key(1, 7));
-    t.equal(world.number("SG", key(1, 6)), "SG000002", "level 5 knows no order of turns");
+    t.equal(world.number("SG", key(1, 6)), "SG000002", "level 5 doesn't enforce the order of turns");
     t.same(await world.rows().then((rows) => rows.filter((row) => row.key.includes("/lane/"))), []);
     t.equal(world.machine.tables.keyUsage().lanelessKeysEnd, undefined);
     world.level = 6;
@@ -67,7 +67,7 @@ t.test(
     await world.restart();
     t.equal(world.number("SG", key(1, 7)), "SG000001");
     world.time += DAY_MS + 1;
-    t.equal(world.number("SG", key(1, 8)), "SG000003", "the row stays while any turn would be taken without it");
+    t.equal(world.number("SG", key(1, 8)), "SG000003", "the turn is still replayed just after a day");
     world.time += HOUR_MS;
     t.match(world.apply(draw("SG", key(1, 8))), TOO_LATE);
   },

@@ -31,8 +31,8 @@ t.test("parsing a full number returns the last day of the date range that the nu
       t.same(read(write(counter)), { counter, place }, `${template} ${counter}`);
     }
     t.equal(read(`${write(1)}x`), undefined);
-    t.equal(read(write(1).replace("001", "01")), undefined, "too short");
-    t.equal(read(write(1).replace("001", "0001")), undefined, "too long");
+    t.equal(read(write(1).replace("001", "01")), undefined, "a counter with too few digits doesn't parse");
+    t.equal(read(write(1).replace("001", "0001")), undefined, "a counter with too many leading zeros doesn't parse");
   }
   t.equal(placeReader({ ...defaultDefinition("N", 0), template: "N{YYYY}.{WW}-{SEQ}" })("N2025.61-1"), undefined);
   t.end();

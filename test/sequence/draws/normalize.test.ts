@@ -30,7 +30,7 @@ t.test("site names that differ only in Unicode form or whitespace share one coun
   t.equal(world.number("BX", at("New\u00a0York")), "BX-New York-0002");
   t.match(world.reset("BX", 40, at(DECOMPOSED)), { oldValue: 5 });
   t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0041`);
-  t.match(world.refused(draw("BX", at(" "))), { field: "site" }, "blanks alone are no site");
+  t.match(world.refused(draw("BX", at(" "))), { field: "site" }, "a site of only whitespace is rejected");
 });
 
 t.test(
@@ -49,7 +49,7 @@ t.test(
     t.match(
       world.refused(reset("BX", 2, at(COMPOSED))),
       { code: "CONFLICT" },
-      "what the others issued is not repeated",
+      "a reset below the numbers of the other spellings is rejected",
     );
   },
 );
@@ -73,9 +73,13 @@ t.test(
     t.equal(
       world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" }),
       first,
-      "by its key",
+      "the draw is replayed for its idempotency key",
     );
-    t.equal(world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }), first, "to the byte");
+    t.equal(
+      world.number("BX", { ...at(COMPOSED), documentRef: "order-9" }),
+      first,
+      "the draw is replayed for its normalized document, with its original text",
+    );
     const again = world.drawn(batch("BX", 2, { ...at(COMPOSED), documentRef: COMPOSED }));
     t.same(fullNumbers(again), fullNumbers(several));
     world.apply(reset("BX", 0, { ...at(COMPOSED), force: true }));

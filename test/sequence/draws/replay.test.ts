@@ -45,7 +45,7 @@ t.test(
     t.match(
       world.apply(draw("SG", { ...key, contiguous: true })),
       { replayed: true },
-      "one number is contiguous either way",
+      "the contiguous flag is ignored for a single number",
     );
     const others: Partial<Draw>[] = [
       { documentDate: "2026-11-20" },
@@ -75,7 +75,7 @@ t.test(
     const key = { idempotencyKey: "k" };
     const mismatch = { code: "IDEMPOTENCY_MISMATCH", field: "idempotencyKey" };
     t.equal(world.number("A", key), "A000001");
-    t.equal(world.number("B", key), "B000001", "each sequence has its own");
+    t.equal(world.number("B", key), "B000001", "the same key draws a new number from another sequence");
     t.match(world.refused(batch("A", 1, key)), mismatch);
     t.match(world.refused(reserve("A", HOUR_MS, key)), mismatch);
     t.match(world.apply(release({ ...key, prefix: "A", counter: 1 })), mismatch);
@@ -117,7 +117,7 @@ t.test(
     t.equal(world.number("C", { idempotencyKey: "new" }), "C000002");
     t.match(world.refused(batch("C", 1, { idempotencyKey: "new" })), { code: "IDEMPOTENCY_MISMATCH" });
     world.time += 2 * DAY_MS;
-    t.equal(world.number("A", key), "A000003", "its time has passed");
+    t.equal(world.number("A", key), "A000003", "the old key expires as usual");
     t.end();
   },
 );
@@ -131,7 +131,11 @@ t.test("a reservation with an idempotency key is replayed for as long as the res
   t.match(world.apply({ ...asked, count: 2 }), { code: "IDEMPOTENCY_MISMATCH" });
   t.match(world.apply({ ...asked, late: true }), { code: "IDEMPOTENCY_MISMATCH" });
   world.time += HOUR_MS;
-  t.match(world.apply(asked), { replayed: false, ranges: [{ first: 2, last: 2 }] }, "1 stays a gap under this policy");
+  t.match(
+    world.apply(asked),
+    { replayed: false, ranges: [{ first: 2, last: 2 }] },
+    "after expiry, the key reserves a new number and 1 stays a gap",
+  );
   const ticket = reserve("A", HOUR_MS, { idempotencyKey: "t", late: true });
   const given = world.apply(ticket);
   t.same(world.apply(ticket), { ...given, replayed: true });
@@ -148,7 +152,7 @@ t.test(
     t.match(world.apply(asked), { kind: "released", repeated: false });
     t.equal(world.number("A"), "A000001");
     t.match(world.apply(asked), { kind: "released", repeated: true, ranges: [{ first: 1, last: 1 }] });
-    t.equal(world.number("A"), "A000002", "1 is still its caller's");
+    t.equal(world.number("A"), "A000002", "number 1 still belongs to the caller that redrew it");
     t.match(world.apply({ ...asked, counter: 2 }), { code: "IDEMPOTENCY_MISMATCH" });
     t.match(world.refused(draw("A", { idempotencyKey: "k" })), { code: "IDEMPOTENCY_MISMATCH" });
     t.match(world.apply({ ...asked, idempotencyKey: "l" }), { kind: "released", repeated: false });
@@ -195,7 +199,7 @@ t.test("an idempotency key quoted as an HTTP structured field is equivalent to t
     for (const key of [first, again, first]) t.equal(number(key), drawn, key);
   }
   for (const [position, key] of ['"', '"order-1', '"a"b"', '"\\"order-1\\""'].entries()) {
-    t.equal(number(key), `A00000${position + 5}`, `${key} is a key of its own`);
+    t.equal(number(key), `A00000${position + 5}`, `${key} is a distinct key`);
   }
   t.end();
 });
@@ -255,13 +259,13 @@ t.test(
     t.match(world.refused(draw("A", { idempotencyKey: "3" })), { code: "NOT_EXECUTED", field: "idempotencyKey" });
     t.match(world.refused(draw("NEW", { idempotencyKey: "3" })), { code: "NOT_EXECUTED" });
     t.match(world.drawn(draw("A", { idempotencyKey: "1" })), { replayed: true });
-    t.equal(world.number("A"), "A000003", "without a key nothing is in the way");
-    t.match(world.drawn(draw("NEW")), { created: true }, "the refusal created nothing");
+    t.equal(world.number("A"), "A000003", "a draw without a key still succeeds");
+    t.match(world.drawn(draw("NEW")), { created: true }, "the rejected draw didn't create the sequence");
     world.time += HOUR_MS;
     t.match(
       world.refused(draw("A", { idempotencyKey: "3" })),
       { code: "NOT_EXECUTED" },
-      "both expired, but within this hour",
+      "keys that expired within the current hour still count",
     );
     world.time += HOUR_MS;
     t.match(world.drawn(draw("A", { idempotencyKey: "3" })), { replayed: false });
@@ -360,11 +364,19 @@ t.test("after a caller is renamed, its idempotency keys still replay its earlier
   });
   world.number("SG", key);
   world.number("SG", by("key:1"));
-  t.equal(world.number("SG", by("erp", "key:1", "anonymous")), "SG000002", "its own key's, before anybody's");
+  t.equal(
+    world.number("SG", by("erp", "key:1", "anonymous")),
+    "SG000002",
+    "the caller's own earlier draw takes precedence over an anonymous one",
+  );
   t.equal(world.number("SG", by("shop", "key:2", "anonymous")), "SG000001");
   const other = { ...by("shop", "key:2", "anonymous"), documentDate: "2026-11-20" };
-  t.equal(world.number("SG", other), "SG000003", "another request under that name was another caller's");
-  t.match(world.refused(draw("SG", by("shop", "key:2"))), { code: "IDEMPOTENCY_MISMATCH" }, "its own counts first");
+  t.equal(world.number("SG", other), "SG000003", "a different request doesn't conflict with an anonymous draw's key");
+  t.match(
+    world.refused(draw("SG", by("shop", "key:2"))),
+    { code: "IDEMPOTENCY_MISMATCH" },
+    "a different request conflicts with the caller's own key",
+  );
   t.equal(world.number("SG", by("till", "key:3")), "SG000004");
   t.end();
 });
@@ -377,6 +389,6 @@ t.test("before feature level 3, an idempotency key is scoped to the API key that
   t.same(drawForOlderMembers(named, rulesAt(2)), draw("SG", { ...key, provenance: { ...NOBODY, principal: "key:1" } }));
   t.equal(drawForOlderMembers(named, rulesAt(3)), named);
   world.drawn(drawForOlderMembers(named, rulesAt(2)));
-  t.match(world.drawn(named), { replayed: false }, "as older members decide it");
+  t.match(world.drawn(named), { replayed: false }, "level 2 doesn't match the key to the caller's name");
   t.end();
 });

@@ -17,8 +17,8 @@ t.test(
     t.match(world.refused(draw("MIXED-case.1")), { detail: /Did you mean Mixed-Case\.1/ });
     await world.restart();
     t.match(world.refused(draw("Inv")), { detail: /Did you mean INV/ });
-    t.match(world.apply(configure("inv", {})), { created: true }, "whoever defines it means it");
-    t.equal(world.number("inv"), "inv000001", "and then both go on");
+    t.match(world.apply(configure("inv", {})), { created: true }, "the sequence can still be created explicitly");
+    t.equal(world.number("inv"), "inv000001", "the explicitly created sequence issues numbers");
     t.equal(world.number("INV"), "INV000001");
     t.equal(world.number("INVOICE"), "INVOICE000001");
   },
@@ -55,7 +55,11 @@ t.test("a document dated years from today is rejected unless the sequence allows
   world.number("CHR");
   world.refused(draw("CHR", { documentDate: "2062-12-18" }));
   world.configured("CHR", { template: "{PREFIX}{YYYY}{MM}-{SEQ:4}", resetRule: "monthly" });
-  t.equal(world.number("CHR", { documentDate: "2027-01-01" }), "CHR202701-0001", "no later period suffers");
+  t.equal(
+    world.number("CHR", { documentDate: "2027-01-01" }),
+    "CHR202701-0001",
+    "the rejected date doesn't affect later periods",
+  );
   world.configured("OLD", { anyDate: true });
   t.equal(world.number("OLD", { documentDate: "1926-11-20" }), "OLD000001");
 });
@@ -68,7 +72,7 @@ t.test(
     world.configured("INV", { anyDate: true });
     t.equal(world.number("inv", { documentDate: "2062-12-18" }), "inv000001");
     const { answer } = { answer: await world.query({ kind: "definition", prefix: "INV" }) };
-    t.match(answer, { definition: { anyDate: false } }, "members of an earlier version do not see the setting");
+    t.match(answer, { definition: { anyDate: false } }, "the setting is ignored at the older level");
     world.level = 2;
     t.match(world.refused(draw("INV", { documentDate: "2062-12-18" })), { field: "documentDate" });
   },

@@ -72,7 +72,7 @@ t.test("each prefix's hash chain covers exactly the records in its audit trail",
     if (rows.length > 10) long++;
   });
   await fc.assert(property, { numRuns: 100 });
-  t.ok(long > 30, "chains had links");
+  t.ok(long > 30, "enough of the generated chains were longer than ten records");
 });
 
 t.test("audit hash chains start with the first log entry at feature level 3", async (t) => {

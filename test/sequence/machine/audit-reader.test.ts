@@ -77,7 +77,7 @@ t.test(
         t.same(idsOf(ascending.records), expected);
         t.same(idsOf(descending.records), expected.toReversed());
         const min = Math.ceil(expected.length / limit);
-        t.same([ascending.pages, descending.pages], [min, min], "the last page knows that it is the last");
+        t.same([ascending.pages, descending.pages], [min, min], "no empty page follows the last one");
       }
     }
     t.same(await world.query({ kind: "audit", prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
@@ -178,7 +178,7 @@ t.test(
     const site = (name: string) => ({ documentRef: "order-1", scope: { ...NOWHERE, site: name } });
     world.number("S", site("HQ"));
     world.apply(reset("S", 0, { force: true, reason: "slip", scope: { ...NOWHERE, site: "HQ" } }));
-    t.equal(world.number("S", site("BR")), "BR-1", "another series, which never began anew");
+    t.equal(world.number("S", site("BR")), "BR-1", "the document draws again in a series that was never reset");
     world.number("D", { documentRef: "order-1" });
     world.apply({ kind: "delete", provenance: NOBODY, prefix: "D", reason: "slip", force: true });
     world.configured("D", {});
@@ -215,9 +215,17 @@ t.test("a client that tails the journal gets each record once, and always gets a
   t.match(await events(world, { after: "1-1" }), { records: [{ messageId: "1-2" }], next: "1-2", isMore: false });
   t.match(await events(world, { after: "latest" }), { records: [], next: "1-2", isMore: false });
   world.entry([draw("B"), configure("B", {})]);
-  t.match(await events(world, { after: "1-2", prefix: "A" }), { records: [], next: "2-1" }, "what was passed over is");
+  t.match(
+    await events(world, { after: "1-2", prefix: "A" }),
+    { records: [], next: "2-1" },
+    "the offset advances past records that the filter skips",
+  );
   t.match(await events(world, { after: "2-1", prefix: "LATER" }), { records: [], next: "2-1", appliedIndex: 2 });
-  t.match(await events(world, { after: "7-3" }), { records: [], next: "7-3" }, "this node is not that far yet");
+  t.match(
+    await events(world, { after: "7-3" }),
+    { records: [], next: "7-3" },
+    "an offset that this node hasn't reached yet is returned unchanged",
+  );
   world.number("LATER");
   t.match(await events(world, { after: "2-1", prefix: "LATER" }), { records: [{ messageId: "3-0" }], next: "3-0" });
 });
@@ -282,10 +290,14 @@ t.test("the event feed reports every issued number exactly once, from any resume
     }
     const last = numbers.pop();
     t.same(numbers, expected);
-    t.match(last, /^S/, "the one that was drawn when it was confirmed");
+    t.match(last, /^S/, "a number that was drawn on confirmation is reported last");
     t.equal(new Set(ids).size, ids.length);
     const parts = limit === 1 ? ["3-0-1000", "3-0-2000", "3-0"] : ["3-0-300", "3-0-1300", "3-0-2300"];
     t.same(ids.slice(0, 5), ["1-0", "2-0", ...parts]);
   }
-  t.match(await events(world, { after: "3-0-300", limit: 1 }), { records: [{ messageId: "4-0" }] }, "in whole events");
+  t.match(
+    await events(world, { after: "3-0-300", limit: 1 }),
+    { records: [{ messageId: "4-0" }] },
+    "without splitting, the feed resumes at the next whole event",
+  );
 });

@@ -279,7 +279,7 @@ t.test("a command's result record contains the fields that the journal needs, an
   t.match(
     kept(reset("T", 0)),
     { value: { oldValue: -9, newValue: 0 } },
-    "before the first number a counter may be negative",
+    "the old value can be negative before the first draw",
   );
   t.match(kept({ ...seed(), provenance: NOBODY }), { $case: "seeded" });
   t.end();

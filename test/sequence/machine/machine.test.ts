@@ -35,7 +35,7 @@ t.test(
       deepEqual(await rowsWithoutKeys(shaken), await rowsWithoutKeys(steady));
     });
     await fc.assert(property, { numRuns: 100 });
-    t.ok(restarts > 50, "there were restarts");
+    t.ok(restarts > 50, "the runs included enough restarts");
   },
 );
 

@@ -25,7 +25,7 @@ t.test("looking up a full number returns who drew it, when, and for which docume
     ],
   });
   t.same(await find(world, "RE-2026-00022", "RE"), [{ prefix: "RE", counter: 22, messageId: "4-0" }]);
-  t.same(await find(world, "RE-2026-00023"), [], "nobody has drawn it yet");
+  t.same(await find(world, "RE-2026-00023"), [], "a number that hasn't been drawn isn't found");
   t.same(await find(world, "RE-2025-00017"), []);
   t.same(await find(world, "RE-2026-00017", "XY"), []);
 });
@@ -39,7 +39,7 @@ t.test(
     await world.restart();
     t.same(await find(world, "P000025"), [{ prefix: "P", counter: 25, messageId: "2-2" }]);
     t.same(await find(world, "P000045"), [{ prefix: "P", counter: 45, messageId: "2-3" }]);
-    t.same(await find(world, "P000024"), [], "it lies between two numbers");
+    t.same(await find(world, "P000024"), [], "a counter between two steps isn't found");
   },
 );
 
@@ -90,10 +90,10 @@ t.test("a lookup finds numbers issued with an earlier template or by a deleted s
   t.same(
     (await find(world, "INV000001")).map(({ messageId }) => messageId),
     ["1-0", "5-0"],
-    "a later sequence of the name may write it again",
+    "a number that the re-created sequence issued again is found twice",
   );
   world.configured("INV", { template: "N{SEQ:5}" });
-  t.equal((await find(world, "INV000001")).length, 2, "what changes after the first search counts as well");
+  t.equal((await find(world, "INV000001")).length, 2, "both draws are still found after another template change");
 });
 
 t.test("a lookup finds a number regardless of the Unicode normalization form of its site name", async (t) => {

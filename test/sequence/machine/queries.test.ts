@@ -215,7 +215,7 @@ t.test("audit trail pagination neither skips nor repeats records, even across ch
       joined,
       all.map(({ messageId }) => messageId),
     );
-    t.equal(pages, Math.max(1, Math.ceil(counters.length / limit)), "the last page knows that it is the last");
+    t.equal(pages, Math.max(1, Math.ceil(counters.length / limit)), "no empty page follows the last one");
   }
 });
 
@@ -236,7 +236,7 @@ t.test("audit filters return only matching records, and a search with no matches
   t.equal(within.next, undefined);
   const first = await audit(world, "P", { filter: { clientId: "c1", generatedBy: "clerk", correlationId: "x1" } });
   t.same(first.records, []);
-  t.type(first.next, "string", "a page ends after so many entries");
+  t.type(first.next, "string", "a page ends at the scan limit and returns a cursor");
   const second = await audit(world, "P", { filter: { clientId: "c1" }, after: first.next ?? "" });
   t.same(
     second.records.map(({ messageId }) => messageId),

@@ -64,7 +64,7 @@ t.test("listing a page of gaps reads each journal entry only once", async (t) =>
   t.same(
     (await readsFor(world, released)).keys.filter((key) => key.startsWith("j/")),
     [],
-    "nothing of other gaps",
+    "listing only released gaps reads no journal entries",
   );
 });
 
@@ -100,8 +100,8 @@ t.test("concurrent lookups of numbers in the same log entry share a single read"
   );
   t.ok(found.every((response) => response.kind === "number" && response.numbers.length === 1));
   t.equal(blocks, 1);
-  t.equal(scans, 100, "one for the entry of each number");
-  t.ok(pauses <= 200, "none waits for those before it");
+  t.equal(scans, 100, "each lookup needs one scan to find its entry");
+  t.ok(pauses <= 200, "no lookup waits for the ones before it");
 });
 
 t.test("the current holder of a reissued number is found without reading all of its earlier holders", async (t) => {
@@ -153,11 +153,11 @@ t.test("draws that reuse released numbers don't rescan the reserved numbers each
   t.equal(await preview(), "P001003");
   t.ok(looks < 50, `${looks} of 1009`);
   world.apply(releaseOf(500));
-  t.equal(await preview(), "P000500", "what is released further down comes first again");
+  t.equal(await preview(), "P000500", "a lower number that is released later is reused first");
   t.equal(world.number("P"), "P000500");
   t.equal(await preview(), "P001003");
   world.time += DAY_MS + 9;
-  t.equal(await preview(), "P000001", "and so does what nobody confirmed");
+  t.equal(await preview(), "P000001", "an expired reservation's number is reused first too");
   t.equal(world.number("P"), "P000001");
 });
 
@@ -182,7 +182,7 @@ t.test("a read is cancelled when its caller disconnects, and queued reads procee
     await t.rejects(abandoned, { message: "gone" }, query.kind);
     t.equal((await waiting).kind, query.kind);
   }
-  t.ok(pauses > 4, "the node does other things in between");
+  t.ok(pauses > 4, "the reads yield to the event loop");
 });
 
 t.test("an export page ends at the size limit, and the next page resumes where it stopped", async (t) => {

@@ -18,7 +18,7 @@ t.test("installing a snapshot discards all in-memory state", async (t) => {
   other.reset("SG", 100);
   await world.install(other);
   t.ok(world.machine.isSeeded);
-  t.match(world.refused(draw("NEW")), { code: "NOT_FOUND" }, "the settings are the snapshot's");
+  t.match(world.refused(draw("NEW")), { code: "NOT_FOUND" }, "the snapshot's settings apply");
   t.equal(world.number("SG"), "SG00000101");
   t.same(world.drawn(batch("SG", 50, { idempotencyKey: "k", documentRef: "d" })), {
     ...first,
@@ -46,7 +46,7 @@ t.test("a state machine that installs a snapshot behaves identically to the one 
     deepEqual(await rowsOf(one), await rowsOf(other));
   });
   await fc.assert(property, { numRuns: 60 });
-  t.pass("in 60 histories");
+  t.pass("the property holds for 60 random histories");
 });
 
 t.test("an audit trail read returns correct results when a snapshot is installed partway through", async (t) => {

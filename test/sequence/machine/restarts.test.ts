@@ -35,5 +35,5 @@ t.test("a node with warm caches produces the same results and rows as a freshly 
     deepEqual(await steady.rows(), await restarted.rows());
   });
   await fc.assert(property, { numRuns: 150 });
-  t.pass("in 150 histories");
+  t.pass("the property holds for 150 random histories");
 });

@@ -25,7 +25,7 @@ async function play(level: number) {
 
 t.test("rewording error messages changes responses, but not the journal hash or any stored row", async (t) => {
   const [before, after] = [await play(9), await reworded(() => play(9))];
-  t.ok(new Set(before.details).size > 20, "many different refusals");
+  t.ok(new Set(before.details).size > 20, "the scenario covers enough different rejections");
   t.ok(after.details.every((detail) => detail.startsWith("Sorry: ")));
   t.same(after.stored, before.stored);
 });

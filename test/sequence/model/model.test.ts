@@ -26,7 +26,7 @@ function note({ books, isAbandoned, judgedQueries }: LifeRun): void {
 t.test("randomly generated sequence histories match the reference model", async (t) => {
   const failure = await playLives({ seed: 1, count: LIVES, shrinks: true, onLife: note });
   if (failure !== undefined) t.fail(failure);
-  t.ok(total.abandoned < LIVES / 10, "few lives end early, in a fault of an older level");
+  t.ok(total.abandoned < LIVES / 10, "few histories end early because of a known bug in an older level");
   t.ok(total.open < total.verdicts * 0.03, `${total.open} of ${total.verdicts} verdicts accept either outcome`);
 });
 
@@ -35,7 +35,7 @@ t.test("the generated histories cover every command and query, both directly and
   t.same(
     wanted.filter((name) => !produced.has(name)),
     [],
-    "add what is missing to generator.ts",
+    "generator.ts covers every command and query",
   );
 });
 
@@ -43,6 +43,6 @@ t.test("the generator covers every setting and country profile", async (t) => {
   const changes = [...FORMATS, ...CHANGES, ...PROFILED, ...SHARING];
   const known = new Set(changes.flatMap((change) => [...Object.keys(change), change.profile]));
   const missing = [...SETTING_NAMES, ...PROFILE_NAMES].filter((name) => !known.has(name));
-  t.same(missing, [], "add what is missing to values.ts");
+  t.same(missing, [], "values.ts covers every setting and profile");
   t.same(Object.keys(PROFILES).sort(), [...PROFILE_NAMES].sort(), "the ledger knows the rules of every profile");
 });

@@ -33,7 +33,7 @@ t.test("at feature level 6 and above, importing older numbers fills the gaps lef
   t.match(world.apply(older), { kind: "takenOver", repeated: false });
   await world.restart();
   t.match(world.apply(older), { repeated: true });
-  t.match(world.apply(takeOver("A", 100, { count: 7 })), { count: 3 }, "100, 105 and 106 are new");
+  t.match(world.apply(takeOver("A", 100, { count: 7 })), { count: 3 }, "only 100, 105 and 106 are new");
   world.apply(voided("A", 102));
   t.same(await gapsOf(world), ["1-99 skipped", "102-102 void"]);
   t.equal(world.number("A"), "A-107");
@@ -44,7 +44,7 @@ t.test("a number that is imported after a restore stays a gap when it is release
   const expectedVersion = world.configured("A", { gapPolicy: "reuse" }).definition.version;
   t.match(world.apply(takeOver("A", 4, { expectedVersion })), { count: 1 });
   t.match(world.apply(release({ prefix: "A", counter: 4, date: "2026-11-20" })), { kind: "released" });
-  t.equal(world.number("A"), "A-14", "the lost data may have given 4 to another document");
+  t.equal(world.number("A"), "A-14", "number 4 isn't reused, because the lost data may have issued it");
 });
 
 t.test(
@@ -74,15 +74,23 @@ t.test("after a restore, an import can't claim a number that Folio has drawn sin
     t.match(world.refused(list), { ...CONFLICT, detail: /^A-14 was already drawn from Folio, so two systems/ });
   }
   t.match(world.apply(takeOver("A", 15, { documentRef: "new" })), { repeated: true });
-  t.match(world.apply(takeOver("A", 1, { count: 13 })), { count: 10 }, "older numbers need no document");
+  t.match(
+    world.apply(takeOver("A", 1, { count: 13 })),
+    { count: 10 },
+    "numbers from before the restore can be imported without a document",
+  );
 
   world.reset("A", 15, { mayBeIssued: true });
   t.equal(world.number("A"), "A-16");
-  t.match(world.apply(takeOver("A", 14, { count: 2 })), { repeated: true }, "they are older than the second restore");
+  t.match(
+    world.apply(takeOver("A", 14, { count: 2 })),
+    { repeated: true },
+    "numbers drawn before the second restore count as already imported",
+  );
   t.match(
     world.refused(takeOver("A", 14, { count: 3 })),
     { detail: /^A-16 was already drawn from Folio/ },
-    "though nothing was skipped",
+    "a number drawn after a restore that skipped nothing is still rejected",
   );
 });
 
@@ -154,7 +162,11 @@ t.test(
     await world.restart();
     t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
     t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });
-    t.match(world.apply(takeOver("A", 1, { count: 4 })), { count: 2 }, "2 and 4 extend the ranges before them");
+    t.match(
+      world.apply(takeOver("A", 1, { count: 4 })),
+      { count: 2 },
+      "2 and 4 are accepted because they extend existing ranges",
+    );
     t.equal(world.number("A"), "A-100001");
   },
 );
@@ -223,7 +235,7 @@ t.test(
   async (t) => {
     const world = offStep(6);
     t.match(world.apply(takeOver("A", 30)), { repeated: false });
-    t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "as it was decided then");
+    t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "level 6 keeps its original behaviour");
     world.level = 7;
     world.apply(voided("A", 30));
     t.equal(world.number("A", { documentRef: "a" }), "A-25");
@@ -264,7 +276,7 @@ t.test(
     t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
     for (const documentRef of ["old", "d2", ""]) t.match(world.refused(takeOver("A", 101, { documentRef })), CONFLICT);
     world.level = 6;
-    t.match(world.apply(list), { count: 2 }, "as it was decided at level 6");
+    t.match(world.apply(list), { count: 2 }, "level 6 keeps its original behaviour");
   },
 );
 
@@ -277,7 +289,7 @@ t.test("a voided number can be re-imported only for its original document", asyn
     t.match(world.refused(takeOver("A", counter, { documentRef: "old" })), CONFLICT);
     t.match(world.apply(own), { repeated: true });
     world.number("A", { documentRef: own.documentRef });
-    t.match(world.apply(own), { repeated: true }, "also after the document has drawn again");
+    t.match(world.apply(own), { repeated: true }, "the import is still accepted after the document draws a new number");
   }
 });
 
@@ -339,7 +351,7 @@ t.test("a gap keeps its recorded reason when `start` is changed and a lower numb
   };
   t.equal(await skippedAgain(7, 7), undefined);
   t.equal(await skippedAgain(6, 8), undefined);
-  t.same(await skippedAgain(6, 7), { first: 2, last: 3 }, "as it was decided at level 7");
+  t.same(await skippedAgain(6, 7), { first: 2, last: 3 }, "level 7 keeps its original behaviour");
 });
 
 t.test("after `start` is raised, skipped numbers below the new `start` are still listed as gaps", async (t) => {
@@ -354,7 +366,7 @@ t.test("after `start` is raised, skipped numbers below the new `start` are still
     return gapsOf(world);
   };
   t.same(await gapsAt(8), ["1-7 skipped", "8-9 skipped"]);
-  t.same(await gapsAt(7), ["1-7 skipped"], "as it was decided at level 7");
+  t.same(await gapsAt(7), ["1-7 skipped"], "level 7 keeps its original behaviour");
 });
 
 t.test("in a deleted and re-created sequence, resets don't record numbers below `start` as skipped", async (t) => {
@@ -382,7 +394,7 @@ t.test(
     const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-10" });
     t.match(await lookUp(), { numbers: [{ draw: { messageId } }] });
     world.reset("A", 5, { force: true });
-    t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "also after a forced reset");
+    t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "the number is still found after a forced reset");
   },
 );
 
@@ -399,7 +411,7 @@ t.test(
       return gapsOf(world);
     };
     t.same(await gapsAt(8), ["13-19 skipped"]);
-    t.same(await gapsAt(7), ["13-17 skipped"], "as it was decided at level 7");
+    t.same(await gapsAt(7), ["13-17 skipped"], "level 7 keeps its original behaviour");
   },
 );
 
@@ -429,7 +441,7 @@ t.test(
       return world.apply(takeOver("A", 1, { count: 2, expectedVersion: 2 }));
     };
     t.match(importAt(8), { code: "CONFLICT", detail: /^A-11 lies between two steps/ });
-    t.match(importAt(7), { repeated: true }, "as it was decided at level 7");
+    t.match(importAt(7), { repeated: true }, "level 7 keeps its original behaviour");
   },
 );
 
@@ -444,7 +456,11 @@ t.test("a lookup finds an imported number in an epoch with no draws or skipped n
   const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-0" });
   t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: true }] });
   world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
-  t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: false }] }, "also after that epoch has ended");
+  t.match(
+    await lookUp(),
+    { numbers: [{ counter: 0, isCurrent: false }] },
+    "the number is still found after the sequence is deleted",
+  );
 });
 
 for (const { after, moves } of [

@@ -91,7 +91,7 @@ t.test(
     world.reset("A", 0);
     t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
     const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
-    t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to y");
+    t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to document y");
   },
 );
 
@@ -107,7 +107,11 @@ t.test(
     world.apply(release({ prefix: "A", counter: 2 }));
     t.match(world.apply(list), { kind: "takenOver", repeated: true });
     world.apply(release({ prefix: "A", counter: 3 }));
-    t.match(world.apply(list), { code: "CONFLICT", detail: /^A-3 / }, "but not a released draw");
+    t.match(
+      world.apply(list),
+      { code: "CONFLICT", detail: /^A-3 / },
+      "the import is rejected once a drawn number in it is released",
+    );
   },
 );
 

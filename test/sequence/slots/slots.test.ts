@@ -104,7 +104,7 @@ t.test("a voided number can't be released or confirmed, and a confirmed number c
   }
   t.match(world.refused(release({ prefix: "INV", counter: 2 })), { code: "CONFLICT", detail: /confirmed/ });
   t.equal(world.number("INV"), "INV000003");
-  t.match(world.apply(voided("INV", 2)), { kind: "voided" }, "a document that was cancelled");
+  t.match(world.apply(voided("INV", 2)), { kind: "voided" }, "a confirmed number can be voided");
   t.end();
 });
 

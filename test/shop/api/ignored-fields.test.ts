@@ -16,7 +16,11 @@ t.test("a response lists every request field that was ignored", async (t) => {
   const nested = await orders("POST", "/api/v1/orders", { ...CART, lines: [{ ...CART.lines[0], "größe\n": 1 }] });
   t.match(nested, { status: 201, headers: { [HEADER]: /^lines\[\]\.gr%C3%B6%C3%9Fe\S+$/ } });
   const deleted = await orders("DELETE", "/api/v1/orders/2?restock=true", { why: "a test" });
-  t.strictSame(Object(deleted.body).ignored_fields, ["why", "restock"], "also where a call has no body or query");
+  t.strictSame(
+    Object(deleted.body).ignored_fields,
+    ["why", "restock"],
+    "fields are also reported for a route that takes no body or query",
+  );
 
   const update = { productId: "LAMP", delta: -1, version: 1, idempotencyKey: "k", till: 3 };
   for (const body of [update, { updates: [update] }]) {

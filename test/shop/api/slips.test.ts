@@ -197,7 +197,7 @@ t.test("no stock or order route silently ignores a misspelled or misplaced field
     if (sent !== "" || answer?.statusCode === 200) return `done: ${sent} ${result}`;
     return `${answer?.statusCode}`;
   };
-  t.strictSame([...routes.keys()].sort(), Object.keys({ ...OWN, ...OLDER }).sort(), "is tried here");
+  t.strictSame([...routes.keys()].sort(), Object.keys({ ...OWN, ...OLDER }).sort(), "the test covers every route");
 
   for (const [route, samples] of [...Object.entries(OWN), ...Object.entries(OLDER)]) {
     const isOwn = OWN[route] === samples;

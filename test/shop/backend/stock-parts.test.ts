@@ -27,7 +27,7 @@ t.test("a large batch is proposed in chunks, and each item gets its own result",
   const { stock, sizes } = shelf();
   const created = await stock.change(creation);
   t.equal(created.filter(({ refusal }) => refusal === "").length, PRODUCTS.length);
-  t.equal(sizes.length, 3, "no entry holds up a node for long");
+  t.equal(sizes.length, 3, "the batch is split into three entries");
   const changes = PRODUCTS.map((productId, place) => ({
     productId,
     delta: place === 120 ? -6 : -1,
@@ -51,11 +51,7 @@ t.test("if a chunk fails, earlier chunks stay applied and the remaining items ar
   t.same([...new Set(refusals.slice(200))], ["internal_error"]);
   t.ok(await stock.product("P99"));
   t.equal(await stock.product("P200"), undefined);
-  await t.rejects(
-    shelf(1).stock.change(creation),
-    /no leader answered/,
-    "of a call that did nothing there is nothing to tell",
-  );
+  await t.rejects(shelf(1).stock.change(creation), /no leader answered/, "the call fails if its first chunk fails");
 });
 
 t.test("a duplicate idempotency key in a large batch is detected across chunks", async (t) => {
@@ -67,6 +63,10 @@ t.test("a duplicate idempotency key in a large batch is detected across chunks",
   });
   const outcomes = await stock.change({ author, body: { $case: "update", value: { changes, keyRetentionMs: 1000 } } });
   t.match(outcomes[10], { refusal: "" });
-  t.match(outcomes[200], { refusal: "invalid_idempotency_key" }, "it was not sold a second time, and nobody says so");
+  t.match(
+    outcomes[200],
+    { refusal: "invalid_idempotency_key" },
+    "the duplicate is rejected instead of reported as sold",
+  );
   t.match(await stock.product("P10"), { available: 4 });
 });

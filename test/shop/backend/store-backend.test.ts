@@ -29,7 +29,11 @@ t.test(
       body: { products: [{ productId: "A", available: 4, version: 3 }], pagination: { total_count: 1 } },
     });
     t.match(await store.sell(3, 3, "b"), { status: 200, body: { newQuantity: 1, newVersion: 4 } });
-    t.match(await store.sell(3, 3, "b"), { status: 200, body: { newQuantity: 1, newVersion: 4 } }, "the same sale");
+    t.match(
+      await store.sell(3, 3, "b"),
+      { status: 200, body: { newQuantity: 1, newVersion: 4 } },
+      "an offline retry gets the same response",
+    );
     t.match(await store.sell(1, 3, "c"), { status: 409, body: { errorType: "version_conflict", newVersion: 4 } });
     t.match(await store.sell(2, 4, "d"), { status: 400, body: { errorType: "insufficient_inventory" } });
     t.match(await store.call("GET", "/v1/store/sync/status"), { body: { lastSyncSuccess: false, unsettledSales: 1 } });
@@ -37,7 +41,7 @@ t.test(
       status: 500,
       body: { error: { code: "sync_failed" } },
     });
-    t.notOk(await store.backend.retire(), "it must not leave with what only it knows");
+    t.notOk(await store.backend.retire(), "a store with unsynced sales can't retire");
     await store.stop();
 
     store = await openStore(t, centre, directory);
@@ -45,10 +49,14 @@ t.test(
     t.equal(left(centre), 10 - 1 - 3);
     t.equal(centre.inventory.tables.share("s1", "A"), 1);
     t.match(await store.call("GET", "/v1/store/inventory/A"), { body: { available: 5, version: 4 } });
-    t.match(await store.sell(3, 3, "b"), { status: 200, body: { newVersion: 4 } }, "the same sale still");
+    t.match(
+      await store.sell(3, 3, "b"),
+      { status: 200, body: { newVersion: 4 } },
+      "a retry after the sync is still recognized",
+    );
     t.equal(left(centre), 6);
     t.ok(await store.backend.retire());
-    t.equal(centre.inventory.tables.store("s1").journal, "", "another node may be this store");
+    t.equal(centre.inventory.tables.store("s1").journal, "", "retiring frees the store's id for another node");
     await store.stop();
   },
 );
@@ -64,7 +72,11 @@ t.test("a sale whose response is lost in a disconnect is recorded exactly once",
   store.line.mend();
   await until(() => Promise.resolve(store.backend.unsettledSales === 0));
   t.equal(left(centre), 8);
-  t.equal(centre.inventory.tables.share("s1", "A"), 4, "its share is whole: the cluster had heard of it");
+  t.equal(
+    centre.inventory.tables.share("s1", "A"),
+    4,
+    "the store's allocation is unchanged, because the cluster recorded the sale",
+  );
   await store.stop();
 });
 
@@ -73,7 +85,11 @@ t.test("a sale with an unknown outcome is never reported as rejected", async (t)
   const store = await openStore(t, centre, t.testdir());
   await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
   store.line.cutAtNextCall();
-  t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } }, "its share is too small");
+  t.match(
+    await store.sell(5, 2, "a"),
+    { status: 500, body: { errorType: "timeout" } },
+    "a sale that exceeds the store's allocation is reported as a timeout",
+  );
   await until(async () => (await store.call("GET", "/health")).status === 503);
   t.match(await store.sell(5, 2, "a"), { status: 500, body: { errorType: "timeout" } });
   store.line.mend();

@@ -18,10 +18,10 @@ t.test("an idempotency key identifies a single sale whether the store is online,
   t.match(await store.sell(2, 3, "1"), TAKEN);
   store.line.cut();
   await until(async () => (await store.call("GET", "/health")).status === 503);
-  t.match(await store.sell(2, 3, "1"), TAKEN, "cut off, of what the cluster sold");
+  t.match(await store.sell(2, 3, "1"), TAKEN, "offline, the store rejects reuse of a key from an online sale");
   t.match(await store.sell(1, 2, "1"), { status: 200, body: { newVersion: 3 } });
   t.match(await store.sell(1, 3, "2"), { status: 200, body: { newQuantity: 3 } });
-  t.match(await store.sell(2, 4, "2"), TAKEN, "of what it sold itself");
+  t.match(await store.sell(2, 4, "2"), TAKEN, "offline, the store rejects reuse of a key from an offline sale");
   const updates = ["3", "3"].map((idempotencyKey, place) => ({
     productId: "A",
     delta: -1,
@@ -33,7 +33,7 @@ t.test("an idempotency key identifies a single sale whether the store is online,
   });
   store.line.mend();
   await until(() => Promise.resolve(store.backend.unsettledSales === 0));
-  t.match(await store.sell(2, 5, "2"), TAKEN, "settled");
+  t.match(await store.sell(2, 5, "2"), TAKEN, "the key stays taken after the sale is synced");
   t.match(await store.sell(1, 3, "2"), { status: 200 });
   t.match(centre.inventory.tables.product("A"), { available: 5, setAside: 2 });
   await store.stop();
@@ -72,10 +72,14 @@ t.test("if a sale's response is lost, its outcome stays unknown until the cluste
   const others = Array.from({ length: 100 }, (_, place) => ({ ...sale, productId: "B", idempotencyKey: `${place}` }));
   failures.push("OUTCOME_UNKNOWN", undefined, "NOT_EXECUTED", "NOT_EXECUTED");
   const answers = [await sell([sale]), await sell([...others, sale]), await sell([sale]), await sell([sale])];
-  t.strictSame(answers, ["timeout", "timeout", "timeout", ""], "in a long list");
+  t.strictSame(answers, ["timeout", "timeout", "timeout", ""], "the outcome also stays unknown within a large batch");
   failures.push("OUTCOME_UNKNOWN", "NOT_EXECUTED");
   const numbered = [{ ...sale, idempotencyKey: "numbered" }];
-  t.strictSame([await sell(numbered, "DN"), await sell(numbered, "DN")], ["timeout", "timeout"], "with a number");
+  t.strictSame(
+    [await sell(numbered, "DN"), await sell(numbered, "DN")],
+    ["timeout", "timeout"],
+    "the outcome also stays unknown for a sale with a document number",
+  );
   await store.stop();
 });
 
@@ -91,7 +95,7 @@ t.test("cross-origin browser requests can't make sales through a store's web UI"
   t.equal(await post("https://evil.example"), 403);
   t.equal(await post("null"), 403);
   t.equal(centre.inventory.tables.product("A")?.available, 6);
-  t.equal(await post("http://shop:3010"), 200, "its own page does");
+  t.equal(await post("http://shop:3010"), 200, "the store's own page can make a sale");
   await store.stop();
 });
 
@@ -110,7 +114,11 @@ t.test(
       new StockAccess({ clients, admins: ["boss"] }, () => keys.isClosed);
     const store = await openStore(t, centre, t.testdir({ one: {} }), "s1", { access: accessFor([]), callers });
     const read = async (key: string) => (await store.call("GET", "/api/inventory/A", undefined, key)).status;
-    t.same([await read("demo"), await read("boss")], [200, 200], "an administrator's key of the settings ends nothing");
+    t.same(
+      [await read("demo"), await read("boss")],
+      [200, 200],
+      "an administrator's key in the settings doesn't disable the built-in key",
+    );
     const limits = { limits: NO_LIMITS, formerNames: [], changedAt: 1, changedBy: "boss" };
     const digest = createHash("sha256").update("till-key").digest("hex");
     ring = new KeyRing([{ name: "till", role: "drawer", keys: [{ digest, madeAt: 1 }], ...limits }], true);
@@ -120,7 +128,7 @@ t.test(
     const sell = (key: string) => store.call("POST", "/v1/store/inventory/updates", sale, key);
     t.match(await sell("demo"), { status: 401 });
     t.match(await sell("till-key"), { status: 200, body: { applied: true } });
-    t.equal(accessFor(["demo"]).caller("demo").length > 0, true, "API_KEYS=demo keeps it");
+    t.equal(accessFor(["demo"]).caller("demo").length > 0, true, "API_KEYS=demo keeps the built-in key valid");
     await store.stop();
   },
 );

@@ -62,9 +62,13 @@ t.test("an exported product list can be edited and re-imported as CSV, XLSX or J
     const unchanged = { code: 0, stdout: /^0 of 1 products created, 0 changed\n$/ };
     t.match(await load(path, "--update"), unchanged);
     await stock("take", "=0012", "1");
-    t.match(await load(path, "--update"), { code: 4, stderr: /version conflict/ }, "it has changed since");
+    t.match(
+      await load(path, "--update"),
+      { code: 4, stderr: /version conflict/ },
+      "a row is rejected if its product has changed since the export",
+    );
     await stock("add", "=0012", "1");
-    t.match(await load(path, "--update"), unchanged, "whatever its version");
+    t.match(await load(path, "--update"), unchanged, "a row that changes nothing is accepted whatever its version");
     const other = await start(t);
     t.match(await other.load(path), { code: 0, stdout: /^1 of 1 .*\n.*store allotments were not imported/ });
     const { stdout } = await other.stock("export");

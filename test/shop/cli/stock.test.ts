@@ -61,7 +61,11 @@ t.test("stock allot allocates stock to a store, and requires --force to reduce t
   t.match(await folio(`stock allot s1 SKU-001 5 ${at}`), { code: 0, stdout: "5 of SKU-001 are set aside for s1\n" });
   t.match((await folio(`stock allotments --store s1 -o table ${at}`)).stdout, /s1 +│ SKU-001 +│ 5 /);
   t.match(JSON.parse((await folio(`stock allotments --store s2 ${at}`)).stdout), { allotments: [] });
-  t.match(await folio(`stock allot s1 SKU-001 4 ${at}`), { code: 4, stderr: /force/ }, "it may have sold some");
+  t.match(
+    await folio(`stock allot s1 SKU-001 4 ${at}`),
+    { code: 4, stderr: /force/ },
+    "a reduction needs --force, because the store may have sold the units",
+  );
   t.match(await folio(`stock allot s1 SKU-001 4 --force ${at}`), { code: 0 });
   t.match(await folio(`stock allot s1 NONE 4 ${at}`), { code: 3, stderr: /NONE/ });
   t.match(await folio(`stock allot s1 SKU-001 -- -4 ${at}`), { code: 2 });
@@ -69,6 +73,6 @@ t.test("stock allot allocates stock to a store, and requires --force to reduce t
   t.match(
     await folio("stock allot s1 SKU-001 6 --api-key admin-demo", { FOLIO_SERVER: server }),
     { code: 0 },
-    "at FOLIO_SERVER",
+    "the server can be given in FOLIO_SERVER",
   );
 });

@@ -48,7 +48,7 @@ async function playAtLevel9() {
 
 t.test("rewording the shop's messages changes responses, but nothing that is stored", async (t) => {
   const [before, after] = [await playAtLevel9(), await reworded(playAtLevel9)];
-  t.ok(new Set(before.details).size > 30, "many different refusals");
+  t.ok(new Set(before.details).size > 30, "the scenario covers enough different rejections");
   t.same(
     after.details.filter((detail) => !detail.startsWith("Sorry: ")),
     [],

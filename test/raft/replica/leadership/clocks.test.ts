@@ -32,8 +32,8 @@ t.test("a new leader whose clock is ahead doesn't use that clock to timestamp en
   t.equal(cluster.leader.replica?.transferLeadership(ahead.id), true);
   const answers = load(cluster, 1500);
   t.ok(ahead.transitions.some((transition) => transition.kind === "roleChanged" && transition.role === "leader"));
-  t.not(cluster.leader, ahead, "it handed over again");
-  t.ok(newestTime(cluster) <= soundWall(ahead), "no entry is stamped with the time to come");
+  t.not(cluster.leader, ahead, "the node gave up leadership again");
+  t.ok(newestTime(cluster) <= soundWall(ahead), "no entry has a future timestamp");
   cluster.time.until(() => answers.every(({ result, failure }) => result !== undefined || failure !== undefined));
   t.notOk(answers.some(({ failure }) => failure === "OUTCOME_UNKNOWN"));
 });
@@ -45,8 +45,8 @@ t.test("a leader whose clock jumps ahead immediately stops using that clock to t
   load(cluster, 3000);
   leader.time.wallOffsetMs = HOUR_MS;
   load(cluster, 1500);
-  t.not(cluster.leader, leader, "it handed over");
-  t.ok(newestTime(cluster) <= soundWall(leader), "no entry is stamped with the time to come");
+  t.not(cluster.leader, leader, "the leader gave up leadership");
+  t.ok(newestTime(cluster) <= soundWall(leader), "no entry has a future timestamp");
 });
 
 t.test("a peer's clock is estimated from the sample with the lowest latency", async (t) => {
@@ -60,8 +60,12 @@ t.test("a peer's clock is estimated from the sample with the lowest latency", as
     watch.sample(2, now, 50_000 + now - delay + 100);
   }
   t.equal(watch.offsetOf(2, { now: 1500, wall: 51_500 }), 99);
-  t.equal(watch.offsetOf(2, { now: 1500, wall: 52_500 }), -901, "our own clock leapt by a second");
-  t.equal(watch.offsetOf(2, { now: 9000, wall: 59_000 }), undefined, "not heard lately");
+  t.equal(
+    watch.offsetOf(2, { now: 1500, wall: 52_500 }),
+    -901,
+    "the offset reflects a one-second jump of the local clock",
+  );
+  t.equal(watch.offsetOf(2, { now: 9000, wall: 59_000 }), undefined, "there is no estimate without a recent sample");
 });
 
 t.test(
@@ -71,8 +75,8 @@ t.test(
     const at = { now: 1000, wall: 51_000 };
     t.equal(watch.medianOffset(1, [1, 2, 3], at), 0);
     watch.sample(2, 1000, 51_000 + 9000);
-    t.equal(watch.medianOffset(1, [1, 2, 3], at), 0, "one against one");
+    t.equal(watch.medianOffset(1, [1, 2, 3], at), 0, "the leader's clock wins a tie with one peer");
     watch.sample(3, 1000, 51_000 + 8000);
-    t.equal(watch.medianOffset(1, [1, 2, 3], at), 8000, "two against one");
+    t.equal(watch.medianOffset(1, [1, 2, 3], at), 8000, "two peers outvote the leader's clock");
   },
 );

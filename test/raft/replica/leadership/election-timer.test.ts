@@ -70,7 +70,7 @@ t.test(
     loop.now = 310;
     loop.fire();
     for (let round = 1; round <= 2; round++) {
-      t.equal(loop.isBelieved, false, `not before round ${round} of reading`);
+      t.equal(loop.isBelieved, false, `the timer doesn't fire before poll ${round}`);
       loop.rounds.shift()?.();
     }
     t.equal(loop.isBelieved, true);
@@ -112,8 +112,8 @@ t.test(
     loop.isBelieved = false;
     const deadlineBefore = core.nextDeadline;
     timer.tick(core, loop.now);
-    t.equal(core.nextDeadline, deadlineBefore, "no tick on unread input");
-    t.equal(loop.rounds.length, 1, "input is read again");
+    t.equal(core.nextDeadline, deadlineBefore, "the timer doesn't fire while messages may be unread");
+    t.equal(loop.rounds.length, 1, "the node polls for messages again");
     readTwice();
     t.equal(loop.isBelieved, true);
     // A loop that is always that slow ticks all the same.
@@ -138,7 +138,7 @@ t.test("a stall resets the election timer only once per term (seed 3107057)", as
     timer.tick(core, loop.now);
   };
   standStill();
-  t.equal(core.roleName, "follower", "excused");
+  t.equal(core.roleName, "follower", "the first stall resets the timer");
   // A node campaigns at the leader's request, and then goes silent.
   const [from, term] = [cluster.leader.id, core.term + 1];
   const last = { lastLogIndex: core.lastIndex, lastLogTerm: term - 1, preVote: false, leadershipTransfer: true };
@@ -147,7 +147,7 @@ t.test("a stall resets the election timer only once per term (seed 3107057)", as
   // A vote that is on its way to the disk is waited for in any case.
   core.persisted(core.takeWrite()?.ticket ?? 0, loop.now);
   standStill();
-  t.equal(core.roleName, "follower", "excused again: the silence of this term has only begun");
+  t.equal(core.roleName, "follower", "the first stall in a new term resets the timer again");
   standStill();
-  t.equal(core.roleName, "preCandidate", "once in a term");
+  t.equal(core.roleName, "preCandidate", "a second stall in the same term doesn't reset the timer");
 });

@@ -24,9 +24,9 @@ async function handsOverInTheEnd(t: Test, ails: (leader: VirtualNode) => void): 
     load();
     cluster.time.advance(100);
   }
-  t.equal(well?.replica?.isLeader, true, "the one that can win leads");
+  t.equal(well?.replica?.isLeader, true, "the node that can win the election becomes leader");
   const successors = leader.transitions.flatMap((one) => (one.kind === "transferEnded" ? [one.target] : []));
-  t.same(successors, [voteless?.id, well?.id], "each was asked once");
+  t.same(successors, [voteless?.id, well?.id], "each successor was tried once");
 }
 
 // Found by the simulator (seed 1708).

@@ -203,12 +203,12 @@ t.test(
       if (founding.violation() !== undefined) throw new Error(`seed ${seed}: ${founding.violation()}`);
       const members = founding.reasons.filter((reason) => reason === "").length;
       if (members >= MAJORITY) founded++;
-      if (founding.wipes === 0) t.equal(members, 3, `seed ${seed}: without a wiped disk, all are members in the end`);
+      if (founding.wipes === 0) t.equal(members, 3, `seed ${seed}: all nodes become members if no disk is wiped`);
       for (const reason of founding.reasons) {
         if (reason !== "" && founding.wipes === 0) t.fail(`seed ${seed}: ${reason}`);
       }
     }
-    t.ok(founded > 400, `${founded} of 600 founded`);
+    t.ok(founded > 400, `${founded} of 600 runs created a cluster`);
   },
 );
 

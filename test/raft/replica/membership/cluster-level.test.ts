@@ -62,14 +62,14 @@ t.test(
     const load = new Load(cluster);
     load.run(cluster.nodes, 50);
     cluster.time.advance(3000);
-    t.same(levels(cluster), [1, 1, 1], "all know the next one");
+    t.same(levels(cluster), [1, 1, 1], "the level stays pinned after every node is upgraded");
     t.ok(third.notices.some((notice) => notice.includes("holds the cluster at its current feature level")));
 
     await first.crash();
     first.newestLevel = 1;
     await first.start();
     load.run(cluster.nodes, 50);
-    t.ok(first.isReady, "the version before goes on with what the new one has written");
+    t.ok(first.isReady, "the previous version starts on data that the new one wrote");
     await upgrade(first);
 
     await third.crash();
@@ -93,7 +93,7 @@ t.test("a joining node that pins the feature level is admitted, even if it resta
   cluster.time.until(() => joiner.replica?.core !== undefined);
   await joiner.crash();
   await joiner.start();
-  t.equal(joiner.replica?.level, 1, "it has applied nothing yet");
+  t.equal(joiner.replica?.level, 1, "the joining node has applied nothing yet");
   cluster.time.until(() => joiner.isReady);
   t.equal(joiner.replica?.level, NEWEST_LEVEL);
 });
@@ -170,7 +170,7 @@ t.test("a new cluster reaches the newest feature level, even if a pinning node r
   t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
 });
 
-t.test("a leader that has yet to replay its log doesn't take a pinned cluster for a new one", async (t) => {
+t.test("a leader that hasn't replayed its log yet doesn't mistake a pinned cluster for a new one", async (t) => {
   for (const size of [1, 3]) {
     const cluster = new VirtualCluster(size, 1);
     for (const node of cluster.nodes) node.newestLevel = NEWEST_LEVEL - 1;
@@ -179,7 +179,7 @@ t.test("a leader that has yet to replay its log doesn't take a pinned cluster fo
     for (const node of cluster.nodes) await node.crash();
     for (const node of cluster.nodes) Object.assign(node, { newestLevel: NEWEST_LEVEL, holdsLevel: true });
     await cluster.start();
-    t.same(new Set(levels(cluster)), new Set([1]), "no checkpoint has the level");
+    t.same(new Set(levels(cluster)), new Set([1]), "the replayed level isn't in any checkpoint yet");
     cluster.untilReady();
     cluster.time.advance(3000);
     t.same(new Set(levels(cluster)), new Set([NEWEST_LEVEL - 1]), `${size} nodes`);
@@ -227,7 +227,7 @@ t.test(
     cluster.changed({ kind: "remove", nodeId: 4 });
     cluster.time.until(() => cluster.leader.replica?.level === NEWEST_LEVEL);
     cluster.time.advance(3000);
-    t.same(old.failures, [], "it never saw the command that it does not know");
+    t.same(old.failures, [], "the removed member never received the command that it doesn't support");
     const { storeId, address } = old;
     const asked = cluster.leader.change({ kind: "add", nodeId: 4, storeId, address, level: 1 });
     cluster.time.until(() => asked.reply !== undefined);

@@ -63,7 +63,11 @@ t.test("a node recovered on its own and its former cluster ignore each other", a
     }
     // In this network only the node with the higher id dials.
     if (alone.id !== 3)
-      t.match(alone.replica?.view(), { ready: false, reason: /belongs to cluster/ }, "it is called as a member there");
+      t.match(
+        alone.replica?.view(),
+        { ready: false, reason: /belongs to cluster/ },
+        "the node detects its former cluster when a member dials it",
+      );
     for (const node of others) await node.crash("durable");
     await alone.crash("durable");
     await alone.start();
@@ -144,12 +148,15 @@ t.test(
     t.match(node.replica?.view(), { ready: false, reason: /is waiting .*node-2:7070, node-3:7070/ });
     const held = node.propose("held back");
     cluster.time.advance(500);
-    t.match(held, { result: undefined, failure: undefined }, "it may be answered yet");
+    t.match(held, { result: undefined, failure: undefined }, "the command is held while the node waits for its peers");
     node.replica?.noteCluster("node-2:7070", ids.theirs);
     cluster.time.until(() => held.failure !== undefined, 100);
     const late = node.propose("refused");
     let refusal = "";
-    node.replica?.read(10_000, { ready: () => t.fail("it is out of service"), fail: (message) => (refusal = message) });
+    node.replica?.read(10_000, {
+      ready: () => t.fail("a node that is out of service served a read"),
+      fail: (message) => (refusal = message),
+    });
     cluster.time.until(() => late.failure !== undefined && refusal !== "", 100);
     t.same([held.failure, late.failure], ["NOT_EXECUTED", "NOT_EXECUTED"]);
     for (const reason of [held.reason, late.reason, refusal, node.replica?.view().reason]) {
@@ -160,7 +167,7 @@ t.test(
       t.match(reason, /DATA_DIR.*`folio repair --rejoin`.*correct PEERS/);
     }
     const asked = node.change({ kind: "add", nodeId: 9, storeId: "joins", address: "node-9:7070" });
-    t.match(asked.reply, { outcome: "notLeader", leaderAddress: "" }, "nobody is let into the wrong cluster");
+    t.match(asked.reply, { outcome: "notLeader", leaderAddress: "" }, "no node can join the wrong cluster");
     const applied = node.replica?.appliedIndex;
     cluster.time.advance(10_000);
     t.match(node.replica?.view(), { ready: false, reason: /belongs to cluster/ });
@@ -182,7 +189,7 @@ t.test(
     node.replica?.noteCluster("node-3:7070", "theirs");
     const late = node.propose("too late");
     cluster.time.until(() => [underway, late].every(({ result, failure }) => (result ?? failure) !== undefined), 1000);
-    t.equal(underway.failure, undefined, "its entry was in the log");
+    t.equal(underway.failure, undefined, "a command that is already in the log succeeds");
     t.equal(late.failure, "NOT_EXECUTED");
     t.equal(node.isReady, false);
   },
@@ -256,7 +263,7 @@ t.test(
     const members = [{ id: 1, kind: "voter", storeId: "other", address: "node-1:7070" }] as const;
     const { call } = await strangerTo(cluster);
     call("theirs", { clusterId: "theirs", members: [] });
-    t.ok(node.isReady, "it is none of theirs");
+    t.ok(node.isReady, "a cluster that doesn't list the node doesn't block it");
     call("theirs", { clusterId: "theirs", members });
     t.notOk(node.isReady);
     call("");
@@ -307,7 +314,7 @@ t.test("a single voter serves if its configured peers are unreachable or in its 
   await node.start();
   for (const address of NAMED) node.replica?.noteCluster(address, clusterId);
   cluster.time.until(() => node.isReady, 1500);
-  t.ok(node.isReady, "all have answered, so it listens no more");
+  t.ok(node.isReady, "the node stops waiting once all peers have responded");
 });
 
 t.test("a cluster with a majority keeps serving, regardless of which node responds at a PEERS address", async (t) => {

@@ -69,7 +69,11 @@ for (const olderLevel of [8, 9]) {
       t.same(writeAll(), ["NOT_EXECUTED", "NOT_EXECUTED", "NOT_EXECUTED"]);
       await survivor.crash();
       await restart(cluster, founders);
-      t.same(writeAll(), ["NOT_EXECUTED", "NOT_EXECUTED", "NOT_EXECUTED"], "after a restart, with the survivor gone");
+      t.same(
+        writeAll(),
+        ["NOT_EXECUTED", "NOT_EXECUTED", "NOT_EXECUTED"],
+        "writes stay blocked after a restart, even with the survivor gone",
+      );
       t.match(cluster.leader.replica?.view(), { ready: false, reason: `folio members dismiss ${older}` });
       t.match(ask(cluster, { kind: "dismiss", clusterId: "another", by }), { outcome: "refused", reason: older });
 
@@ -128,7 +132,7 @@ t.test("after a permanent removal, only an administrator can add that node id ag
   }
   t.match(ask(cluster, { ...addition(retired), by }), { outcome: "done" });
   cluster.changed({ kind: "remove", nodeId: retired.id, by });
-  t.match(ask(cluster, addition(retired)), { outcome: "done" }, "this removal wasn't final");
+  t.match(ask(cluster, addition(retired)), { outcome: "done" }, "the id can be added again after an ordinary removal");
 });
 
 t.test(
@@ -151,7 +155,11 @@ t.test("a learner's request to be promoted is deferred while a voter is unreacha
   await addNode(cluster, 6, "learner");
   cluster.time.advance(1000);
   t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "refused", reason: /unreachable or behind: 4\./ });
-  t.match(ask(cluster, { kind: "promote", nodeId: 6, by }), { outcome: "done" }, "an administrator may");
+  t.match(
+    ask(cluster, { kind: "promote", nodeId: 6, by }),
+    { outcome: "done" },
+    "an administrator can promote a learner anyway",
+  );
   cluster.changed({ kind: "remove", nodeId: 4 });
   t.match(ask(cluster, { kind: "promote", nodeId: 5 }), { outcome: "done" });
 });

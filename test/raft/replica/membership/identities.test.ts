@@ -72,7 +72,11 @@ function heardOf(identities: Identities, from: Hello): { readonly asks: boolean;
 
 t.test("all messages from a member with the expected storage id are accepted", async (t) => {
   t.same(heardOf(identitiesOf(THREE), hello(2)), { asks: true, counts: true });
-  t.equal(identitiesOf(THREE).admits(2, "appendRequest"), false, "not before it has said who it is");
+  t.equal(
+    identitiesOf(THREE).admits(2, "appendRequest"),
+    false,
+    "a peer's messages are ignored until it identifies itself",
+  );
 });
 
 t.test("a wiped voter never counts towards a quorum, and is ignored until it has rejoined", async (t) => {
@@ -129,7 +133,7 @@ t.test(
   async (t) => {
     const founding = configuration(THREE.members, "mine, uncommitted");
     const identities = identitiesOf(founding, { isNamed: false });
-    t.equal(identities.hello().clusterId, "", "a name that has not committed is told to nobody");
+    t.equal(identities.hello().clusterId, "", "an uncommitted cluster id isn't announced");
     t.same(heardOf(identities, hello(2, { clusterId: "" })), { asks: true, counts: true });
     t.same(heardOf(identities, hello(4, { clusterId: "theirs" })), { asks: false, counts: false });
     t.same(heardOf(identities, hello(2, { clusterId: "theirs" })), { asks: true, counts: true });
@@ -144,14 +148,22 @@ t.test(
     t.same(
       heardOf(identitiesOf(THREE, { isNamed: false }), leader),
       { asks: true, counts: false },
-      "the name that has committed there stands in this log",
+      "the leader is accepted if its cluster id is in this node's log",
     );
     const late = identitiesOf(configuration(THREE.members, ""), { isNamed: false });
-    t.same(heardOf(late, leader), { asks: false, counts: false }, "anybody could say so");
+    t.same(heardOf(late, leader), { asks: false, counts: false }, "the leader's own claim isn't enough");
     late.received(hello(2));
-    t.same(heardOf(late, leader), { asks: true, counts: false }, "a member of its founding says so");
+    t.same(
+      heardOf(late, leader),
+      { asks: true, counts: false },
+      "the leader is accepted once an initial member confirms its cluster id",
+    );
     late.received(hello(3, { clusterId: "c2" }));
-    t.same(heardOf(late, leader), { asks: false, counts: false }, "they are not of one mind");
+    t.same(
+      heardOf(late, leader),
+      { asks: false, counts: false },
+      "the leader is rejected if the initial members disagree",
+    );
   },
 );
 
@@ -163,13 +175,13 @@ t.test("a cluster recovered under a new id ignores the original cluster from the
 t.test("messages for a member are never sent to a node with a different storage id", async (t) => {
   const replaced = configuration([member(1), member(2, "new"), member(3)]);
   const identities = identitiesOf(replaced);
-  t.equal(identities.maySendTo(2), true, "who has not said yet who it is may be it");
+  t.equal(identities.maySendTo(2), true, "a peer that hasn't identified itself yet can be sent messages");
   identities.received(hello(2));
   t.equal(identities.maySendTo(2), false);
   identities.received(hello(2, { storeId: "new" }));
   t.equal(identities.maySendTo(2), true);
   identities.received(hello(4));
-  t.equal(identities.maySendTo(4), true, "who departs is told so");
+  t.equal(identities.maySendTo(4), true, "a departing member can still be sent messages");
 });
 
 t.test("a joining node waits until any peer's handshake lists it as a member", async (t) => {
@@ -219,17 +231,17 @@ t.test(
     identities.adopt(configuration([member(1), member(2)]));
     t.ok(
       COUNTS.every((type) => identities.admits(3, type)),
-      "its leader learns whether it knows of its removal",
+      "a removed member's replies still reach the leader",
     );
     t.notOk(identities.counts(3));
     identities.received(hello(3, { storeId: "other" }));
     t.notOk(COUNTS.some((type) => identities.admits(3, type)));
     identities.adopt(configuration([member(1), member(2), member(3, "other")]));
-    t.ok(identities.counts(3), "the id is its own now");
+    t.ok(identities.counts(3), "the new store counts once the configuration lists it");
     identities.received(hello(3));
     t.notOk(
       COUNTS.some((type) => identities.admits(3, type)),
-      "and the former store's no more",
+      "the previous store's replies are ignored",
     );
   },
 );

@@ -58,10 +58,14 @@ t.test(
       ],
     );
     cluster.changed({ kind: "remove", nodeId: 6 });
-    t.equal(cluster.changed({ kind: "add", nodeId: 0, storeId: "fourth", address: "x:1" }).nodeId, 7, "no id twice");
+    t.equal(
+      cluster.changed({ kind: "add", nodeId: 0, storeId: "fourth", address: "x:1" }).nodeId,
+      7,
+      "a removed id isn't assigned again",
+    );
     t.equal(cluster.changed({ kind: "add", nodeId: 0, storeId: "first", address: "first:7070" }).nodeId, 4);
     const certified = { kind: "add", nodeId: 0, storeId: "fifth", address: "y:1", leastId: 10_000 } as const;
-    t.equal(cluster.changed(certified).nodeId, 10_000, "none below the least that may be");
+    t.equal(cluster.changed(certified).nodeId, 10_000, "the assigned id is at least leastId");
   },
 );
 
@@ -123,7 +127,7 @@ t.test("a node can only request its own removal, and gets the response once the 
   const memberOf = (nodeId: number) => leader.replica?.core?.configuration.members.find(({ id }) => id === nodeId);
   cluster.changed({ kind: "add", nodeId: 4, storeId: "first", address: "x:1" });
   cluster.changed({ kind: "remove", nodeId: 4, storeId: "another" });
-  t.equal(memberOf(4)?.storeId, "first", "the id is another store's");
+  t.equal(memberOf(4)?.storeId, "first", "a request from another store doesn't remove the member");
   cluster.changed({ kind: "remove", nodeId: 4, storeId: "first" });
   t.equal(memberOf(4), undefined);
   cluster.changed({ kind: "remove", nodeId: 4, storeId: "first" });
@@ -134,7 +138,7 @@ t.test("a node can only request its own removal, and gets the response once the 
   const first = leader.change({ kind: "remove", nodeId: 5, storeId: "second" });
   const again = leader.change({ kind: "remove", nodeId: 5, storeId: "second" });
   cluster.time.until(() => first.reply !== undefined && again.reply !== undefined);
-  t.equal(memberOf(5), undefined, "it is gone from the membership in force");
+  t.equal(memberOf(5), undefined, "the member is gone from the current configuration");
   t.match(first.reply, { outcome: "unknown" });
   t.match(again.reply, { outcome: "refused", reason: "Another membership change is in progress." });
 });
@@ -177,12 +181,12 @@ t.test("a membership change overwritten by another leader is reported as not exe
   for (const node of cluster.followers) cluster.network.cut(before.id, node.id);
   const asked = before.change({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" });
   cluster.time.advance(0.5);
-  t.equal(before.replica?.core?.configuration.members.length, 4, "in force at once");
+  t.equal(before.replica?.core?.configuration.members.length, 4, "the change takes effect when it is appended");
   cluster.time.until(() => cluster.nodes.some((node) => node !== before && node.replica?.isLeader === true));
   for (const node of cluster.nodes) if (node !== before) cluster.network.heal(before.id, node.id);
   cluster.time.until(() => asked.reply !== undefined);
   t.match(asked.reply, { outcome: "notLeader" });
-  t.equal(before.replica?.core?.configuration.members.length, 3, "and rolled back");
+  t.equal(before.replica?.core?.configuration.members.length, 3, "the change is rolled back");
   cluster.time.until(() => before.isReady);
 });
 
@@ -216,7 +220,7 @@ t.test("when a member advertises a new address, the address is recorded in the c
   await moved.start();
   cluster.untilReady();
   cluster.time.advance(2000);
-  t.equal(entered(), "moved:7070", "that is no address");
+  t.equal(entered(), "moved:7070", "an invalid address isn't recorded");
 });
 
 t.test(
@@ -239,7 +243,11 @@ t.test(
     for (const id of [1, 2]) cluster.network.heal(id, 3);
     cluster.untilReady();
     cluster.time.advance(2 * LIMITS.addressTimeoutMs);
-    t.equal(node.dialled.find(({ id }) => id === 1)?.address, "node-1:7070", "what works stays");
+    t.equal(
+      node.dialled.find(({ id }) => id === 1)?.address,
+      "node-1:7070",
+      "the node keeps using an address that works",
+    );
   },
 );
 
@@ -256,7 +264,7 @@ t.test("a wiped voter can't rejoin by itself, but can be replaced under the same
   await wiped.start();
   load.run(others, 50);
   t.match(wiped.replica?.view().reason, /cannot join the cluster: node \d is registered with storage id/);
-  t.match(wiped.replica?.view().reason, "folio repair --rejoin", "it names the way out");
+  t.match(wiped.replica?.view().reason, "folio repair --rejoin", "the reason says how to fix it");
   const refused = cluster.leader.change(add(wiped));
   cluster.time.until(() => refused.reply !== undefined);
   t.match(refused.reply, { outcome: "refused", reason: /a member with a different data directory/ });
@@ -311,7 +319,7 @@ t.test("a membership change whose log entry was overwritten stays pending until 
   hearers = [leader.id];
   cluster.time.until(() => left.configuration.members.length === 5);
   cluster.time.advance(10);
-  t.equal(asked.reply, undefined, "it is gone here, and not lost");
+  t.equal(asked.reply, undefined, "the change stays pending, because another node may still commit it");
   await usurper.crash();
   [candidate, hearers] = [bystander.id, cluster.nodes.map(({ id }) => id)];
   cluster.time.until(() => asked.reply !== undefined);

@@ -49,12 +49,16 @@ t.test("an empty node joins as a learner under load, serves reads and forwards w
     load.untilAnswered();
     t.same(load.failed, []);
     t.ok(isReadable(cluster, joiner));
-    t.equal(joiner.machine?.lines.length, load.draws.length, "a read waits until everything before it is there");
+    t.equal(joiner.machine?.lines.length, load.draws.length, "a read waits for all earlier commands to be applied");
     t.equal(load.violation(), undefined);
     t.equal(kindOf(cluster, 4), "learner");
     for (const follower of cluster.followers) if (follower !== joiner) await follower.crash();
     cluster.time.advance(3000);
-    t.equal(cluster.nodes.filter((node) => node.replica?.view().healthy === true).length, 0, "a learner is no quorum");
+    t.equal(
+      cluster.nodes.filter((node) => node.replica?.view().healthy === true).length,
+      0,
+      "a learner doesn't count toward the quorum",
+    );
   }
 });
 
@@ -77,7 +81,7 @@ t.test("a learner that has caught up is promoted, and its vote counts from then 
   const joiner = await admit(cluster, 4);
   cluster.changed({ kind: "promote", nodeId: 4 });
   t.equal(kindOf(cluster, 4), "voter");
-  t.equal(cluster.changed({ kind: "promote", nodeId: 4 }).outcome, "done", "to ask again does no harm");
+  t.equal(cluster.changed({ kind: "promote", nodeId: 4 }).outcome, "done", "a repeated promotion succeeds");
   const [dies] = cluster.followers.filter((node) => node !== joiner);
   await dies?.crash();
   load.run([joiner], 20);
@@ -122,8 +126,8 @@ t.test(
     load.run(others, 300, 20);
     load.untilAnswered();
     t.same(load.failed, []);
-    t.equal(leader.transitions.length, changes, "nobody stood, nothing changed");
-    t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done", "to ask again does no harm");
+    t.equal(leader.transitions.length, changes, "the leader's role and term are unchanged");
+    t.equal(cluster.changed({ kind: "remove", nodeId: removed.id }).outcome, "done", "a repeated removal succeeds");
   },
 );
 
@@ -139,9 +143,9 @@ t.test("commands in flight on a removed node report the correct outcome", async 
     load.untilAnswered();
     t.notOk(
       load.draws.some(({ answer }) => answer.failure === "OUTCOME_UNKNOWN"),
-      "it applied its own removal, so it knows",
+      "no outcome is unknown, because the node applied its own removal",
     );
-    t.ok(load.failed.length > 0, "what came too late");
+    t.ok(load.failed.length > 0, "commands that arrived after the removal failed");
     await removed.crash();
     t.equal(load.violation(), undefined);
   }
@@ -326,7 +330,11 @@ t.test("a node with an outdated configuration follows a leader whose storage id 
     false,
   );
   cluster.time.advance(200);
-  t.equal(joiner.dialled.find((peer) => peer.id === id)?.address, "elsewhere:7070", "where it says that it is");
+  t.equal(
+    joiner.dialled.find((peer) => peer.id === id)?.address,
+    "elsewhere:7070",
+    "the node dials the address that the leader advertises",
+  );
   cluster.loses = () => false;
   load.runUntil(
     () => cluster.nodes.filter((node) => node !== joiner),

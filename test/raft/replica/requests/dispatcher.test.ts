@@ -23,7 +23,7 @@ t.test("commands pending during a leadership transfer move to the next leader an
   const answers = Array.from({ length: 50 }, (_, place) => other.propose(`line ${place}`));
   answers.push(leader.propose("the leader's own"));
   cluster.time.advance(50);
-  t.equal(answers.filter(({ result }) => result !== undefined).length, 0, "nothing is packed while it hands over");
+  t.equal(answers.filter(({ result }) => result !== undefined).length, 0, "no command completes during the transfer");
   cluster.filter = (_from, _to, messages) => messages;
   cluster.time.until(() => settledOnce(answers));
   t.notOk(answers.some(({ failure }) => failure !== undefined));
@@ -140,7 +140,7 @@ t.test("a rejection addressed to a node before it restarted is ignored after the
   t.equal(answer.failure, "OUTCOME_UNKNOWN");
   cluster.network.heal(node.id, next.id);
   cluster.untilReady();
-  t.same(cluster.settledLines(), ["keeps the disk busy", "of the present life"], "for it did act");
+  t.same(cluster.settledLines(), ["keeps the disk busy", "of the present life"], "the command was executed");
   t.equal(busy.failure, undefined);
 });
 
@@ -187,7 +187,7 @@ for (const reason of REASONS) {
         }
         refused = forwards.length;
       }
-      t.ok(forwards.length > 2, "it goes on asking");
+      t.ok(forwards.length > 2, "the node keeps retrying");
       t.ok(forwards.length <= 2 + 1000 / HEARTBEAT_MS, `${forwards.length} times in a second`);
     },
   );

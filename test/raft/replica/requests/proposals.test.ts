@@ -87,7 +87,7 @@ t.test("a session's low-water mark never advances past its oldest pending reques
   desk.proposals.settled(2, "two");
   desk.proposals.settled(3, "three");
   desk.submit("d");
-  t.equal(desk.pack().lowWater, 1, "a waits, so its number is not given up");
+  t.equal(desk.pack().lowWater, 1, "the mark stays at the pending request");
   desk.proposals.settled(1, "one");
   desk.submit("e");
   t.equal(desk.pack().lowWater, 4);
@@ -125,7 +125,7 @@ t.test(
     desk.proposals.repeatAll();
     const { attempt } = desk.pack();
     desk.proposals.failRejected(attempt, "overloaded", 1000);
-    t.same(desk.calls, [], "it waits on: the first attempt may still act");
+    t.same(desk.calls, [], "the command stays pending, because its first attempt may still execute");
     desk.proposals.failQueued("no clock");
     t.same(desk.calls, []);
     desk.proposals.expire(500, { repeatUnanswered: true });
@@ -141,7 +141,7 @@ t.test("a duplicate rejection, or a rejection of an attempt that was already ret
   const second = desk.pack();
   desk.proposals.rejected(first.attempt);
   desk.proposals.rejected(first.attempt);
-  t.equal(desk.proposals.hasQueued, false, "the second attempt is under way");
+  t.equal(desk.proposals.hasQueued, false, "the command isn't queued again while its second attempt is in flight");
   desk.proposals.rejected(second.attempt);
   desk.proposals.rejected(second.attempt);
   desk.proposals.expire(500, { repeatUnanswered: true });
@@ -169,7 +169,7 @@ t.test("unanswered commands are retried with exponential backoff", async (t) => 
   desk.proposals.expire(999, { repeatUnanswered: true });
   t.equal(desk.proposals.hasQueued, false);
   desk.proposals.expire(1000, { repeatUnanswered: false });
-  t.equal(desk.proposals.hasQueued, false, "a leader's own entry is in its log");
+  t.equal(desk.proposals.hasQueued, false, "a leader doesn't retry an entry that is in its own log");
   desk.proposals.expire(1000, { repeatUnanswered: true });
   t.same(desk.pack(ROOM, 1000).requests, [1]);
   desk.proposals.expire(2999, { repeatUnanswered: true });
@@ -202,7 +202,7 @@ t.test(
     t.equal(desk.proposals.waitingCount, 0);
     desk.calls.length = 0;
     desk.submit("after the outage");
-    t.same(desk.calls, [], "it is taken");
+    t.same(desk.calls, [], "a new command is accepted after the outage");
     t.equal(desk.pack().requests.length, 1);
   },
 );
@@ -269,7 +269,7 @@ t.test(
       return { kind: request === 2 ? "open" : "closed" };
     });
     t.same(desk.calls, ["acted: its result", "closed: OUTCOME_UNKNOWN"]);
-    t.same(desk.pack().requests, [2, 4], "under their tags: the session is asked next whether it is open");
+    t.same(desk.pack().requests, [2, 4], "retried commands keep their request numbers");
   },
 );
 

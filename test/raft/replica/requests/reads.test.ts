@@ -59,7 +59,7 @@ t.test("a rejected read is retried after a delay, not on every event loop iterat
   t.equal(desk.reads.nextRequest(300), first + 1);
   desk.reads.outcome({ readId: first + 1, kind: "refused" }, 300);
   desk.reads.leaderKnown();
-  t.equal(desk.reads.nextRequest(301), first + 2, "at once when a leader is known");
+  t.equal(desk.reads.nextRequest(301), first + 2, "the read is retried at once when a leader becomes known");
 });
 
 t.test("a read whose reply is lost is retried, and a late reply to the first attempt is ignored", async (t) => {

@@ -55,7 +55,7 @@ t.test("a node at an earlier feature level receives snapshot chunks unsplit", as
   };
   await straggler.start();
   cluster.time.until(() => fetched(straggler) === 1);
-  t.ok(steps > 0 && steps < 30, `${steps} steps, where pieces would take more than 60`);
+  t.ok(steps > 0 && steps < 30, `the transfer took ${steps} steps; split chunks would take more than 60`);
 });
 
 t.test("a re-added node discards a snapshot that lists its node id with a different storage id", async (t) => {

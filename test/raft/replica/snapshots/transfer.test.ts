@@ -113,9 +113,9 @@ t.test("a snapshot that is from another cluster, too old or already known is rej
   t.match(old.outcomes, [/the snapshot ends at entry 100, but entry 101 is needed/]);
   const known = new Receiving({ ownIndex: 100 }).give(...chunks());
   t.match(known.outcomes, [/caught up without the snapshot/]);
-  t.equal(known.builder.rows.length, 0, "nothing is taken after that");
+  t.equal(known.builder.rows.length, 0, "no rows are stored after the rejection");
   const unnamed = new Receiving({ clusterId: "" }).give(chunks()[0]);
-  t.same(unnamed.outcomes, [], "whoever knows no name yet learns it from whom it follows");
+  t.same(unnamed.outcomes, [], "a node without a cluster id accepts its leader's snapshot");
 });
 
 t.test("a damaged, reordered or truncated snapshot is rejected", async (t) => {

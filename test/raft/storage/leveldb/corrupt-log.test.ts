@@ -126,11 +126,11 @@ t.test("opening the log fails if any record is corrupt, with a message that name
     const { code, message } = await refusal(directory);
     t.equal(code, "DAMAGED", what);
     t.match(message, says, what);
-    t.match(message, /rejoins with an empty one/, "the way out");
+    t.match(message, /rejoins with an empty one/, "the message says how to recover");
     await rm(directory, { recursive: true });
   }
   const store = await open(original);
-  t.equal(store.recovery.terms.length, 5, "the original opens");
+  t.equal(store.recovery.terms.length, 5, "the undamaged log opens");
   await store.close();
 });
 
@@ -168,7 +168,7 @@ t.test("a directory without LevelDB's CURRENT file isn't mistaken for a new one"
   const { code, message } = await refusal(directory);
   t.equal(code, "DAMAGED");
   t.match(message, /CURRENT is missing/);
-  t.same(await readdir(directory), before, "LevelDB did not get to see it");
+  t.same(await readdir(directory), before, "the directory is unchanged");
 });
 
 t.test("LevelDB keeps a single write-ahead log until the configured write buffer is full", async (t) => {
@@ -181,7 +181,7 @@ t.test("LevelDB keeps a single write-ahead log until the configured write buffer
   t.same(
     (await readdir(directory)).filter((name) => /\.(log|ldb)$/.test(name)),
     ["000003.log"],
-    "10 MiB are more than LevelDB's own default holds",
+    "10 MiB, more than LevelDB's default buffer, still fit in one log",
   );
   await store.close();
 });
@@ -354,7 +354,7 @@ t.test("after a write fails, all later writes fail, but durable entries can stil
     store.write({ hardState: { term: 9, votedFor: 1 }, entries: [] }, (later) => resolve([within, later]));
   });
   within = false;
-  t.same(await again, [false, failure], "not synchronously, and with the first failure");
+  t.same(await again, [false, failure], "the later write fails asynchronously, with the first error");
   t.equal(await failureOf(new Promise((_, reject) => store.bootstrap(FOUNDING, reject))), failure);
   t.same(plain(store.read(1, 1)), plain([command(1, 1, "x")]));
   await store.close();

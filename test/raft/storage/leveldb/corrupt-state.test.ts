@@ -56,7 +56,7 @@ t.test("both get() and scan() detect a corrupt value, and the error names its ke
   const scanned = await failureOf(page(store));
   t.equal(scanned.code, "DAMAGED");
   t.match(scanned.message, /record b has a checksum mismatch/);
-  t.same(await page(store, { gte: "c" }), ["c=value of c"], "what is not damaged is read");
+  t.same(await page(store, { gte: "c" }), ["c=value of c"], "undamaged rows can still be read");
   await store.close();
 });
 

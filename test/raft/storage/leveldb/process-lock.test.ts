@@ -29,7 +29,7 @@ t.test(
     await t.rejects(LevelDisk.open({ directory, ...SIZES }), /already open in this process/);
     t.equal(await takeLevelLock(directory), undefined);
     t.ok(await isLevelLocked(directory));
-    t.notOk(await othersGetIn(directory), "a second try has not given the lock away");
+    t.notOk(await othersGetIn(directory), "a failed second attempt didn't release the lock");
     await disk.close();
     t.ok(await othersGetIn(directory));
   },
@@ -40,7 +40,7 @@ t.test("a lock left behind by a killed process doesn't block other processes", a
   await writeFile(join(directory, "OPEN-0123456789abcdef"), "");
   const disk = await LevelDisk.open({ directory, ...SIZES });
   const claims = async () => (await readdir(directory)).filter((name) => name.startsWith("OPEN-")).length;
-  t.equal(await claims(), 1, "only its own is left");
+  t.equal(await claims(), 1, "the stale lock file was removed");
   await disk.close();
   t.equal(await claims(), 0);
 });
@@ -59,7 +59,7 @@ t.test("a lock taken by another thread is held until that thread exits", async (
   t.notOk(await isLevelLocked(options.directory));
   const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => LevelDisk.open(options)));
   const disks = attempts.flatMap((attempt) => (attempt.status === "fulfilled" ? [attempt.value] : []));
-  t.equal(disks.length, 1, "one of several simultaneous attempts opens it");
+  t.equal(disks.length, 1, "only one of several concurrent attempts succeeds");
   t.notOk(await othersGetIn(options.directory));
   await disks[0]?.close();
 });

@@ -72,11 +72,11 @@ t.test("a row changed while a view is open is read with its latest value", async
     found.add(numberIn(store.get("counter")));
   }
   t.same([...found], [VERSIONS]);
-  t.same(await read(view), ["counter=0", "other=0"], "and the view shows the moment of its opening");
+  t.same(await read(view), ["counter=0", "other=0"], "the view keeps the values from when it was opened");
   view.close();
   await store.close();
   const again = await open(directory);
-  t.equal(numberIn(again.get("counter")), VERSIONS, "after a restart, too");
+  t.equal(numberIn(again.get("counter")), VERSIONS, "the latest value is also read after a restart");
   await again.close();
 });
 

@@ -16,7 +16,7 @@ t.test("a write is acknowledged only once it is synced, so it survives a power c
   t.same(
     writes().map(({ args }) => args),
     Array(4).fill([{ sync: true }]),
-    "the vote, and each entry",
+    "the vote and each entry are synced",
   );
   await log.close();
 
@@ -33,7 +33,7 @@ t.test("a write is acknowledged only once it is synced, so it survives a power c
     state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
   });
   const made = writes().map(({ args }) => args);
-  t.not(made.length, 0, "it is written");
-  for (const args of made) t.same(args, [{ sync: true }], "a checkpoint");
+  t.not(made.length, 0, "the checkpoint was written");
+  for (const args of made) t.same(args, [{ sync: true }], "the checkpoint is synced");
   await state.close();
 });

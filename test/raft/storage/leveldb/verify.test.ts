@@ -66,7 +66,7 @@ t.test("the Snappy decoder handles every element type", (t) => {
   t.equal(
     text(block([10], literal(Buffer.from("ab")), Buffer.from([((8 - 4) << 2) | 1, 2]))),
     "ababababab",
-    "overlapping",
+    "a copy can overlap its own output",
   );
   t.equal(text(block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 3, 0]))), "abcab");
   t.equal(text(block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 3, 2, 0, 0, 0]))), "abcbc");
@@ -74,7 +74,7 @@ t.test("the Snappy decoder handles every element type", (t) => {
   t.equal(
     text(block([0xac, 2], Buffer.from([61 << 2, 43, 1]), long)),
     long.toString(),
-    "a literal with a length of two bytes",
+    "a literal can have a two-byte length",
   );
   const refused = (bytes: Buffer, message: string) => t.throws(() => decompressSnappy(bytes), Malformed, message);
   refused(block([9], literal(Buffer.from("abc"))), "ends early");
@@ -196,7 +196,7 @@ t.test("background verification tolerates tables being added and removed, and st
     },
   });
   t.ok(pauses >= 1 && found.tables >= 1);
-  t.ok(found.tables < before.size, "those that a compaction took were passed over");
+  t.ok(found.tables < before.size, "tables that a compaction removed were skipped");
   await damageTables(directory, 3000, 1);
   t.equal((await failureOf(verifyTables(directory, { pause: noPause }))).code, "DAMAGED");
   await level.close();

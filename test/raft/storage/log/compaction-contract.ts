@@ -32,7 +32,7 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     const base = { position: { index: 4, term: 1 }, configuration: LATER, keepsTail: true };
     await writeLog(store, { base, entries: [] });
     t.same(plain(store.read(5, 6)), plain([command(5, 1), command(6, 1)]));
-    t.throws(() => store.read(4, 5), InvariantViolation, "nothing at or below the base is read");
+    t.throws(() => store.read(4, 5), InvariantViolation, "a compacted entry can't be read");
     await writeLog(store, { entries: [command(7, 1)] });
     await store.close();
     const again = await place.open();
@@ -42,8 +42,11 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     t.equal(again.recovery.sizes.length, 3);
     t.equal(again.recovery.stateGeneration, 0);
     await writeLog(again, { hardState: { term: 2, votedFor: 1 }, truncateFrom: 5, entries: [command(5, 2)] });
-    t.same(plain(again.read(5, 5)), plain([command(5, 2)]), "truncated down to the base");
-    t.throws(() => again.write({ truncateFrom: 4, entries: [] }, () => t.fail("never called")), InvariantViolation);
+    t.same(plain(again.read(5, 5)), plain([command(5, 2)]), "the log can be truncated down to its base");
+    t.throws(
+      () => again.write({ truncateFrom: 4, entries: [] }, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+    );
     await again.close();
     const third = await place.open();
     t.same(third.recovery.terms, [2]);
@@ -78,7 +81,11 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       base: { position: { index: 3, term: 1 }, configuration: LATER, keepsTail: true },
       entries: [command(4, 1)],
     });
-    t.same(plain(store.read(4, 4)), plain([command(4, 1)]), "in the same write");
+    t.same(
+      plain(store.read(4, 4)),
+      plain([command(4, 1)]),
+      "an entry can be appended in the same write as the compaction",
+    );
     await writeLog(store, {
       base: { position: { index: 4, term: 1 }, configuration: FOUNDING, keepsTail: true },
       entries: [],
@@ -115,7 +122,11 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       entries: [],
     });
     const refused = (message: string, base: LogCut, entries: readonly Entry[] = []) =>
-      t.throws(() => store.write({ base, entries }, () => t.fail("never called")), InvariantViolation, message);
+      t.throws(
+        () => store.write({ base, entries }, () => t.fail("the callback of a rejected call was invoked")),
+        InvariantViolation,
+        message,
+      );
     const configuration = FOUNDING;
     refused("a base that goes back", { position: { index: 2, term: 1 }, configuration, keepsTail: true });
     refused("another term than the entry's", { position: { index: 4, term: 2 }, configuration, keepsTail: true });
@@ -189,7 +200,7 @@ function installing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       await store.close();
       const again = await place.open();
       t.same(plain(again.read(5, 5)), plain([command(5, 1)]));
-      t.equal(again.recovery.stateGeneration, 7, "later cuts leave it as it is");
+      t.equal(again.recovery.stateGeneration, 7, "a later compaction keeps the state generation");
       await again.close();
     },
   );

@@ -32,7 +32,7 @@ function recovering(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await store.close();
     const again = await place.open();
     t.equal(again.storeId, STORE_ID);
-    t.equal(again.recovery.empty, true, "opening writes nothing that could promise anything");
+    t.equal(again.recovery.empty, true, "opening the log leaves it empty");
     await again.close();
   });
 
@@ -167,12 +167,15 @@ function founding(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     t.same(founded.recovery.base, { index: 0, term: 0 });
     t.equal(founded.recovery.empty, false);
     await writeLog(founded, { hardState: { term: 1, votedFor: 1 }, entries: [command(1, 1)] });
-    t.throws(() => founded.bootstrap(FOUNDING, () => t.fail("never called")), InvariantViolation);
+    t.throws(
+      () => founded.bootstrap(FOUNDING, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+    );
     await founded.close();
     const again = await place.open();
     t.same(again.recovery.baseConfiguration, FOUNDING);
     t.same(again.recovery.terms, [1]);
-    t.same(again.recovery.configurations, [], "it is the base, not an entry");
+    t.same(again.recovery.configurations, [], "the bootstrap configuration isn't listed as an entry");
     await again.close();
   });
 }
@@ -189,9 +192,15 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     });
     t.equal(completions, 0);
     const second = { entries: [command(2, 1)] };
-    t.throws(() => store.write(second, () => t.fail("never called")), InvariantViolation);
-    t.throws(() => store.bootstrap(FOUNDING, () => t.fail("never called")), InvariantViolation);
-    t.throws(() => store.read(1, 1), InvariantViolation, "what is not durable is not read");
+    t.throws(
+      () => store.write(second, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+    );
+    t.throws(
+      () => store.bootstrap(FOUNDING, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+    );
+    t.throws(() => store.read(1, 1), InvariantViolation, "an entry that isn't durable yet can't be read");
     await first;
     await writeLog(store, second);
     t.equal(completions, 1);
@@ -216,7 +225,11 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     const entries = [command(1, 2), command(2, 2)];
     await writeLog(store, { hardState: { term: 2, votedFor: 1 }, entries });
     const refused = (message: string, write: Parameters<LogStore["write"]>[0]) =>
-      t.throws(() => store.write(write, () => t.fail("never called")), InvariantViolation, message);
+      t.throws(
+        () => store.write(write, () => t.fail("the callback of a rejected call was invoked")),
+        InvariantViolation,
+        message,
+      );
     refused("a hole", { entries: [command(4, 2)] });
     refused("an entry again", { entries: [command(2, 2)] });
     refused("a hole within the write", { entries: [command(3, 2), command(5, 2)] });
@@ -247,7 +260,10 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     });
     await store.close();
     t.equal(reported, true);
-    t.throws(() => store.write({ entries: [] }, () => t.fail("never called")), InvariantViolation);
+    t.throws(
+      () => store.write({ entries: [] }, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+    );
     t.throws(() => store.read(1, 1), InvariantViolation);
     const again = await place.open();
     t.same(again.recovery.terms, [1]);
@@ -258,7 +274,7 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
 function reading(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
   t.test("reading a range outside the log is rejected", async (t) => {
     const store = await (await makePlace(t)).open();
-    t.throws(() => store.read(1, 1), InvariantViolation, "nothing there yet");
+    t.throws(() => store.read(1, 1), InvariantViolation, "an empty log has no entry to read");
     await writeLog(store, { hardState: { term: 1, votedFor: 1 }, entries: [command(1, 1), command(2, 1)] });
     t.throws(() => store.read(0, 1), InvariantViolation);
     t.throws(() => store.read(1, 3), InvariantViolation);

@@ -71,12 +71,12 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
       put(store, "a", "in the overlay only");
       const view = store.openView();
       const [first] = await nextRows(view, 1);
-      t.equal(first?.key, "row/00000", "one row, however little is asked for; the overlay is not in it");
+      t.equal(first?.key, "row/00000", "a page has at least one row, and excludes pending writes");
       for (const row of rows) put(store, row.split("=")[0] ?? "", "new");
       for (const row of rows.slice(100)) store.delete(row.split("=")[0] ?? "");
       await checkpoint(store);
       t.same(await allRows(view, 700), rows.slice(1));
-      t.same(await nextRows(view), [], "the end stays the end");
+      t.same(await nextRows(view), [], "reading past the end returns no rows");
       view.close();
       view.close();
       const later = store.openView();
@@ -107,7 +107,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
       const store = await (await makePlace(t)).open(0);
       put(store, "a", "1");
       const writing = checkpoint(store);
-      t.throws(() => store.openView(), InvariantViolation, "a checkpoint is in flight");
+      t.throws(() => store.openView(), InvariantViolation, "a view can't be opened during a checkpoint");
       await writing;
       const view = store.openView();
       let delivered = false;
@@ -116,14 +116,14 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
         return rows;
       });
       t.equal(delivered, false);
-      t.throws(() => view.next(10, () => t.fail("never called")), InvariantViolation);
+      t.throws(() => view.next(10, () => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
       t.equal((await reading).length, 1);
       view.close();
-      t.throws(() => view.next(10, () => t.fail("never called")), InvariantViolation);
+      t.throws(() => view.next(10, () => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
       const other = store.openView();
       const last = nextRows(other);
       other.close();
-      t.equal((await last).length, 1, "closed while it is read: the answer comes all the same");
+      t.equal((await last).length, 1, "a read in progress completes even if the view is closed");
       const abandoned = store.openView();
       await store.close();
       const failure = await failureOf(nextRows(abandoned));
@@ -151,7 +151,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await store.close();
     const again = await place.open(0);
     t.same(await page(again), ["a=old", "c=goes on"]);
-    t.same(await place.generations(), [0], "what the log does not name is removed");
+    t.same(await place.generations(), [0], "a generation that the log doesn't refer to is deleted");
     await again.close();
   });
 
@@ -190,7 +190,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const missing = await failureOf(place.open(3));
     t.equal(missing.code, "DAMAGED");
     t.match(missing.message, /generation 3, which the log refers to, is missing/);
-    t.same(await place.generations(), [0, 2], "a refusal removes nothing");
+    t.same(await place.generations(), [0, 2], "the failed open deletes nothing");
     await (await place.open(0)).close();
   });
 
@@ -206,19 +206,27 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const missing = await failureOf(place.open(0));
     t.equal(missing.code, "DAMAGED");
     t.match(missing.message, /generation 0, which the log refers to, is missing/);
-    t.same(await place.generations(), [1], "nothing is made, and nothing is removed");
+    t.same(await place.generations(), [1], "the failed open creates and deletes nothing");
     await (await place.open(1)).close();
   });
 
   t.test("misuse of the state store raises an invariant violation", async (t) => {
     const store = await (await makePlace(t)).open(0);
-    t.throws(() => store.build(0, () => t.fail("never called")), InvariantViolation, "not a later generation");
+    t.throws(
+      () => store.build(0, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+      "a build requires a later generation",
+    );
     const builder = await build(store, 1);
-    t.throws(() => store.build(2, () => t.fail("never called")), InvariantViolation, "one at a time");
-    t.throws(() => store.adopt(builder), InvariantViolation, "not finished");
-    const never = () => t.fail("never called");
+    t.throws(
+      () => store.build(2, () => t.fail("the callback of a rejected call was invoked")),
+      InvariantViolation,
+      "only one build can run at a time",
+    );
+    t.throws(() => store.adopt(builder), InvariantViolation, "an unfinished build can't be adopted");
+    const never = () => t.fail("the callback of a rejected call was invoked");
     const adding = add(builder, "b=1");
-    t.throws(() => builder.add([], never), InvariantViolation, "one call at a time");
+    t.throws(() => builder.add([], never), InvariantViolation, "a builder accepts one call at a time");
     await adding;
     const value = Buffer.from("x");
     await abandon(builder);
@@ -227,18 +235,18 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
       await add(other, "b=1");
       t.throws(() => other.add([{ key, value }], never), InvariantViolation, JSON.stringify(key));
       await abandon(other);
-      t.throws(() => other.abandon(never), InvariantViolation, "abandoned once");
+      t.throws(() => other.abandon(never), InvariantViolation, "a build can't be abandoned twice");
     }
     const whole = await build(store, 1);
     await finish(whole);
-    t.throws(() => whole.add([], never), InvariantViolation, "finished");
+    t.throws(() => whole.add([], never), InvariantViolation, "a finished build accepts no more rows");
     put(store, "a", "1");
     const writing = checkpoint(store);
-    t.throws(() => store.adopt(whole), InvariantViolation, "a checkpoint is in flight");
+    t.throws(() => store.adopt(whole), InvariantViolation, "a build can't be adopted during a checkpoint");
     await writing;
     store.adopt(whole);
-    t.throws(() => store.adopt(whole), InvariantViolation, "adopted already");
-    t.throws(() => whole.abandon(never), InvariantViolation, "adopted already");
+    t.throws(() => store.adopt(whole), InvariantViolation, "a build can't be adopted twice");
+    t.throws(() => whole.abandon(never), InvariantViolation, "an adopted build can't be abandoned");
     await store.close();
   });
 }
@@ -260,7 +268,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     t.equal(store.generation, 1);
     t.equal(store.overlayBytes, 0);
     t.equal(textOf(store.get("a")), "new");
-    t.equal(store.get("c"), undefined, "the overlay is dropped");
+    t.equal(store.get("c"), undefined, "pending writes are discarded");
     t.equal(store.get("z"), undefined);
     t.same(await page(store), ["a=new", "b=new"]);
     put(store, "d", "after");
@@ -296,7 +304,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     store.adopt(builder);
     t.same(await reading, rows);
     t.same(await allRows(view, 2000), rows.slice(1));
-    t.same(await place.generations(), [0, 1], "kept as long as it is viewed");
+    t.same(await place.generations(), [0, 1], "the old generation is kept while a view is open");
     view.close();
     await store.close();
     t.same(await place.generations(), [1]);

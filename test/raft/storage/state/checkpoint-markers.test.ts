@@ -12,8 +12,8 @@ t.test("checkpoint markers are kept only as long as a corrupt write-ahead log co
   const bytes = TRAIL_BYTES / 32;
   for (let checkpoint = 1; checkpoint <= 1000; checkpoint++) {
     disk.apply(trail.advance(bytes));
-    t.ok(disk.size >= Math.min(checkpoint, 32), "every one that is recent enough is there");
-    t.ok(disk.size <= 36, "and few others");
+    t.ok(disk.size >= Math.min(checkpoint, 32), "all recent markers are kept");
+    t.ok(disk.size <= 36, "at most a few older markers are kept");
   }
   resumed(disk);
   t.end();
@@ -28,7 +28,7 @@ t.test("after a reopen, old checkpoint markers are gradually removed until only 
   for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
   t.equal(disk.size, 203 - 3 * 64);
   for (let checkpoint = 1; checkpoint <= 3; checkpoint++) disk.apply(after.advance(10));
-  t.equal(disk.size, 1 + 6, "the newest at the open, and those since");
+  t.equal(disk.size, 1 + 6, "only the newest marker from before the reopen and the six since remain");
   resumed(disk);
   t.end();
 });

@@ -26,7 +26,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     store.delete("a");
     t.equal(store.get("a"), undefined);
     put(store, "a", "");
-    t.equal(textOf(store.get("a")), "", "an empty value is a value");
+    t.equal(textOf(store.get("a")), "", "an empty value is stored");
     await store.close();
   });
 
@@ -103,7 +103,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     t.equal(store.get("a"), undefined);
     t.same(await page(store), []);
     const writing = checkpoint(store);
-    t.equal(store.get("a"), undefined, "while the deletion is being written");
+    t.equal(store.get("a"), undefined, "the value stays hidden while the deletion is being written");
     await writing;
     t.equal(store.get("a"), undefined);
     await store.close();
@@ -117,7 +117,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     put(store, "c", "1");
     const writing = checkpoint(store);
     t.equal(store.checkpointing, true);
-    t.equal(textOf(store.get("a")), "1", "the frozen value is read");
+    t.equal(textOf(store.get("a")), "1", "a value that is being checkpointed can be read");
     put(store, "a", "2");
     store.delete("b");
     put(store, "d", "2");
@@ -143,7 +143,7 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
       });
     });
     t.equal(completions, 0);
-    t.throws(() => store.checkpoint(() => t.fail("never called")), InvariantViolation);
+    t.throws(() => store.checkpoint(() => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
     await writing;
     await checkpoint(store);
     t.equal(completions, 1);
@@ -227,11 +227,11 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
       t.same(await page(store, { limit }), all.slice(0, limit), `the first ${limit}`);
       t.same(await page(store, { limit, reverse: true }), [...all].reverse().slice(0, limit), `the last ${limit}`);
     }
-    t.same(await page(store, { gte: "b", lt: "f" }), all.slice(0, 4), "gte belongs to the range, lt does not");
+    t.same(await page(store, { gte: "b", lt: "f" }), all.slice(0, 4), "gte is inclusive and lt is exclusive");
     t.same(await page(store, { gte: "b", lt: "f", reverse: true }), all.slice(0, 4).reverse());
     t.same(await page(store, { gte: "x", lt: "a" }), []);
     await writing;
-    t.same(await page(store), all, "the same after the checkpoint");
+    t.same(await page(store), all, "the scan returns the same rows after the checkpoint");
     await store.close();
   });
 
@@ -262,7 +262,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     t.equal(delivered, false);
     await reading;
     const none = { gte: "", lt: "~", limit: 0 };
-    t.throws(() => store.scan(none, () => t.fail("never called")), InvariantViolation);
+    t.throws(() => store.scan(none, () => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
     await store.close();
   });
 

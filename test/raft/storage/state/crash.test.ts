@@ -120,7 +120,7 @@ t.test(
     t.match(
       [...seen].sort().join("; "),
       /added .*old.*begun .*old.*checkpointed .*new.*finished .*(new|old).*nothing .*old/,
-      "every boundary was met",
+      "the runs crashed at every stage of the install",
     );
   },
 );
@@ -136,7 +136,7 @@ t.test(
     t.equal(failure.code, "WRITE_FAILED");
     t.match(failure.message, /no space left on device/);
     disk.failWrites(undefined);
-    t.throws(() => builder.finish(() => t.fail("never called")));
+    t.throws(() => builder.finish(() => t.fail("the callback of a rejected call was invoked")));
     t.throws(() => store.adopt(builder));
     await new Promise<void>((resolve) => builder.abandon(resolve));
     t.same(disk.generations, [0]);

@@ -164,7 +164,7 @@ t.test("at 16 bits per key, the false positive rate is below 1 in 500, and delet
     Array.from({ length: count }, (_, n) => documentKey("INV", `order-${from + n}`)).filter(
       (key) => !filter.isAbsent(key),
     ).length;
-  t.equal(passing(0), count, "nothing is absent before the filter is loaded");
+  t.equal(passing(0), count, "no key is reported as absent before the filter is loaded");
   load();
   for (let n = 0; n < count; n++) filter.add(documentKey("INV", `order-${n}`));
   t.equal(passing(0), count);

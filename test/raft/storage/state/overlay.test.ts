@@ -57,7 +57,7 @@ test("an overlay returns the newest change of each key, like a map", async (t) =
     }
   });
   fc.assert(property, { numRuns: 40 });
-  t.pass("in 40 histories");
+  t.pass("the property holds for 40 random histories");
 });
 
 test("keys with the same CRC-32 get different hashes", async (t) => {

@@ -11,7 +11,7 @@ test("a row's checksum is the CRC-32 of its key and value, at any length", async
       t.equal(row.readUInt32LE(length), crc32(value, crc32(key)), `${keyLength} and ${length} bytes`);
       t.ok(hasValidChecksum(key, row));
       row[length >> 1] = (row[length >> 1] ?? 0) ^ 1;
-      t.notOk(hasValidChecksum(key, row), "a flipped bit breaks it");
+      t.notOk(hasValidChecksum(key, row), "a flipped bit invalidates the checksum");
     }
   }
 });

@@ -44,11 +44,11 @@ t.test("the in-memory disk reproduces LevelDB's stale reads when a snapshot is h
   disk.apply([{ type: "put", key: "a", value: Buffer.from("2") }]);
   snapshot.release();
   t.equal(textOf(disk.get("a")), "1");
-  t.same(disk.rows(rows), [["a", Buffer.from("2")]], "who reads all rows is not misled");
+  t.same(disk.rows(rows), [["a", Buffer.from("2")]], "a full scan returns the current value");
   disk.crash("lost");
-  t.equal(textOf(disk.get("a")), "1", "it outlasts the process");
+  t.equal(textOf(disk.get("a")), "1", "the stale read survives a crash");
   disk.apply([{ type: "put", key: "a", value: Buffer.from("3") }]);
-  t.equal(textOf(disk.get("a")), "3", "and not the next write");
+  t.equal(textOf(disk.get("a")), "3", "the next write ends the stale read");
 });
 
 t.test("a state that may have stale rows is rewritten exactly once", async (t) => {

@@ -88,7 +88,7 @@ t.test("an unambiguous template never renders different values as the same numbe
     }),
     { numRuns: 1000 },
   );
-  t.ok(accepted > 100, "a good part of the templates is accepted");
+  t.ok(accepted > 100, "enough of the generated templates were accepted");
   t.end();
 });
 
@@ -152,7 +152,7 @@ t.test("two templates reported as non-overlapping never produce the same number"
     }),
     { numRuns: 2000 },
   );
-  t.ok(apart > 200 && together > 200, "both answers were met");
+  t.ok(apart > 200 && together > 200, "the generator produced enough overlapping and non-overlapping pairs");
   t.end();
 });
 

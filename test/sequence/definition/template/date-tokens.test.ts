@@ -112,7 +112,7 @@ t.test("a template that is valid for a reset rule renders a different date part 
     ),
     { numRuns: 600 },
   );
-  t.ok(accepted > 50 && rejected > 50, "both answers were met");
+  t.ok(accepted > 50 && rejected > 50, "the generator produced enough valid and invalid templates");
   t.end();
 });
 
@@ -164,7 +164,7 @@ t.test("two-digit years cover a single 100-year window", (t) => {
     t.match(problem(token, 2070), /two-digit year/, token);
     t.match(problem(token, 1969), /two-digit year/, token);
   }
-  t.match(problem("FYSTARTYY", 1970), /two-digit year/, "the fiscal year that began in 1969");
+  t.match(problem("FYSTARTYY", 1970), /two-digit year/, "a fiscal year that began in 1969 is outside the window");
   t.match(problem("E", 1926), /Japanese era/);
   t.match(problem("BBBB", 9500), /four digits/);
   t.end();

@@ -18,7 +18,7 @@ t.test("parsing a full number returns its series and counter", (t) => {
   t.same(slots(world, "RE", "RE-2026-00017"), [{ period: "2026", scopeKey: "", counter: 17 }]);
   t.same(slots(world, "RE", "RE-2026-123456"), [{ period: "2026", scopeKey: "", counter: 123_456 }]);
   for (const other of ["", "RE", "RE-2026-17", "RE-2026-000017", "RE-2026-0001x", "XE-2026-00017", "RE-2026-00017 "]) {
-    t.same(slots(world, "RE", other), [], `"${other}" is none of its numbers`);
+    t.same(slots(world, "RE", other), [], `"${other}" doesn't parse as a number of this sequence`);
   }
   t.end();
 });

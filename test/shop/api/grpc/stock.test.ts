@@ -34,7 +34,7 @@ t.test("stock changes work the same over gRPC as over HTTP, and can draw a docum
   const wanted = { ...change("A", -2n, 1n, "k1"), numberSequence: "DN" };
   const changed = await responseOf((done) => client.changeStock(wanted, done));
   t.match(changed, { available: 3n, version: 2n, documentNumber: "DN000001" });
-  t.same(await responseOf((done) => client.changeStock(wanted, done)), changed, "a repeat is answered alike");
+  t.same(await responseOf((done) => client.changeStock(wanted, done)), changed, "a retry gets the same response");
   const batch = { changes: [change("A", -9n, 2n, "k2").change, change("B", 1n, 1n, "k3").change], storeId: "" };
   t.match(await responseOf((done) => client.changeStockBatch(batch, done)), {
     items: [
@@ -80,7 +80,7 @@ t.test(
     t.match(
       judged,
       { details: /has expired or was revoked/ },
-      "with a number the log decides, which knows no such key here",
+      "a change with a number passes the restriction, and fails later as an unknown key",
     );
   },
 );
@@ -109,7 +109,7 @@ t.test(
     t.match(
       await responseOf((done) => client.changeStock(next, ADMIN, done)),
       { available: 3n },
-      "nothing is remembered",
+      "the rejections aren't stored under the idempotency key",
     );
   },
 );

@@ -70,7 +70,7 @@ t.test("stock can be added, counted and transferred, and its history records who
   t.match(await ask("GET", "stock/changes?after=9"), { status: 400, body: { error: { message: /beyond the next/ } } });
   const awaited = ask("GET", "stock/changes?after=4&wait_seconds=50");
   await change({ pieces: 1 });
-  t.match((await awaited).body, { data: [{ id: 5, pieces: 1 }] }, "whoever waits hears of the next change");
+  t.match((await awaited).body, { data: [{ id: 5, pieces: 1 }] }, "a long poll returns the next change");
   t.match((await ask("GET", "stock/changes?from=2027-01-01T00:00:00Z")).body, { data: [] });
 });
 

@@ -77,13 +77,13 @@ t.test("the stock port accepts the cluster's tokens and API keys, and enforces t
   t.match(
     await asked("POST", UPDATES, { "x-api-key": "demo" }, one(3)),
     { status: 200 },
-    "keys of the settings as before",
+    "keys from the settings still work",
   );
   t.match(await asked("POST", UPDATES, { "x-api-key": "nobody's" }, one(4)), { status: 401 });
   t.match(
     await asked("GET", "/v1/inventory", { "x-api-key": "demo", ...bearer("of-a-gateway") }),
     { status: 200 },
-    "a token that is for others shuts out nobody with a key",
+    "a valid key is accepted alongside a token meant for another service",
   );
   const line = { msg: "change refused", role: "drawer", method: "POST", url: UPDATES, caller: "127.0.0.1" };
   t.match(lines, [

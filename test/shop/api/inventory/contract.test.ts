@@ -19,9 +19,9 @@ t.test("a single update returns its non-empty fields as compact JSON with a trai
     `{"productId":"SKU-001","newQuantity":3,"newVersion":2,"applied":true,"lastUpdated":"${TIME}"}\n`,
   );
   t.equal(applied.headers["content-type"], "application/json");
-  t.equal((await edge.call("POST", UPDATES, update)).text, applied.text, "a repeat is answered as the first call was");
+  t.equal((await edge.call("POST", UPDATES, update)).text, applied.text, "a retry gets the same response");
   const last = await edge.call("POST", UPDATES, { ...update, delta: -3, version: 2, idempotencyKey: "b" });
-  t.notOk("newQuantity" in last.body, "0 is left out");
+  t.notOk("newQuantity" in last.body, "a quantity of 0 is omitted");
   t.match(await edge.call("GET", "/v1/inventory/SKU-001"), {
     status: 200,
     text: `{"productId":"SKU-001","name":"SKU-001","available":0,"version":3,"lastUpdated":"${TIME}","price":1.5}\n`,
@@ -60,7 +60,7 @@ t.test(
     ] as const) {
       t.match(await update(body), { status: 409, body: { errorType } });
     }
-    t.match(await update({ delta: -1, idempotencyKey: "6" }), { status: 409 }, "a refusal is kept under its key");
+    t.match(await update({ delta: -1, idempotencyKey: "6" }), { status: 409 }, "a retry gets the stored rejection");
     for (const body of ["{", "[]", '{"delta":"1"}', '{"delta":1.5}', '{"productId":7}']) {
       const bad = await edge.call("POST", UPDATES, body);
       t.match(bad, { status: 400, body: { code: "bad_request", message: String } }, body);
@@ -90,7 +90,11 @@ t.test("the legacy load script gets the results it expects", async (t) => {
     Promise.all(Array.from({ length: count }, (_, place) => edge.call("POST", UPDATES, call(place))));
   const one = { productId: "SKU-001", delta: 1, version: 1, idempotencyKey: "one" };
   const same = await times(100, () => one);
-  t.same([...new Set(same.map(({ status, text }) => `${status} ${text}`))].length, 1, "one key, one change");
+  t.same(
+    [...new Set(same.map(({ status, text }) => `${status} ${text}`))].length,
+    1,
+    "all requests with the same key get the same response",
+  );
   t.match(same[0], { status: 200, body: { newQuantity: 6, newVersion: 2 } });
   const updates = ["SKU-001", "SKU-002", "SKU-003"].map((productId, place) => ({
     productId,
@@ -166,16 +170,20 @@ t.test("events have consecutive offsets, and a caught-up reader waits for the ne
     t.match(
       lost,
       { status: 410, body: { code: "EVENTS_ERROR", message: /continue from 2$/ } },
-      "of a cluster that is lost",
+      "an offset beyond the end is rejected, as after a restore",
     );
   }
-  t.match(await events("offset=999999999999999"), { events: null, nextOffset: 2 }, "the end is asked for by its name");
+  t.match(
+    await events("offset=999999999999999"),
+    { events: null, nextOffset: 2 },
+    "the special offset 999999999999999 means the end of the feed",
+  );
   await edge.call("DELETE", "/v1/admin/products/delete", { productIds: ["A"] });
   const { events: all } = await events("offset=0&limit=2000");
   t.match(all, [{ eventType: "product_created" }, {}, { offset: 2, eventType: "product_deleted", version: 3 }]);
   const last = events("offset=3&wait=60");
   await edge.app.close();
-  t.match(await last, { events: null, nextOffset: 3 }, "whoever waits is let go when the node ends");
+  t.match(await last, { events: null, nextOffset: 3 }, "a pending long poll returns when the node shuts down");
 });
 
 t.test("administrators create, update and delete products; an invalid request changes nothing", async (t) => {
@@ -239,7 +247,7 @@ t.test("stock can be allocated to stores, and repeating the request changes noth
   t.match((await set(share, { ...share, storeId: "s10", productId: "B/ä", quantity: 2 })).body, {
     results: [{ productId: "A", success: true, newVersion: 2 }, { errorType: "insufficient_inventory" }],
   });
-  t.match((await set(share)).body, { results: [{ success: true, newVersion: 2 }] }, "to ask again does no harm");
+  t.match((await set(share)).body, { results: [{ success: true, newVersion: 2 }] });
   t.match((await edge.call("GET", "/v1/inventory/A")).body, { available: 6, setAside: 4 });
   t.match((await set({ ...share, quantity: 1 })).body, { results: [{ errorType: "share_in_use" }] });
   t.match((await set({ ...share, quantity: 1, force: true })).body, { results: [{ success: true }] });
@@ -296,7 +304,11 @@ t.test("client keys and administrator keys are not interchangeable", async (t) =
     const method = url === "/v1/inventory" ? "GET" : "POST";
     t.match(await edge.call(method, url, undefined, key), { status, body: { code } }, `${url} ${key}`);
   }
-  t.equal((await edge.call("GET", "/v1/inventory", undefined, "admin-demo")).status, 200, "administrators read");
+  t.equal(
+    (await edge.call("GET", "/v1/inventory", undefined, "admin-demo")).status,
+    200,
+    "an administrator's key can read",
+  );
   t.equal((await edge.call("GET", "/health", undefined, "")).text, '{"status":"healthy"}\n');
   const preset = new StockAccess({ clients: ["demo", "admin-x"], admins: [] });
   t.ok(preset.administrator("admin-x"));
@@ -331,7 +343,7 @@ t.test("client, administrator and unauthenticated requests are rate limited sepa
   const guesses: number[] = [];
   for (let guess = 1; guess <= 40; guess++) guesses.push((await ask(`guess ${guess}`)).status);
   t.same([guesses.slice(0, 3), new Set(guesses.slice(3))], [[401, 401, 401], new Set([429])]);
-  t.equal((await ask()).status, 200, "the right key goes on");
+  t.equal((await ask()).status, 200, "a valid key isn't limited by failed guesses");
   await ask();
   t.match(await ask(), { status: 429, headers: { "x-ratelimit-remaining": "-1", "retry-after": "60" } });
   t.notOk("x-ratelimit-limit" in (await edge.call("GET", "/health")).headers);
@@ -344,7 +356,11 @@ t.test("client, administrator and unauthenticated requests are rate limited sepa
     admin_requests_per_minute: 2,
     active_ip_limits: 1,
   });
-  t.equal((await edge.call("POST", "/v1/admin/rate-limit/reset")).status, 200, "an administrator begins anew");
+  t.equal(
+    (await edge.call("POST", "/v1/admin/rate-limit/reset")).status,
+    200,
+    "an administrator can reset the rate limits",
+  );
   t.equal((await ask()).status, 200);
   for (let call = 1; call <= 2; call++) await status();
   t.match(await status(), { status: 429, body: { code: "rate_limit_exceeded" } });
@@ -359,7 +375,7 @@ t.test("a stock update that requests a document number either gets one or isn't 
     await edge.call("POST", UPDATES, { productId: "A", delta: -2, version: 1, numberSequence: "DN", ...more });
   const first = await update({ idempotencyKey: "1" });
   t.match(first, { status: 200, body: { newQuantity: 1, documentNumber: "DN000001" } });
-  t.same((await update({ idempotencyKey: "1" })).body, first.body, "a repeat draws no other number");
+  t.same((await update({ idempotencyKey: "1" })).body, first.body, "a retry doesn't draw another number");
   t.match(await update({ idempotencyKey: "2", version: 2 }), {
     status: 409,
     body: { errorType: "insufficient_inventory" },
@@ -368,7 +384,7 @@ t.test("a stock update that requests a document number either gets one or isn't 
   t.match(unknown, { status: 409, body: { errorType: "document_refused" } });
   t.notOk("newVersion" in unknown.body);
   const second = await update({ idempotencyKey: "4", version: 2, delta: -1 });
-  t.match(second.body, { newVersion: 3, documentNumber: "DN000002" }, "no number was lost on refusals");
+  t.match(second.body, { newVersion: 3, documentNumber: "DN000002" }, "rejected updates consumed no number");
   const { body } = await edge.call("GET", "/v1/inventory/events?offset=1");
   t.match(body["events"], [{ documentNumber: "DN000001" }, { documentNumber: "DN000002" }]);
 });

@@ -107,6 +107,10 @@ t.test(
     const back = await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }, { "if-match": `${headers["etag"]}` });
     t.match(back.body, { data: { status: "confirmed" } });
     await setStatus(2, "shipped");
-    t.match((await setStatus(2, "confirmed")).body, { data: { status: "confirmed" } }, "as the older service allows");
+    t.match(
+      (await setStatus(2, "confirmed")).body,
+      { data: { status: "confirmed" } },
+      "an order without lines can be reverted, as in the legacy service",
+    );
   },
 );

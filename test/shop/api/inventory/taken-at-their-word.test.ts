@@ -24,7 +24,7 @@ t.test(
     t.same(
       (await edge.call("POST", UPDATES, { ...first, version: 2 })).body,
       applied.body,
-      "another version is a repeat",
+      "a request that differs only in version is a retry",
     );
     t.match((await edge.call("GET", "/v1/inventory/CUP")).body, { available: 5 });
   },
@@ -39,7 +39,7 @@ t.test("a stock count doesn't overwrite a concurrent sale", async (t) => {
   t.match(await count(counted), [{ success: false, errorType: "version_conflict", errorMessage: /expected 2, got 1/ }]);
   t.match((await edge.call("GET", "/v1/inventory/MUG")).body, { available: 4 });
   t.match(await count({ ...counted, version: 2 }), [{ success: true, newVersion: 3 }]);
-  t.match(await count({ productId: "MUG", available: 6 }), [{ success: true }], "nobody has to send one");
+  t.match(await count({ productId: "MUG", available: 6 }), [{ success: true }], "the version is optional");
 });
 
 t.test("a request field that would have no effect is rejected, and the error suggests a fix", async (t) => {
@@ -117,5 +117,5 @@ t.test("cross-origin browser requests can't change stock", async (t) => {
   t.match((await edge.call("GET", "/v1/inventory/MUG")).body, { available: 5 });
   t.equal(await sell({ origin: "https://erp.example" }, "1"), 200);
   const page = { origin: "http://shop:3010", host: "shop" };
-  t.equal(await sell(page, "1"), 200, "the old store page, whose proxy leaves the port out");
+  t.equal(await sell(page, "1"), 200, "the legacy store page is accepted although its proxy drops the port");
 });

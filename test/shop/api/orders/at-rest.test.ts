@@ -102,7 +102,7 @@ t.test("order routes require the node's API keys, and reject requests in the ord
   t.match(
     await client("POST", "users", USER, { "idempotency-key": "k" }),
     { status: 400 },
-    "no key gets lost in silence",
+    "an unsupported idempotency key is rejected instead of ignored",
   );
 });
 
@@ -233,7 +233,11 @@ t.test("a request without a body may still send a JSON content type", async (t) 
   t.equal((await client("DELETE", "users/1", undefined, json)).status, 200);
   t.equal((await users("POST", "/api/v1/users/1/restore", undefined, json)).status, 200);
   t.equal((await users("DELETE", "/api/v1/users/1", undefined, json)).status, 200);
-  t.equal((await client("POST", "orders/1/credit-notes", undefined, json)).status, 400, "but none credits everything");
+  t.equal(
+    (await client("POST", "orders/1/credit-notes", undefined, json)).status,
+    400,
+    "a credit note still requires a body",
+  );
 });
 
 t.test("fetched products, line items and orders can be modified and sent back", async (t) => {

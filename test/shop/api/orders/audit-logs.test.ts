@@ -21,7 +21,7 @@ t.test("the audit log lists every change to a user or an order", async (t) => {
   const described = (body: { readonly data?: unknown }) =>
     (body.data as { readonly description: string }[]).map(({ description }) => description);
   const all = ["Order 1 is cancelled", "Order 1 is shipped", "Order 1 was placed", "User 1 was created"];
-  t.same(described(await list()), all, "no refusal, no repeat and no reading is a change");
+  t.same(described(await list()), all, "rejections, retries and reads aren't logged");
   const [placed] = (await list("?action=order.create")).data as { readonly metadata: string }[];
   t.match(placed, { id: 2, actor: "", resource_type: "order", resource_id: "1", status: "active", created_at: String });
   t.match(JSON.parse(placed?.metadata ?? ""), { request_id: "r-1", message_id: /^\d+-\d+$/ });

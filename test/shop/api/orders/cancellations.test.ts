@@ -19,7 +19,11 @@ t.test("a repeated payment webhook doesn't reopen a cancelled invoice", async (t
   t.equal(lamps(), 10);
   await place(SINGLE);
   await setStatus(2, "cancelled");
-  t.match((await setStatus(2, "confirmed")).body, { data: { invoice_number: "INV000003" } }, "without lines it may");
+  t.match(
+    (await setStatus(2, "confirmed")).body,
+    { data: { invoice_number: "INV000003" } },
+    "a cancelled order without lines can be reopened",
+  );
 });
 
 t.test(
@@ -59,7 +63,11 @@ t.test("the stock and order histories record why units were returned to stock", 
   t.match((await audits("GET", "/api/v1/audit-logs?search=colour")).body, {
     data: [{ description: "Order 1 is cancelled: wrong colour" }],
   });
-  t.match((await setStatus(1, "cancelled")).body, { data: { cancellation } }, "a retry keeps it");
+  t.match(
+    (await setStatus(1, "cancelled")).body,
+    { data: { cancellation } },
+    "a retry keeps the original cancellation",
+  );
   replica.time += 60_000;
   await backend.releaseHeld({ principal: "", requestId: "r" });
   await orders("POST", "/api/v1/orders/3/credit-notes", { restock: true, reason: "too bright" });
@@ -132,6 +140,10 @@ t.test(
 
     const older = await openShop(t, { level: 8 });
     await older.place(SINGLE);
-    t.match(await older.orders("POST", "/api/v1/orders/1/credit-notes", {}), { status: 409 }, "below level 9");
+    t.match(
+      await older.orders("POST", "/api/v1/orders/1/credit-notes", {}),
+      { status: 409 },
+      "below level 9, an order without lines can't be credited",
+    );
   },
 );

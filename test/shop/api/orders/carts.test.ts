@@ -147,7 +147,7 @@ t.test("a delivered order can be credited per line item, but never for more than
     status: 201,
     body: { data: { number: "INV000002", invoice_number: "INV000001", total_price: 39.9, lines: [{ quantity: 1 }] } },
   });
-  t.same((await orders("POST", notes, broken, key)).body, note.body, "repeated, it is the same");
+  t.same((await orders("POST", notes, broken, key)).body, note.body, "a retry returns the same credit note");
   t.equal((await orders("POST", notes, { ...broken, reason: "another" }, key)).status, 409);
   t.match(await orders("POST", notes, { lines: [{ line: 1, quantity: 2 }] }), {
     status: 409,
@@ -159,7 +159,7 @@ t.test("a delivered order can be credited per line item, but never for more than
   t.match((await orders("POST", notes, { lines: [{ line: 3, quantity: 1 }] })).body, {
     error: { message: /no line 3/ },
   });
-  t.strictSame(left(services), [3, 1], "what is broken is not sold again");
+  t.strictSame(left(services), [3, 1], "damaged goods aren't restocked");
   t.match((await orders("POST", notes, { restock: true })).body, { data: { number: "INV000003", total_price: 59.9 } });
   t.strictSame(left(services), [4, 2]);
   t.match((await orders("POST", notes, {})).body, { error: { message: "order 1 is already fully credited" } });

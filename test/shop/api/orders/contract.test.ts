@@ -36,7 +36,7 @@ t.test("a user can be created, read, updated and deleted", async (t) => {
   t.match(await users("GET", "/api/v1/users/1"), gone);
   t.match(await users("DELETE", "/api/v1/users/1"), gone);
   t.match(await users("PUT", "/api/v1/users/1", { age: 2 }), gone);
-  t.equal((await users("POST", "/api/v1/users", USER)).status, 409, "the address stays taken");
+  t.equal((await users("POST", "/api/v1/users", USER)).status, 409, "a deleted user's email address can't be reused");
 });
 
 t.test(
@@ -181,7 +181,7 @@ t.test(
     t.match(await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }), {
       body: { data: { status: "confirmed", invoice_number: "INV000002" } },
     });
-    t.equal(await available(services, "PROD-001"), 3, "nothing was drawn or taken for what was refused");
+    t.equal(await available(services, "PROD-001"), 3, "rejected orders took no stock");
     t.match(await orders("PUT", "/api/v1/orders/1", {}), { status: 200, body: { data: { status: "confirmed" } } });
   },
 );
@@ -199,12 +199,12 @@ t.test("an order with an idempotency key is placed exactly once", async (t) => {
   });
   await users("PUT", "/api/v1/users/1", { active: true });
   const first = await orders("POST", "/api/v1/orders", ORDER, key);
-  t.equal(first.status, 201, "a refusal leaves the key free");
+  t.equal(first.status, 201, "a rejected order doesn't use up its key");
   t.same((await orders("POST", "/api/v1/orders", ORDER, key)).body, first.body);
   t.equal(
     (await orders("POST", "/api/v1/orders", { ...ORDER, quantity: 1 }, key)).status,
     409,
-    "not for another order",
+    "the key can't be reused for a different order",
   );
   await orders("PUT", "/api/v1/orders/1", { status: "cancelled" });
   t.match((await orders("POST", "/api/v1/orders", ORDER, key)).body, { data: { id: 1, status: "cancelled" } });
@@ -272,7 +272,7 @@ t.test("headers, health, metrics and unknown paths match the legacy services", a
   t.match((await orders("GET", "/health")).headers, { "x-request-id": /^[0-9a-f-]{36}$/ });
   t.equal((await orders("OPTIONS", "/api/v1/whatever")).status, 204);
   t.match(await orders("GET", "/api/v1/users"), { status: 404, text: "404 page not found" });
-  t.equal((await orders("GET", "/api/v1/orders/")).status, 200, "a slash at the end does no harm");
+  t.equal((await orders("GET", "/api/v1/orders/")).status, 200, "a trailing slash is accepted");
   await orders("GET", "/api/v1/orders/1");
   const { text } = await orders("GET", "/metrics");
   t.match(text, 'order_service_requests_total{method="GET",path="/api/v1/orders/:id",status="404"} 1');

@@ -26,7 +26,7 @@ t.test("an order matches product ids regardless of letter case, spaces and hyphe
   t.match(await order("mug\u20131 ", 2), { status: 201, body: { data: { product_id: "MUG-1" } } });
   t.equal(left("MUG-1"), 3);
   t.match(await orders("GET", "/api/v1/orders?product_id=mug1"), { body: { data: [{ product_id: "MUG-1" }] } });
-  t.match(await order("SAUCER", 50), { status: 201 }, "what stock does not know is sold without");
+  t.match(await order("SAUCER", 50), { status: 201 }, "an unknown product is sold without a stock check");
 });
 
 t.test("an exact product id match takes precedence, and an ambiguous match is rejected", async (t) => {

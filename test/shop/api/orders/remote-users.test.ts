@@ -48,11 +48,11 @@ for (const level of [4, 5]) {
       t.equal((await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 })).status, 404);
       service.isDown = true;
       const taken = await orders("POST", "/api/v1/orders", ORDER);
-      t.equal(taken.status, 201, "from the first failed call on");
+      t.equal(taken.status, 201, "the first order during the outage is accepted");
       t.notOk("user" in Object(taken.body.data));
       await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 });
       await checkUsers(backend, directory);
-      t.equal((await backend.ordersToCheck()).length, 2, "nobody could be asked yet");
+      t.equal((await backend.ordersToCheck()).length, 2, "both orders stay unverified during the outage");
       service.isDown = false;
       while ((await backend.ordersToCheck()).length > 0) {
         await pause(5);
@@ -60,9 +60,13 @@ for (const level of [4, 5]) {
       }
       t.match((await orders("GET", "/api/v1/orders/2")).body, { data: { status: "pending", user: ADA } });
       t.match((await orders("GET", "/api/v1/orders/3")).body, { data: { status: "cancelled" } });
-      t.equal(replica.inventory.tables.product("P")?.available, 6, "what nobody had ordered is back");
+      t.equal(replica.inventory.tables.product("P")?.available, 6, "the cancelled order's stock is returned");
       const { name, email } = ADA;
-      t.same(replica.orders.tables.order(2)?.customer, level < 5 ? undefined : { name, email }, "for its invoice");
+      t.same(
+        replica.orders.tables.order(2)?.customer,
+        level < 5 ? undefined : { name, email },
+        "from level 5, the customer is stored for the invoice",
+      );
     },
   );
 }
@@ -91,7 +95,7 @@ t.test("the circuit breaker opens when two of four calls fail, and closes after 
   t.teardown(() => users.close());
   t.same(await users.find(7), { kind: "known", user: ADA });
   t.same(await users.find(8), { kind: "unknown" });
-  t.equal(users.circuit, 0, "an unknown user is no failure");
+  t.equal(users.circuit, 0, "an unknown user doesn't count as a failure");
   service.isDown = true;
   t.same(await users.find(7), { kind: "unreachable" });
   t.equal(users.circuit, 0);
@@ -99,7 +103,7 @@ t.test("the circuit breaker opens when two of four calls fail, and closes after 
   t.equal(users.circuit, 2);
   const { calls } = service;
   t.same(await users.find(7), { kind: "unreachable" });
-  t.equal(service.calls, calls, "nobody was asked");
+  t.equal(service.calls, calls, "an open circuit doesn't call the service");
   await untilCircuit(users, 1);
   service.isDown = false;
   t.same(await users.find(7), { kind: "known", user: ADA });
@@ -125,7 +129,7 @@ t.test(
       service.isDown = true;
       service.calls = 0;
       for (let count = 0; count < 3; count++) await users.find(7);
-      t.same([service.calls, users.circuit], [3, 2], "not one more");
+      t.same([service.calls, users.circuit], [3, 2], "the circuit opens after exactly three calls");
       await untilCircuit(users, 1);
       service.isDown = false;
       await users.find(7);
@@ -161,7 +165,7 @@ t.test("a slow user service delays only the first few orders", async (t) => {
     t.equal(status, 201);
     t.notOk("user" in Object(body.data));
   }
-  t.equal(requests().length, 3, "later orders don't wait for it");
+  t.equal(requests().length, 3, "later orders don't call the service");
 });
 
 t.test(
@@ -178,7 +182,7 @@ t.test(
     t.equal(users.circuit, 2);
     await untilCircuit(users, 1);
     t.equal((await users.find(7)).kind, "unreachable");
-    t.equal(users.circuit, 2, "one trial, and it is left alone again");
+    t.equal(users.circuit, 2, "one failed trial call reopens the circuit");
     await untilCircuit(users, 1);
     service.isDown = false;
     t.equal((await users.find(7)).kind, "known");

@@ -59,7 +59,7 @@ t.test("callers log in with a client id and secret, and can request a subset of 
   const admin = await as("admin");
   t.equal((await admin.users("GET", "/api/v1/users")).status, 200);
   clock.now += 61 * 60_000;
-  t.match(await admin.users("GET", "/api/v1/users"), wrong, "an hour later it counts no more");
+  t.match(await admin.users("GET", "/api/v1/users"), wrong, "the token expires after an hour");
 });
 
 t.test("bearer tokens that are valid on the node's other ports are accepted alongside login tokens", async (t) => {
@@ -74,7 +74,7 @@ t.test("bearer tokens that are valid on the node's other ports are accepted alon
   t.match(
     await withToken(services, ended).users("GET", "/api/v1/users"),
     { status: 401, body: { error: { message: /expired: log in again/ } } },
-    "what was given out here is explained here",
+    "an expired login token gets the login service's error message",
   );
   const [reader, drawer, nobody] = [
     withToken(services, "reader"),
@@ -138,7 +138,7 @@ t.test("with login enabled, records include the status fields and show who creat
   t.match((await orders("PUT", "/api/v1/orders/1", { order_status: "shipped" })).body.data, shipped);
   t.match(await orders("PUT", "/api/v1/orders/1", { order_status: "lost" }), { status: 400 });
   t.match((await users("PUT", "/api/v1/users/1", { status: "inactive" })).body.data, { status: "inactive" });
-  t.equal((await orders("POST", "/api/v1/orders", ORDER)).status, 400, "who is inactive orders nothing");
+  t.equal((await orders("POST", "/api/v1/orders", ORDER)).status, 400, "an inactive user can't order");
   const ids = async (call: Call, url: string) =>
     ((await call("GET", `/api/v1/${url}`)).body.data as { readonly id: number }[]).map(({ id }) => id);
   t.same(await ids(users, "users?status=inactive"), [1]);

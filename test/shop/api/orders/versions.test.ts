@@ -119,5 +119,5 @@ t.test("a second order with the same idempotency key is either replayed or rejec
     }),
     { numRuns: 40, seed: 27 },
   );
-  t.pass("in 40 pairs");
+  t.pass("the property holds for 40 random pairs");
 });

@@ -18,7 +18,7 @@ t.test(
     world.create("A", 5);
     // The number's part is refused for the same reason, and before this one.
     t.match(world.abort(saleBy("old"), "the key has ended"), [{ refusal: "unauthenticated" }]);
-    t.match(world.run(saleBy("new")), [{ refusal: "", quantity: 4 }], "the same sale under the new key");
+    t.match(world.run(saleBy("new")), [{ refusal: "", quantity: 4 }], "the retry with the new key succeeds");
   },
 );
 

@@ -134,7 +134,7 @@ t.test("stock equals deliveries plus returns minus sales, adjusted by counts", a
     }),
     { numRuns: 150 },
   );
-  t.pass("in 150 histories");
+  t.pass("the property holds for 150 random histories");
 });
 
 t.test(

@@ -35,7 +35,11 @@ t.test("reusing an idempotency key for a different request is rejected and chang
     const refused = stock.update(taking(change), { storeId });
     t.match(refused, { refusal: TAKEN, detail: new RegExp(`a different ${differs}: use a new key`) });
   }
-  t.match(stock.update(taking({}), { storeId: "s1" }), { refusal: "", quantity: 4, version: 2 }, "still its own");
+  t.match(
+    stock.update(taking({}), { storeId: "s1" }),
+    { refusal: "", quantity: 4, version: 2 },
+    "the original request is still replayed",
+  );
   t.match(stock.machine.tables.product("CUP"), { available: 5 });
 });
 
@@ -51,7 +55,11 @@ t.test(
     stock.time += 24 * 60 * MINUTE_MS - 2 * MINUTE_MS - 1;
     t.match(stock.update(taking({})), { refusal: "", quantity: 4 });
     stock.time += 1;
-    t.match(stock.update(taking({ version: 2 })), { refusal: "", quantity: 3 }, "after a day it is new");
+    t.match(
+      stock.update(taking({ version: 2 })),
+      { refusal: "", quantity: 3 },
+      "after a day, the key can be used for a new request",
+    );
   },
 );
 
@@ -88,7 +96,7 @@ t.test(
     t.match(
       stock.update(taking({ productId: "CUP" })),
       { refusal: "", quantity: 4, version: 2 },
-      "it was kept a second",
+      "the old key expires after its original one second",
     );
     t.match(stock.machine.tables.product("CUP"), { available: 4 });
   },
@@ -133,5 +141,5 @@ t.test("a second change with the same idempotency key is either replayed or reje
     }),
     { numRuns: 1000, seed: 27 },
   );
-  t.pass("in 1000 pairs");
+  t.pass("the property holds for 1000 random pairs");
 });

@@ -24,7 +24,11 @@ t.test(
     for (let done = 1; done < ITEMS; done++) {
       t.equal(steps.next().done, false);
       const { eventCount } = paused.machine.tables;
-      t.same([eventCount, paused.queries.product("A")?.version], [1 + done, 1 + done], "with nothing of the next one");
+      t.same(
+        [eventCount, paused.queries.product("A")?.version],
+        [1 + done, 1 + done],
+        "each step applies exactly one item",
+      );
     }
     const { done, value } = steps.next();
     t.equal(done, true);

@@ -271,7 +271,7 @@ t.test("stock, versions, idempotency keys and events match a naive model for any
     }),
     { numRuns: 200 },
   );
-  t.pass("in 200 histories");
+  t.pass("the property holds for 200 random histories");
 });
 
 t.test("expired idempotency keys are deleted, so their rows don't accumulate", async (t) => {
@@ -302,7 +302,7 @@ t.test("syncing an offline sale that exceeds the stock deducts what is left and 
   t.match(world.machine.tables.product("A"), { available: 0, setAside: 0 });
   t.equal(world.machine.tables.share("s1", "A"), 0);
   const again = world.update({ productId: "A", delta: -5, version: 4, idempotencyKey: "k" }, { storeId: "s1" });
-  t.match(again, { refusal: "", version: 5 }, "its customer has it: it is not sold again");
+  t.match(again, { refusal: "", version: 5 }, "a retry of the synced sale isn't applied again");
 });
 
 t.test("stock allocations and versions never exceed the maximum safe integer", async (t) => {

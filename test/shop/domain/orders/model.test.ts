@@ -185,5 +185,5 @@ t.test("users, orders and their lists match a naive model for any sequence of re
     }),
     { numRuns: 100 },
   );
-  t.pass("in 100 histories");
+  t.pass("the property holds for 100 random histories");
 });
