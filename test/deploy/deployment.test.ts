@@ -414,8 +414,9 @@ t.test("the image's Node version still gets security fixes (upgrade it when this
   t.end();
 });
 
-t.test("docs/configuration.md describes exactly the variables that exist", (t) => {
-  const rows = read("docs/configuration.md").matchAll(/^\| ((?:`[A-Z_]+`(?:, )?)+) \| .+ \| .+ \|$/gm);
+t.test("the pages on settings describe exactly the variables that exist", (t) => {
+  const pages = read("docs/configuration.md") + read("docs/shop/settings.md");
+  const rows = pages.matchAll(/^\| ((?:`[A-Z_]+`(?:, )?)+) \| .+ \| .+ \|$/gm);
   const named = [...rows].flatMap(([, names = ""]) => names.replaceAll("`", "").split(", "));
   t.strictSame(named.sort(), [...variableNames].sort());
   t.end();

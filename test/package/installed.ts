@@ -43,7 +43,7 @@ const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(
 t.test("the package works in a user's project", async (t) => {
   const scratch = await mkdtemp(join(tmpdir(), "folio-package-"));
   t.teardown(() => rm(scratch, { recursive: true, force: true }));
-  const guide = await guideIn("README.md");
+  const guide = await guideIn("docs/start.md");
   const project = async (name: string, node?: string): Promise<OwnProject> => {
     await mkdir(join(scratch, name));
     return new OwnProject(join(scratch, name), guide, node);
@@ -97,7 +97,7 @@ t.test("the package works in a user's project", async (t) => {
 
   await t.test("an embedded node runs as documented", async (t) => {
     const page = await readFile(join(root, "docs/start.md"), "utf8");
-    const [single = "", member = "", tests = ""] = codeIn(page, "ts");
+    const [, single = "", member = "", tests = ""] = codeIn(page, "ts");
     const offset = await freeOffset();
     for (const [name, program] of Object.entries({ single, member, tests })) {
       t.ok(program.split("\n").length <= 21, `${name} has at most 20 lines`);

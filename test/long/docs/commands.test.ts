@@ -29,7 +29,7 @@ interface Elsewhere {
 const STEPS = { test: "test/long/cluster/operators-steps.test.ts", word: "members(" };
 const ELSEWHERE: readonly Elsewhere[] = [
   // These install packages, need the network or take long.
-  { page: "README.md", line: /^git clone /, test: "test/package/installed.ts", word: "git clone" },
+  { page: "README.md", line: /^npm run chaos /, test: "test/long/bench/chaos.test.ts", word: "chaos" },
   { page: "README.md", line: /^npm start /, test: "test/long/launcher/command.test.ts", word: "folioCluster(" },
   { page: "README.md", line: /^npm test /, test: "test/main.ts", word: "npm test" },
   { page: "", line: /^(npm install|folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },
@@ -44,6 +44,8 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "docs/start.md", line: /^kill /, test: "test/long/launcher/command.test.ts", word: "SIGKILL" },
   // These need several machines, containers, or failing disks and clocks.
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
+  { page: "README.md", line: /^docker compose /, test: "test/docs/contents.test.ts", word: "PageCommands" },
+  { page: "README.md", line: /^echo ADMIN_API_KEYS=/, test: "test/deploy/containers/page.ts", word: "ADMIN_API_KEYS=" },
   {
     page: "docs/operations/containers.md",
     line: /^(docker |cluster\/compose.sh |echo FOLIO_)/,
@@ -98,9 +100,12 @@ const BEFORE: Readonly<Record<string, string>> = {
   "docs/api.md":
     "for prefix in INV INVV SG SG SG SG SG SG SG SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done",
   "docs/audit.md": "for day in 1 2 3; do curl localhost:8080/api/v1/next/INV; done; folio export INV invoices.ndjson",
-  "docs/numbering.md": "curl localhost:8080/api/v1/next/NFE",
+  "docs/reference/profiles.md": "curl localhost:8080/api/v1/next/NFE",
   "docs/reference/older-services.md": `echo '{"products":{},"metadata":{}}' > inventory.json`,
   "docs/shop/stock.md": `printf '%s\\n' 'sku,name,stock,price,location,supplier,reorder level' 'LAMP-1,Lamp,10,39.90,Shelf 3,Lux Ltd,5' > products.csv`,
+  "docs/tenants.md": `
+    printf '%s\\n' Invoice SALE-0001 SALE-0002 > initech.csv
+    printf '%s\\n' Company,Invoice hooli,SALE-0001 umbrella,SALE-0001 > all.csv`,
   "docs/taking-over.md": `
     FOLIO_API_KEY=admin-demo folio config set BILL --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly
     curl localhost:8080/api/v1/next/BILL

@@ -1,0 +1,32 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join, sep } from "node:path";
+import t from "tap";
+import { PageCommands } from "../deploy/terminal.js";
+import { commandBlocksOf, root } from "./page.js";
+
+const read = (path: string) => readFileSync(join(root, path), "utf8");
+
+t.test("the README has at most 100 lines", async (t) => {
+  t.same(read("README.md").trimEnd().split("\n").slice(100), []);
+});
+
+t.test("the README's Compose commands are among those that the Compose test runs", async (t) => {
+  const tested = new PageCommands("Compose").unused;
+  const shown = commandBlocksOf("README.md")
+    .flat()
+    .map(({ line }) => line.replace(/ +#.*/, ""))
+    .filter((line) => line.startsWith("docker "));
+  t.not(shown.length, 0);
+  t.same(
+    shown.filter((line) => !tested.includes(line)),
+    [],
+  );
+});
+
+t.test("the manual's index links to every page", async (t) => {
+  const pages = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".md") && name !== "README.md")
+    .map((name) => name.split(sep).join("/"));
+  const linked = [...read("docs/README.md").matchAll(/\]\((.+?)\)/g)].map(([, page]) => page);
+  t.same(linked.sort(), pages.sort());
+});
