@@ -34,26 +34,6 @@ export interface Explained {
   readonly documentDate?: string | undefined;
 }
 
-const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text" } as const;
-
-export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
-  result: "explained",
-  needs: "explanations",
-  toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "explain", provenance, ...message }),
-  apply: applyExplain,
-  toRecord: ({ documentDate }) => ({ documentDate }),
-  fromRecord: ({ documentDate }, _command, place) => ({
-    kind: "explained",
-    messageId: messageIdOf(place),
-    ...(documentDate && { documentDate }),
-  }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: ({ documentDate }, { reason, documentRef }) => ({ reason, documentRef, documentDate }),
-  },
-};
-
 function applyExplain(
   state: SequenceState,
   { prefix, documentRef }: Explain,
@@ -87,3 +67,23 @@ function documentDay(state: SequenceState, prefix: string, documentRef: string, 
   const corrected = series && correctedDay(state, series, counter, markOf(state, series, counter));
   return corrected ?? daysFromCivil(date);
 }
+
+const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text" } as const;
+
+export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
+  result: "explained",
+  needs: "explanations",
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "explain", provenance, ...message }),
+  apply: applyExplain,
+  toRecord: ({ documentDate }) => ({ documentDate }),
+  fromRecord: ({ documentDate }, _command, place) => ({
+    kind: "explained",
+    messageId: messageIdOf(place),
+    ...(documentDate && { documentDate }),
+  }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ documentDate }, { reason, documentRef }) => ({ reason, documentRef, documentDate }),
+  },
+};

@@ -50,58 +50,6 @@ const HOLDERS_MAX = 1000;
 /** The maximum number of keys that one caller can have at a time. */
 const KEYS_MAX = 10;
 
-const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as const;
-
-export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS> = {
-  result: "keyChanged",
-  needs: "apiKeys",
-  fieldsNeed: ({ limits }) =>
-    limits?.prefixes?.some((prefix) => isPattern(prefix) || tenantOf(prefix) !== "") ? ["tenants"] : [],
-  toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
-  fromMessage: (message, provenance) => ({
-    kind: "changeKey",
-    provenance,
-    ...message,
-    newName: message.newName,
-    role: message.role,
-    limits: message.limits && changesIn(message.limits),
-  }),
-  apply: applyChange,
-  toRecord: ({ name, role, limits }) => ({ name, role, limits: stored(limits) }),
-  fromRecord: ({ name, role, limits = NO_LIMITS }) => ({ kind: "keyChanged", name, role, limits }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: (_record, { action, name, newName, role, limits }) => {
-      const change = {
-        ...(newName === undefined ? {} : { newName }),
-        ...(role === undefined ? {} : { role }),
-        ...limits,
-      };
-      return { action, name, change: Object.keys(change).length === 0 ? undefined : change };
-    },
-  },
-};
-
-function stored(limits: KeyLimits) {
-  return { ...limits, prefixes: [...limits.prefixes], sites: [...limits.sites] };
-}
-
-function changesMessage({ prefixes, sites, callsPerMinute }: LimitChanges): LimitChangesMessage {
-  return {
-    prefixes: prefixes && { names: [...prefixes] },
-    sites: sites && { names: [...sites] },
-    callsPerMinute,
-  };
-}
-
-function changesIn({ prefixes, sites, callsPerMinute }: LimitChangesMessage): LimitChanges {
-  return {
-    ...(prefixes === undefined ? {} : { prefixes: prefixes.names }),
-    ...(sites === undefined ? {} : { sites: sites.names }),
-    ...(callsPerMinute === undefined ? {} : { callsPerMinute }),
-  };
-}
-
 function applyChange(state: SequenceState, command: ChangeKey, context: CommandContext): KeyChanged | Refused {
   const ring = state.keyRing();
   const before = ring.holders.find(({ name }) => name === command.name);
@@ -184,4 +132,56 @@ function nameProblem(ring: KeyRing, name: string): Refused | undefined {
 function keyTaken(ring: KeyRing, digest: string): Refused | undefined {
   const isTaken = ring.holders.some(({ keys }) => keys.some((key) => keyIdOf(key.digest) === keyIdOf(digest)));
   return isTaken ? refused("CONFLICT", "", "apiKeyTaken") : undefined;
+}
+
+const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as const;
+
+export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS> = {
+  result: "keyChanged",
+  needs: "apiKeys",
+  fieldsNeed: ({ limits }) =>
+    limits?.prefixes?.some((prefix) => isPattern(prefix) || tenantOf(prefix) !== "") ? ["tenants"] : [],
+  toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
+  fromMessage: (message, provenance) => ({
+    kind: "changeKey",
+    provenance,
+    ...message,
+    newName: message.newName,
+    role: message.role,
+    limits: message.limits && changesIn(message.limits),
+  }),
+  apply: applyChange,
+  toRecord: ({ name, role, limits }) => ({ name, role, limits: stored(limits) }),
+  fromRecord: ({ name, role, limits = NO_LIMITS }) => ({ kind: "keyChanged", name, role, limits }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: (_record, { action, name, newName, role, limits }) => {
+      const change = {
+        ...(newName === undefined ? {} : { newName }),
+        ...(role === undefined ? {} : { role }),
+        ...limits,
+      };
+      return { action, name, change: Object.keys(change).length === 0 ? undefined : change };
+    },
+  },
+};
+
+function stored(limits: KeyLimits) {
+  return { ...limits, prefixes: [...limits.prefixes], sites: [...limits.sites] };
+}
+
+function changesMessage({ prefixes, sites, callsPerMinute }: LimitChanges): LimitChangesMessage {
+  return {
+    prefixes: prefixes && { names: [...prefixes] },
+    sites: sites && { names: [...sites] },
+    callsPerMinute,
+  };
+}
+
+function changesIn({ prefixes, sites, callsPerMinute }: LimitChangesMessage): LimitChanges {
+  return {
+    ...(prefixes === undefined ? {} : { prefixes: prefixes.names }),
+    ...(sites === undefined ? {} : { sites: sites.names }),
+    ...(callsPerMinute === undefined ? {} : { callsPerMinute }),
+  };
 }

@@ -23,8 +23,6 @@ const AUDIT_FIELDS = { action: "text", name: "text", reason: "text" } as const;
 export const CHANGE_TENANT: CommandKind<ChangeTenant, TenantChanged, typeof AUDIT_FIELDS> = {
   result: "tenantChanged",
   needs: "suspensions",
-  toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "changeTenant", provenance, ...message }),
   apply: (state, { tenant, suspended }, { index }) => {
     if (!isTenant(tenant)) return invalid("tenant", "invalidTenant");
     if (state.isSuspended(tenant) === suspended) return { kind: "tenantChanged", changed: false };
@@ -32,6 +30,8 @@ export const CHANGE_TENANT: CommandKind<ChangeTenant, TenantChanged, typeof AUDI
     state.indexAudit(CLUSTER, index);
     return { kind: "tenantChanged", changed: true };
   },
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "changeTenant", provenance, ...message }),
   toRecord: (result) => result,
   fromRecord: (record) => ({ kind: "tenantChanged", ...record }),
   audit: {

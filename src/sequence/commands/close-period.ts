@@ -48,37 +48,6 @@ export interface PeriodClosed {
   readonly changed: boolean;
 }
 
-const AUDIT_FIELDS = {
-  period: "text",
-  mode: "text",
-  firstDay: "text",
-  lastDay: "text",
-  hardUntil: "text",
-  reason: "text",
-} as const;
-
-export const CLOSE_PERIOD: CommandKind<ClosePeriod, PeriodClosed, typeof AUDIT_FIELDS> = {
-  result: "periodClosed",
-  needs: "closedPeriods",
-  toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "closePeriod", provenance, ...message, days: message.days }),
-  apply: applyClosePeriod,
-  toRecord: ({ firstDay, lastDay, hardUntil, changed }) => ({ firstDay, lastDay, hardUntil, changed }),
-  fromRecord: ({ hardUntil, ...record }, { prefix, period, mode }) => ({
-    kind: "periodClosed",
-    prefix,
-    period,
-    mode,
-    ...record,
-    ...(hardUntil && { hardUntil }),
-  }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: ({ firstDay, lastDay, hardUntil, changed }, { period, mode, reason }) =>
-      changed ? { period, mode, firstDay, lastDay, hardUntil, reason } : undefined,
-  },
-};
-
 function applyClosePeriod(
   state: SequenceState,
   command: ClosePeriod,
@@ -128,3 +97,34 @@ function daysToReopen(sequence: Sequence, period: string, days: Days, rules: Rul
   if (later.first <= later.last && closingIn(closings, later, "soft") !== undefined) return later;
   return frozenProblem(sequence, days, "period", phrase("cannotReopen", { period })) ?? days;
 }
+
+const AUDIT_FIELDS = {
+  period: "text",
+  mode: "text",
+  firstDay: "text",
+  lastDay: "text",
+  hardUntil: "text",
+  reason: "text",
+} as const;
+
+export const CLOSE_PERIOD: CommandKind<ClosePeriod, PeriodClosed, typeof AUDIT_FIELDS> = {
+  result: "periodClosed",
+  needs: "closedPeriods",
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "closePeriod", provenance, ...message, days: message.days }),
+  apply: applyClosePeriod,
+  toRecord: ({ firstDay, lastDay, hardUntil, changed }) => ({ firstDay, lastDay, hardUntil, changed }),
+  fromRecord: ({ hardUntil, ...record }, { prefix, period, mode }) => ({
+    kind: "periodClosed",
+    prefix,
+    period,
+    mode,
+    ...record,
+    ...(hardUntil && { hardUntil }),
+  }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ firstDay, lastDay, hardUntil, changed }, { period, mode, reason }) =>
+      changed ? { period, mode, firstDay, lastDay, hardUntil, reason } : undefined,
+  },
+};

@@ -55,70 +55,6 @@ export interface Configured {
   readonly changed?: boolean;
 }
 
-const AUDIT_FIELDS = { version: "integer", change: "settings" } as const;
-
-export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
-  result: "configured",
-  fieldsNeed: ({ change, onlyCopy }) => [
-    onlyCopy === true ? "copiesBeforeDraw" : undefined,
-    ...settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
-  ],
-  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy }) => {
-    const { zoneTransitions = [], ...settings } = change;
-    return {
-      ...settings,
-      zoneTransitions: [...zoneTransitions],
-      prefix,
-      expectedVersion,
-      ifAbsent,
-      allowsOverlap,
-      formatChanges,
-      onlyCopy,
-    };
-  },
-  fromMessage: (
-    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, zoneTransitions, ...rest },
-    provenance,
-  ) => {
-    // Every setting has its field in the message, or this does not compile.
-    const settings: { readonly [Name in SettingName]?: (typeof rest)[Name] } = rest;
-    const given = Object.entries(settings).filter(([, setting]) => setting !== undefined);
-    const zone = settings.timeZone === undefined ? {} : { zoneTransitions };
-    const change: DefinitionChange = { ...Object.fromEntries(given), ...zone };
-    return {
-      kind: "configure",
-      provenance,
-      prefix,
-      change,
-      expectedVersion,
-      ifAbsent,
-      allowsOverlap,
-      formatChanges,
-      onlyCopy,
-    };
-  },
-  apply: applyConfigure,
-  toRecord: ({ definition, created, changed = true }) => ({
-    version: definition.version,
-    created,
-    unchanged: !changed,
-  }),
-  fromRecord: ({ version, created, unchanged }, { prefix }, _place, history) => ({
-    kind: "configured",
-    definition: history.definitionVersion(prefix, version),
-    created,
-    changed: !unchanged,
-  }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: ({ version, unchanged }, command) => {
-      // The zone's name stands in for its hundreds of transitions.
-      const { zoneTransitions: _, ...change } = command.change;
-      return unchanged ? undefined : { version, change };
-    },
-  },
-};
-
 function applyConfigure(state: SequenceState, command: Configure, context: CommandContext): Configured | Refused {
   const { prefix } = command;
   const problem = prefixProblem(prefix, context.rules);
@@ -233,3 +169,67 @@ function put(state: SequenceState, sequence: Sequence, context: CommandContext):
 function unchanged(definition: Definition): Configured {
   return { kind: "configured", definition, created: false, changed: false };
 }
+
+const AUDIT_FIELDS = { version: "integer", change: "settings" } as const;
+
+export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
+  result: "configured",
+  fieldsNeed: ({ change, onlyCopy }) => [
+    onlyCopy === true ? "copiesBeforeDraw" : undefined,
+    ...settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
+  ],
+  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy }) => {
+    const { zoneTransitions = [], ...settings } = change;
+    return {
+      ...settings,
+      zoneTransitions: [...zoneTransitions],
+      prefix,
+      expectedVersion,
+      ifAbsent,
+      allowsOverlap,
+      formatChanges,
+      onlyCopy,
+    };
+  },
+  fromMessage: (
+    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, zoneTransitions, ...rest },
+    provenance,
+  ) => {
+    // Every setting has its field in the message, or this does not compile.
+    const settings: { readonly [Name in SettingName]?: (typeof rest)[Name] } = rest;
+    const given = Object.entries(settings).filter(([, setting]) => setting !== undefined);
+    const zone = settings.timeZone === undefined ? {} : { zoneTransitions };
+    const change: DefinitionChange = { ...Object.fromEntries(given), ...zone };
+    return {
+      kind: "configure",
+      provenance,
+      prefix,
+      change,
+      expectedVersion,
+      ifAbsent,
+      allowsOverlap,
+      formatChanges,
+      onlyCopy,
+    };
+  },
+  apply: applyConfigure,
+  toRecord: ({ definition, created, changed = true }) => ({
+    version: definition.version,
+    created,
+    unchanged: !changed,
+  }),
+  fromRecord: ({ version, created, unchanged }, { prefix }, _place, history) => ({
+    kind: "configured",
+    definition: history.definitionVersion(prefix, version),
+    created,
+    changed: !unchanged,
+  }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ version, unchanged }, command) => {
+      // The zone's name stands in for its hundreds of transitions.
+      const { zoneTransitions: _, ...change } = command.change;
+      return unchanged ? undefined : { version, change };
+    },
+  },
+};

@@ -32,6 +32,16 @@ export interface Confirmed extends Settlement {
   readonly kind: "confirmed";
 }
 
+function applyConfirm(state: SequenceState, confirm: Confirm, context: CommandContext): Confirmed | Refused {
+  const { reservation, documentRef } = confirm;
+  if (reservation === "" && documentRef !== "") return invalid("documentRef", "documentWithoutReservation");
+  const settlement =
+    reservation === ""
+      ? settleNumber(state, confirm, "confirmed", context)
+      : settleReservation(state, confirm, "confirmed", context, documentHolder(state, confirm, context));
+  return "kind" in settlement ? settlement : { kind: "confirmed", ...settlement };
+}
+
 const AUDIT_FIELDS = {
   ...SETTLED_FIELDS,
   drawn: "flag",
@@ -78,13 +88,3 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
     },
   },
 };
-
-function applyConfirm(state: SequenceState, confirm: Confirm, context: CommandContext): Confirmed | Refused {
-  const { reservation, documentRef } = confirm;
-  if (reservation === "" && documentRef !== "") return invalid("documentRef", "documentWithoutReservation");
-  const settlement =
-    reservation === ""
-      ? settleNumber(state, confirm, "confirmed", context)
-      : settleReservation(state, confirm, "confirmed", context, documentHolder(state, confirm, context));
-  return "kind" in settlement ? settlement : { kind: "confirmed", ...settlement };
-}

@@ -37,44 +37,6 @@ export interface DateCorrected {
   readonly earlier: readonly LastChange[];
 }
 
-const AUDIT_FIELDS = {
-  period: "text",
-  epoch: "integer",
-  scopeKey: "text",
-  ranges: "ranges",
-  firstFullNumber: "text",
-  lastFullNumber: "text",
-  oldDocumentDate: "text",
-  documentDate: "text",
-  reason: "text",
-} as const;
-
-export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_FIELDS> = {
-  result: "dateCorrected",
-  needs: "dateCorrections",
-  toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({
-    kind: "correctDate",
-    provenance,
-    ...message,
-    date: message.date,
-    epoch: message.epoch,
-  }),
-  apply: applyCorrectDate,
-  toRecord: ({ epoch, oldDocumentDate, earlier }) => ({ epoch, oldDocumentDate, earlier: [...earlier] }),
-  fromRecord: (record) => ({ kind: "dateCorrected", ...record }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: ({ epoch, oldDocumentDate, earlier }, command) => {
-      if (earlier.length === 0) return undefined;
-      const { period, scopeKey, counter, fullNumber, documentDate, reason } = command;
-      const texts = { firstFullNumber: fullNumber, lastFullNumber: fullNumber };
-      const ranges = [{ first: counter, last: counter }];
-      return { period, epoch, scopeKey, ranges, ...texts, oldDocumentDate, documentDate, reason };
-    },
-  },
-};
-
 function applyCorrectDate(
   state: SequenceState,
   command: CorrectDate,
@@ -179,3 +141,41 @@ function otherSeriesProblem(
   if (rule !== undefined && periodOf(to, rule) === period) return undefined;
   return refused("CONFLICT", "documentDate", "dateOutsideSeries", { name, period });
 }
+
+const AUDIT_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  ranges: "ranges",
+  firstFullNumber: "text",
+  lastFullNumber: "text",
+  oldDocumentDate: "text",
+  documentDate: "text",
+  reason: "text",
+} as const;
+
+export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_FIELDS> = {
+  result: "dateCorrected",
+  needs: "dateCorrections",
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({
+    kind: "correctDate",
+    provenance,
+    ...message,
+    date: message.date,
+    epoch: message.epoch,
+  }),
+  apply: applyCorrectDate,
+  toRecord: ({ epoch, oldDocumentDate, earlier }) => ({ epoch, oldDocumentDate, earlier: [...earlier] }),
+  fromRecord: (record) => ({ kind: "dateCorrected", ...record }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ epoch, oldDocumentDate, earlier }, command) => {
+      if (earlier.length === 0) return undefined;
+      const { period, scopeKey, counter, fullNumber, documentDate, reason } = command;
+      const texts = { firstFullNumber: fullNumber, lastFullNumber: fullNumber };
+      const ranges = [{ first: counter, last: counter }];
+      return { period, epoch, scopeKey, ranges, ...texts, oldDocumentDate, documentDate, reason };
+    },
+  },
+};

@@ -28,6 +28,26 @@ export interface Deleted {
   readonly issued: number;
 }
 
+function applyDelete(state: SequenceState, command: Delete, context: CommandContext): Deleted | Refused {
+  const { prefix, force, expectedVersion } = command;
+  const sequence = state.sequence(prefix);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const { definition, ledger } = sequence;
+  const stale = versionProblem(prefix, definition.version, expectedVersion);
+  if (stale !== undefined) return stale;
+  const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", phrase("cannotDelete", { prefix }));
+  if (frozen !== undefined && context.rules.hardCloseFreezes) return frozen;
+  if (ledger.highest !== NOTHING_ISSUED && !force) {
+    return refused("CONFLICT", "force", "deleteNeedsForce", { highest: ledger.highest, prefix });
+  }
+  const problem = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
+  if (problem !== undefined) return problem;
+  const firstVersion = (state.formerSequence(prefix)?.version ?? 0) + 1;
+  state.deleteSequence(sequence, context.rules.checksDeletedSeries ? firstVersion : 0);
+  state.indexAudit(prefix, context.index);
+  return { kind: "deleted", prefix, version: definition.version, issued: ledger.issued };
+}
+
 const AUDIT_FIELDS = { version: "integer", issued: "integer", reason: "text", force: "flag" } as const;
 
 export const DELETE: CommandKind<Delete, Deleted, typeof AUDIT_FIELDS> = {
@@ -48,23 +68,3 @@ export const DELETE: CommandKind<Delete, Deleted, typeof AUDIT_FIELDS> = {
     detailsOf: ({ version, issued }, { reason, force }) => ({ version, issued, reason, force }),
   },
 };
-
-function applyDelete(state: SequenceState, command: Delete, context: CommandContext): Deleted | Refused {
-  const { prefix, force, expectedVersion } = command;
-  const sequence = state.sequence(prefix);
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
-  const { definition, ledger } = sequence;
-  const stale = versionProblem(prefix, definition.version, expectedVersion);
-  if (stale !== undefined) return stale;
-  const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", phrase("cannotDelete", { prefix }));
-  if (frozen !== undefined && context.rules.hardCloseFreezes) return frozen;
-  if (ledger.highest !== NOTHING_ISSUED && !force) {
-    return refused("CONFLICT", "force", "deleteNeedsForce", { highest: ledger.highest, prefix });
-  }
-  const problem = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
-  if (problem !== undefined) return problem;
-  const firstVersion = (state.formerSequence(prefix)?.version ?? 0) + 1;
-  state.deleteSequence(sequence, context.rules.checksDeletedSeries ? firstVersion : 0);
-  state.indexAudit(prefix, context.index);
-  return { kind: "deleted", prefix, version: definition.version, issued: ledger.issued };
-}

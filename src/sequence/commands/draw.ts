@@ -14,9 +14,7 @@ import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused } from "../rejection.js";
-import { keyLimitRefusal } from "../retries/keys.js";
-import { findLane } from "../retries/lanes.js";
-import { rememberDraw, replayIfRetry } from "../retries/retry.js";
+import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
 import type { LastChange } from "../slots/slots.js";
 import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -25,6 +23,36 @@ import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { SKIP_REASON } from "./restore.js";
+
+/**
+ * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the
+ * sequence exists and is active; the series; whether enough numbers are left; `documentRequired`; room for another key.
+ */
+function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
+  const draw = normalizeDraw(given, context.rules);
+  const problem = drawProblem(draw);
+  if (problem !== undefined) return problem;
+  const attempt = toAttempt(state, draw, given, context);
+  const repeated = replayIfRetry(state, attempt, context);
+  if (repeated !== undefined) return repeated;
+  const plan = planAllocation(state, draw, given, context);
+  if ("kind" in plan) return plan;
+  if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
+    return invalid("documentRef", "documentRequired", { prefix: draw.prefix });
+  }
+  const full = newKeyRefusal(state, attempt, context);
+  if (full !== undefined) return full;
+  const drawn = takeNumbers(state, plan, draw, context);
+  rememberDraw(state, attempt, drawn, context);
+  return drawn;
+}
+
+/** The draw with its scope and document normalized. */
+function normalizeDraw(draw: Draw, rules: Rules): Draw {
+  const scope = normalizedScope(draw, rules);
+  const documentRef = normalizedDocument(draw, rules);
+  return scope === draw.scope && documentRef === draw.documentRef ? draw : { ...draw, scope, documentRef };
+}
 
 const AUDIT_FIELDS = {
   period: "text",
@@ -204,35 +232,4 @@ function fullNumbersAtEnds(
   const firstFullNumber = render(first.first);
   const lastFullNumber = last.last === first.first ? firstFullNumber : render(last.last);
   return { step, firstFullNumber, lastFullNumber, remaining };
-}
-
-/**
- * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the
- * sequence exists and is active; the series; whether enough numbers are left; `documentRequired`; room for another key.
- */
-function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
-  const draw = normalizeDraw(given, context.rules);
-  const problem = drawProblem(draw);
-  if (problem !== undefined) return problem;
-  const lane = findLane(state, draw, context);
-  const attempt = { draw, given, lane };
-  const repeated = replayIfRetry(state, attempt, context);
-  if (repeated !== undefined) return repeated;
-  const plan = planAllocation(state, draw, given, context);
-  if ("kind" in plan) return plan;
-  if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
-    return invalid("documentRef", "documentRequired", { prefix: draw.prefix });
-  }
-  const full = lane?.row === undefined ? keyLimitRefusal(state, draw.idempotencyKey, context) : undefined;
-  if (full !== undefined) return full;
-  const drawn = takeNumbers(state, plan, draw, context);
-  rememberDraw(state, attempt, drawn, context);
-  return drawn;
-}
-
-/** The draw with its scope and document normalized. */
-function normalizeDraw(draw: Draw, rules: Rules): Draw {
-  const scope = normalizedScope(draw, rules);
-  const documentRef = normalizedDocument(draw, rules);
-  return scope === draw.scope && documentRef === draw.documentRef ? draw : { ...draw, scope, documentRef };
 }

@@ -65,91 +65,6 @@ export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | 
   readonly filled?: true;
 }
 
-const AUDIT_FIELDS = {
-  period: "text",
-  epoch: "integer",
-  scopeKey: "text",
-  ranges: "ranges",
-  firstFullNumber: "text",
-  lastFullNumber: "text",
-  count: "integer",
-  documentRef: "text",
-  documentDate: "text",
-  skipped: "range",
-  filled: "flag",
-  step: "integer",
-  reason: "text",
-} as const;
-
-export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
-  result: "takenOver",
-  needs: "imports",
-  fieldsNeed: ({ sharedVersion }) => (sharedVersion === undefined ? [] : ["copiesBeforeDraw"]),
-  toMessage: (command) => ({
-    ...command,
-    behind: command.behind,
-    scope: presentScope(command.scope),
-    ...normalForms(command.scope, command.documentRef),
-  }),
-  fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
-    kind: "takeOver",
-    provenance,
-    ...message,
-    behind: message.behind,
-    sharedVersion: message.sharedVersion,
-    scope: message.scope ?? EMPTY_SCOPE,
-    ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
-  }),
-  apply: applyTakeOver,
-  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped }) => ({
-    period,
-    epoch,
-    range: listed ?? ranges[0],
-    added: listed === undefined ? [] : [...ranges],
-    filled: filled === true,
-    definitionVersion: definition.version,
-    scopeKey: scopeKeyOf(definition.scope, scope),
-    repeated,
-    skipped,
-    scope: presentScope(scope),
-  }),
-  fromRecord: (record, { prefix, documentDate }, place, history) => {
-    const { period, epoch, range, definitionVersion, repeated, skipped, scope = EMPTY_SCOPE } = record;
-    const definition = history.definitionVersion(prefix, definitionVersion);
-    const date = dateOf(definition, documentDate, place.time);
-    invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
-    const { time } = place;
-    const taken = {
-      definition,
-      period,
-      epoch,
-      date,
-      scope,
-      ...newNumbers(range, record, definition),
-      time,
-      messageId: messageIdOf(place),
-    };
-    return { kind: "takenOver", prefix, ...taken, created: false, repeated, skipped };
-  },
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
-      const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = EMPTY_SCOPE } = record;
-      if (repeated) return undefined;
-      const definition = history.definitionVersion(prefix, definitionVersion);
-      const date = dateOf(definition, documentDate, place.time);
-      invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
-      const render = history.renderers.renderer(definition, date, scope);
-      const { ranges, count, filled } = newNumbers(range, record, definition);
-      const firstFullNumber = render((ranges[0] ?? range).first);
-      const lastFullNumber = render((ranges.at(-1) ?? range).last);
-      const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
-      const step = recordedStep(definition);
-      return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
-    },
-  },
-};
-
 /** Numbers that the series has already are left alone, so sending a command again changes nothing. */
 function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
   const { prefix, first, count, documentDate } = given;
@@ -313,3 +228,88 @@ function skippedBefore(first: number, step: number, next: number | undefined): N
   const distance = first - 1 - next;
   return { first: next, last: next + distance - (distance % step) };
 }
+
+const AUDIT_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  ranges: "ranges",
+  firstFullNumber: "text",
+  lastFullNumber: "text",
+  count: "integer",
+  documentRef: "text",
+  documentDate: "text",
+  skipped: "range",
+  filled: "flag",
+  step: "integer",
+  reason: "text",
+} as const;
+
+export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
+  result: "takenOver",
+  needs: "imports",
+  fieldsNeed: ({ sharedVersion }) => (sharedVersion === undefined ? [] : ["copiesBeforeDraw"]),
+  toMessage: (command) => ({
+    ...command,
+    behind: command.behind,
+    scope: presentScope(command.scope),
+    ...normalForms(command.scope, command.documentRef),
+  }),
+  fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
+    kind: "takeOver",
+    provenance,
+    ...message,
+    behind: message.behind,
+    sharedVersion: message.sharedVersion,
+    scope: message.scope ?? EMPTY_SCOPE,
+    ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
+  }),
+  apply: applyTakeOver,
+  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped }) => ({
+    period,
+    epoch,
+    range: listed ?? ranges[0],
+    added: listed === undefined ? [] : [...ranges],
+    filled: filled === true,
+    definitionVersion: definition.version,
+    scopeKey: scopeKeyOf(definition.scope, scope),
+    repeated,
+    skipped,
+    scope: presentScope(scope),
+  }),
+  fromRecord: (record, { prefix, documentDate }, place, history) => {
+    const { period, epoch, range, definitionVersion, repeated, skipped, scope = EMPTY_SCOPE } = record;
+    const definition = history.definitionVersion(prefix, definitionVersion);
+    const date = dateOf(definition, documentDate, place.time);
+    invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
+    const { time } = place;
+    const taken = {
+      definition,
+      period,
+      epoch,
+      date,
+      scope,
+      ...newNumbers(range, record, definition),
+      time,
+      messageId: messageIdOf(place),
+    };
+    return { kind: "takenOver", prefix, ...taken, created: false, repeated, skipped };
+  },
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
+      const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = EMPTY_SCOPE } = record;
+      if (repeated) return undefined;
+      const definition = history.definitionVersion(prefix, definitionVersion);
+      const date = dateOf(definition, documentDate, place.time);
+      invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
+      const render = history.renderers.renderer(definition, date, scope);
+      const { ranges, count, filled } = newNumbers(range, record, definition);
+      const firstFullNumber = render((ranges[0] ?? range).first);
+      const lastFullNumber = render((ranges.at(-1) ?? range).last);
+      const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
+      const step = recordedStep(definition);
+      return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
+    },
+  },
+};

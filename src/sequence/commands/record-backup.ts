@@ -19,6 +19,13 @@ export interface BackupNoted {
   readonly time: number;
 }
 
+function applyNote(state: SequenceState, command: NoteBackup, context: CommandContext): BackupNoted | Refused {
+  const { index, bytes } = command;
+  if (index >= context.index) return invalid("index", "futureBackup", { index });
+  state.putLastBackup({ time: context.time, index, bytes });
+  return { kind: "backupNoted", time: context.time };
+}
+
 export const RECORD_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
   result: "backupNoted",
   needs: "clusterRecords",
@@ -29,10 +36,3 @@ export const RECORD_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
   fromRecord: (record) => ({ kind: "backupNoted", ...record }),
   audit: undefined,
 };
-
-function applyNote(state: SequenceState, command: NoteBackup, context: CommandContext): BackupNoted | Refused {
-  const { index, bytes } = command;
-  if (index >= context.index) return invalid("index", "futureBackup", { index });
-  state.putLastBackup({ time: context.time, index, bytes });
-  return { kind: "backupNoted", time: context.time };
-}

@@ -19,6 +19,11 @@ export interface MemberChanged {
   readonly kind: "memberChanged";
 }
 
+function applyNote(state: SequenceState, _command: NoteMember, { index }: CommandContext): MemberChanged {
+  state.indexAudit(CLUSTER, index);
+  return { kind: "memberChanged" };
+}
+
 const AUDIT_FIELDS = { action: "text", nodeId: "integer", address: "text" } as const;
 
 export const NOTE_MEMBER: CommandKind<NoteMember, MemberChanged, typeof AUDIT_FIELDS> = {
@@ -38,8 +43,3 @@ export const NOTE_MEMBER: CommandKind<NoteMember, MemberChanged, typeof AUDIT_FI
     }),
   },
 };
-
-function applyNote(state: SequenceState, _command: NoteMember, { index }: CommandContext): MemberChanged {
-  state.indexAudit(CLUSTER, index);
-  return { kind: "memberChanged" };
-}

@@ -32,34 +32,6 @@ export interface Released extends Settlement {
   readonly kind: "released";
 }
 
-const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } as const;
-
-export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
-  result: "released",
-  needs: "settlement",
-  fieldsNeed: ({ idempotencyKey }) => (idempotencyKey ? ["keyPerCall"] : []),
-  toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
-  fromMessage: (message, provenance) => ({
-    kind: "release",
-    provenance,
-    ...message,
-    counter: message.counter,
-    date: message.date,
-    epoch: message.epoch,
-    idempotencyKey: message.idempotencyKey || undefined,
-  }),
-  apply: applyRelease,
-  toRecord: settledRecord,
-  fromRecord: (record, _command, _place, history) => ({ kind: "released", ...settlementOf(record, history) }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: (record, { reservation, reason }) => {
-      const details = settlementDetails(record);
-      return details && { ...details, reservation, reason };
-    },
-  },
-};
-
 function applyRelease(state: SequenceState, release: Release, context: CommandContext): Released | Refused {
   const { idempotencyKey = "" } = release;
   if (idempotencyKey !== "") return releaseOnce(state, { ...release, idempotencyKey }, context);
@@ -96,3 +68,31 @@ function releaseOnce(
   rememberUnderKey(state, call, record, context);
   return { kind: "released", ...settlement };
 }
+
+const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } as const;
+
+export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
+  result: "released",
+  needs: "settlement",
+  fieldsNeed: ({ idempotencyKey }) => (idempotencyKey ? ["keyPerCall"] : []),
+  toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
+  fromMessage: (message, provenance) => ({
+    kind: "release",
+    provenance,
+    ...message,
+    counter: message.counter,
+    date: message.date,
+    epoch: message.epoch,
+    idempotencyKey: message.idempotencyKey || undefined,
+  }),
+  apply: applyRelease,
+  toRecord: settledRecord,
+  fromRecord: (record, _command, _place, history) => ({ kind: "released", ...settlementOf(record, history) }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: (record, { reservation, reason }) => {
+      const details = settlementDetails(record);
+      return details && { ...details, reservation, reason };
+    },
+  },
+};

@@ -52,6 +52,121 @@ export interface Reserved extends Omit<Drawn, "kind"> {
   readonly expiresAt: number;
 }
 
+function applyReserve(state: SequenceState, given: Reserve, context: CommandContext): Reserved | Refused {
+  const { prefix, count, documentDate, late, limitMs } = given;
+  const problem = reserveProblem(given);
+  if (problem !== undefined) return problem;
+  const scope = normalizedScope(given, context.rules);
+  const { idempotencyKey = "" } = given;
+  const call: KeyedCall = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
+  const fingerprint = fingerprintOf({ ...given, scope });
+  const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
+  if (earlier !== undefined) {
+    if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch();
+    const ended = context.rules.heldKeys ? partlyEndedProblem(state, prefix, earlier, "idempotencyKey") : undefined;
+    return ended ?? replayReservation(state, given, earlier);
+  }
+  const wanted = { prefix, count, contiguous: false, scope, documentDate };
+  const allocation = planAllocation(state, wanted, given, context);
+  if ("kind" in allocation) return allocation;
+  const violation = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
+  if (violation !== undefined) return violation;
+  const full =
+    keyLimitRefusal(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
+  if (full !== undefined) return full;
+  const freeAt = context.steadyTime + limitMs;
+  const numbers = late
+    ? ticketFor(state, allocation, wanted, context)
+    : takeNumbers(state, allocation, wanted, context, { state: "reserved", freeAt });
+  const reservation: Reservation = {
+    prefix,
+    count,
+    late,
+    freeAt,
+    scope,
+    decomposed: given.decomposed,
+    documentDate,
+    drawn: late ? undefined : reservedNumbers(numbers, context),
+    settled: undefined,
+  };
+  state.putReservation(messageIdOf(context), reservation);
+  if (idempotencyKey !== "") rememberUnderKey(state, call, toIdempotencyRecord(fingerprint, numbers, context), context);
+  return { ...numbers, kind: "reserved", late, expiresAt: context.time + limitMs };
+}
+
+/** The fields that a retry must repeat, laid out like a draw's (sequence/state/idempotency-record.ts). */
+function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): string {
+  const texts = [scope.site, scope.partition, scope.documentType, documentDate];
+  return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;
+}
+
+/** Callers with a key neither choose nor see the time limit: it is a setting, which may change between two attempts. */
+function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, rules: Rules): boolean {
+  const compared = (text: string) => (rules.heldKeys ? text.replace(/ \d+/, "") : text);
+  return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
+}
+
+/** The result of an earlier call under the same key, which still has its numbers. */
+function replayReservation(state: SequenceState, reserve: Reserve, earlier: EarlierDraw): Reserved {
+  const { late, limitMs } = reserve;
+  const drawn = replay(state, reserve, earlier);
+  return { ...drawn, kind: "reserved", period: late ? "" : drawn.period, late, expiresAt: drawn.time + limitMs };
+}
+
+function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve): Refused | undefined {
+  if (!Number.isSafeInteger(count) || count < 1 || count > RESERVED_MAX) {
+    return invalid("count", "invalidCount", { max: RESERVED_MAX });
+  }
+  if (!Number.isSafeInteger(limitMs) || limitMs < 1 || limitMs > RESERVED_MS_MAX) {
+    return invalid("limitMs", "reservedTooLong");
+  }
+  if (late && documentDate !== "") return invalid("documentDate", "lateWithDate");
+  return drawProblem({ ...rest, count, documentDate });
+}
+
+/** Each reserved number may become its own range in the pool, which every draw may look at. */
+function noRoom(
+  state: SequenceState,
+  { sequence, place, found }: Allocation,
+  count: number,
+  { steadyTime, rules }: CommandContext,
+): Refused | undefined {
+  if (found === undefined) return undefined;
+  const { reserved } = poolCounts(state, found, steadyTime);
+  if (reserved + count > RESERVED_MAX) {
+    return refused("NOT_EXECUTED", "count", "tooManyReserved", { reserved, max: RESERVED_MAX });
+  }
+  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, rules))) return undefined;
+  return refused("NOT_EXECUTED", "", "noRoomToReserve", { max: POOL_RANGES_MAX });
+}
+
+/** A late reservation: like a draw, but without numbers yet. */
+function ticketFor(
+  state: SequenceState,
+  allocation: Allocation,
+  { prefix, count, scope }: NormalizedRequest,
+  context: CommandContext,
+): Drawn {
+  const { sequence, created, place } = allocation;
+  if (created) createSequence(state, sequence, context.rules);
+  indexInAudit(state, sequence, context.index);
+  return {
+    kind: "drawn",
+    prefix,
+    definition: sequence.definition,
+    period: "",
+    epoch: 0,
+    date: place.date,
+    scope,
+    ranges: [],
+    count,
+    time: context.time,
+    messageId: messageIdOf(context),
+    replayed: false,
+    created,
+  };
+}
+
 const AUDIT_FIELDS = {
   period: "text",
   epoch: "integer",
@@ -170,118 +285,3 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     },
   },
 };
-
-function applyReserve(state: SequenceState, given: Reserve, context: CommandContext): Reserved | Refused {
-  const { prefix, count, documentDate, late, limitMs } = given;
-  const problem = reserveProblem(given);
-  if (problem !== undefined) return problem;
-  const scope = normalizedScope(given, context.rules);
-  const { idempotencyKey = "" } = given;
-  const call: KeyedCall = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
-  const fingerprint = fingerprintOf({ ...given, scope });
-  const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
-  if (earlier !== undefined) {
-    if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch();
-    const ended = context.rules.heldKeys ? partlyEndedProblem(state, prefix, earlier, "idempotencyKey") : undefined;
-    return ended ?? replayReservation(state, given, earlier);
-  }
-  const wanted = { prefix, count, contiguous: false, scope, documentDate };
-  const allocation = planAllocation(state, wanted, given, context);
-  if ("kind" in allocation) return allocation;
-  const violation = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
-  if (violation !== undefined) return violation;
-  const full =
-    keyLimitRefusal(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
-  if (full !== undefined) return full;
-  const freeAt = context.steadyTime + limitMs;
-  const numbers = late
-    ? ticketFor(state, allocation, wanted, context)
-    : takeNumbers(state, allocation, wanted, context, { state: "reserved", freeAt });
-  const reservation: Reservation = {
-    prefix,
-    count,
-    late,
-    freeAt,
-    scope,
-    decomposed: given.decomposed,
-    documentDate,
-    drawn: late ? undefined : reservedNumbers(numbers, context),
-    settled: undefined,
-  };
-  state.putReservation(messageIdOf(context), reservation);
-  if (idempotencyKey !== "") rememberUnderKey(state, call, toIdempotencyRecord(fingerprint, numbers, context), context);
-  return { ...numbers, kind: "reserved", late, expiresAt: context.time + limitMs };
-}
-
-/** The fields that a retry must repeat, laid out like a draw's (sequence/state/idempotency-record.ts). */
-function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): string {
-  const texts = [scope.site, scope.partition, scope.documentType, documentDate];
-  return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;
-}
-
-/** Callers with a key neither choose nor see the time limit: it is a setting, which may change between two attempts. */
-function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, rules: Rules): boolean {
-  const compared = (text: string) => (rules.heldKeys ? text.replace(/ \d+/, "") : text);
-  return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
-}
-
-/** The result of an earlier call under the same key, which still has its numbers. */
-function replayReservation(state: SequenceState, reserve: Reserve, earlier: EarlierDraw): Reserved {
-  const { late, limitMs } = reserve;
-  const drawn = replay(state, reserve, earlier);
-  return { ...drawn, kind: "reserved", period: late ? "" : drawn.period, late, expiresAt: drawn.time + limitMs };
-}
-
-function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve): Refused | undefined {
-  if (!Number.isSafeInteger(count) || count < 1 || count > RESERVED_MAX) {
-    return invalid("count", "invalidCount", { max: RESERVED_MAX });
-  }
-  if (!Number.isSafeInteger(limitMs) || limitMs < 1 || limitMs > RESERVED_MS_MAX) {
-    return invalid("limitMs", "reservedTooLong");
-  }
-  if (late && documentDate !== "") return invalid("documentDate", "lateWithDate");
-  return drawProblem({ ...rest, count, documentDate });
-}
-
-/** Each reserved number may become its own range in the pool, which every draw may look at. */
-function noRoom(
-  state: SequenceState,
-  { sequence, place, found }: Allocation,
-  count: number,
-  { steadyTime, rules }: CommandContext,
-): Refused | undefined {
-  if (found === undefined) return undefined;
-  const { reserved } = poolCounts(state, found, steadyTime);
-  if (reserved + count > RESERVED_MAX) {
-    return refused("NOT_EXECUTED", "count", "tooManyReserved", { reserved, max: RESERVED_MAX });
-  }
-  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, rules))) return undefined;
-  return refused("NOT_EXECUTED", "", "noRoomToReserve", { max: POOL_RANGES_MAX });
-}
-
-/** A late reservation: like a draw, but without numbers yet. */
-function ticketFor(
-  state: SequenceState,
-  allocation: Allocation,
-  { prefix, count, scope }: NormalizedRequest,
-  context: CommandContext,
-): Drawn {
-  const { sequence, created, place } = allocation;
-  if (created) createSequence(state, sequence, context.rules);
-  indexInAudit(state, sequence, context.index);
-  return {
-    kind: "drawn",
-    prefix,
-    definition: sequence.definition,
-    period: "",
-    epoch: 0,
-    date: place.date,
-    scope,
-    ranges: [],
-    count,
-    time: context.time,
-    messageId: messageIdOf(context),
-    replayed: false,
-    created,
-  };
-}

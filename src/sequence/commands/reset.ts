@@ -74,64 +74,6 @@ export interface ResetDone {
   readonly isNewSeries?: boolean | undefined;
 }
 
-const AUDIT_FIELDS = {
-  period: "text",
-  epoch: "integer",
-  scopeKey: "text",
-  oldValue: "integer",
-  newValue: "integer",
-  reason: "text",
-  force: "flag",
-  skipped: "range",
-  documentDate: "text",
-} as const;
-
-export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
-  result: "reset",
-  toMessage: (reset) => ({
-    ...reset,
-    scope: presentScope(reset.scope),
-    ...normalForms(reset.scope, ""),
-    mayBeIssued: reset.mayBeIssued ?? false,
-  }),
-  fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
-    kind: "reset",
-    provenance,
-    ...message,
-    expectedVersion: message.expectedVersion,
-    scope: message.scope ?? EMPTY_SCOPE,
-    ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
-    mayBeIssued: message.mayBeIssued || undefined,
-  }),
-  apply: applyReset,
-  toRecord: ({ scopeKey = "", version = 0, ...done }) => ({ ...done, scopeKey, version }),
-  fromRecord: ({ documentDate, isNewSeries, ...record }, { prefix }) => ({
-    kind: "reset",
-    prefix,
-    ...record,
-    ...(documentDate && { documentDate }),
-    ...(isNewSeries && { isNewSeries }),
-  }),
-  audit: {
-    fields: AUDIT_FIELDS,
-    detailsOf: (
-      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries },
-      { reason, force },
-    ) => ({
-      period,
-      epoch,
-      scopeKey,
-      oldValue,
-      newValue,
-      reason,
-      // Reports read `force` as a warning that numbers may repeat.
-      force: force && isNewSeries !== true,
-      skipped,
-      documentDate,
-    }),
-  },
-};
-
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue } = reset;
   const sequence = sequenceToReset(state, reset, context);
@@ -281,3 +223,61 @@ function dayOf(definition: Definition, period: string, time: number): CivilDate 
   if (resetRule === "never") return invalid("period", "noPeriods", { period, prefix });
   return invalid("period", "otherPeriods", { period, prefix, resetRule });
 }
+
+const AUDIT_FIELDS = {
+  period: "text",
+  epoch: "integer",
+  scopeKey: "text",
+  oldValue: "integer",
+  newValue: "integer",
+  reason: "text",
+  force: "flag",
+  skipped: "range",
+  documentDate: "text",
+} as const;
+
+export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
+  result: "reset",
+  toMessage: (reset) => ({
+    ...reset,
+    scope: presentScope(reset.scope),
+    ...normalForms(reset.scope, ""),
+    mayBeIssued: reset.mayBeIssued ?? false,
+  }),
+  fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
+    kind: "reset",
+    provenance,
+    ...message,
+    expectedVersion: message.expectedVersion,
+    scope: message.scope ?? EMPTY_SCOPE,
+    ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
+    mayBeIssued: message.mayBeIssued || undefined,
+  }),
+  apply: applyReset,
+  toRecord: ({ scopeKey = "", version = 0, ...done }) => ({ ...done, scopeKey, version }),
+  fromRecord: ({ documentDate, isNewSeries, ...record }, { prefix }) => ({
+    kind: "reset",
+    prefix,
+    ...record,
+    ...(documentDate && { documentDate }),
+    ...(isNewSeries && { isNewSeries }),
+  }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: (
+      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries },
+      { reason, force },
+    ) => ({
+      period,
+      epoch,
+      scopeKey,
+      oldValue,
+      newValue,
+      reason,
+      // Reports read `force` as a warning that numbers may repeat.
+      force: force && isNewSeries !== true,
+      skipped,
+      documentDate,
+    }),
+  },
+};

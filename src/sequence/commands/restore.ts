@@ -34,37 +34,6 @@ export interface SkippingEnded {
 export const SKIP_REASON = "safety distance of a restore: the lost data may have used these numbers";
 const PREDECESSORS_MAX = 100;
 const ENDS_MAX = 200;
-const NO_SKIP = { since: 0, distance: 0, lost: [] };
-
-const RESTORE_FIELDS = { count: "integer", reason: "text" } as const;
-const END_FIELDS = { reason: "text" } as const;
-
-export const NOTE_RESTORE: CommandKind<NoteRestore, { readonly kind: "restoreNoted" }, typeof RESTORE_FIELDS> = {
-  result: "restoreNoted",
-  needs: "skipsAfterRestore",
-  toMessage: ({ predecessors, skip, ends = [], ...note }) => ({
-    ...note,
-    predecessors: [...predecessors],
-    skip: { ...skip, lost: [...skip.lost] },
-    ends: [...ends],
-  }),
-  fromMessage: ({ skip = NO_SKIP, ...message }, provenance) => ({ kind: "noteRestore", provenance, ...message, skip }),
-  apply: applyNote,
-  toRecord: () => ({}),
-  fromRecord: () => ({ kind: "restoreNoted" }),
-  audit: { fields: RESTORE_FIELDS, detailsOf: (_record, { skip, reason }) => ({ count: skip.distance, reason }) },
-};
-
-export const END_SKIPPING: CommandKind<EndSkipping, SkippingEnded, typeof END_FIELDS> = {
-  result: "skippingEnded",
-  needs: "skipsAfterRestore",
-  toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "endSkipping", provenance, ...message }),
-  apply: applyEnd,
-  toRecord: (ended) => ended,
-  fromRecord: (record) => ({ kind: "skippingEnded", ...record }),
-  audit: { fields: END_FIELDS, detailsOf: ({ wasSkipping }, { reason }) => (wasSkipping ? { reason } : undefined) },
-};
 
 function applyNote(state: SequenceState, note: NoteRestore, { time, index, rules }: CommandContext) {
   const earlier = state.restore();
@@ -140,3 +109,34 @@ export function pendingSkip(
   const fitting = Math.min(slots, roomFrom(definition, first));
   return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
 }
+
+const NO_SKIP = { since: 0, distance: 0, lost: [] };
+const RESTORE_FIELDS = { count: "integer", reason: "text" } as const;
+const END_FIELDS = { reason: "text" } as const;
+
+export const NOTE_RESTORE: CommandKind<NoteRestore, { readonly kind: "restoreNoted" }, typeof RESTORE_FIELDS> = {
+  result: "restoreNoted",
+  needs: "skipsAfterRestore",
+  toMessage: ({ predecessors, skip, ends = [], ...note }) => ({
+    ...note,
+    predecessors: [...predecessors],
+    skip: { ...skip, lost: [...skip.lost] },
+    ends: [...ends],
+  }),
+  fromMessage: ({ skip = NO_SKIP, ...message }, provenance) => ({ kind: "noteRestore", provenance, ...message, skip }),
+  apply: applyNote,
+  toRecord: () => ({}),
+  fromRecord: () => ({ kind: "restoreNoted" }),
+  audit: { fields: RESTORE_FIELDS, detailsOf: (_record, { skip, reason }) => ({ count: skip.distance, reason }) },
+};
+
+export const END_SKIPPING: CommandKind<EndSkipping, SkippingEnded, typeof END_FIELDS> = {
+  result: "skippingEnded",
+  needs: "skipsAfterRestore",
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "endSkipping", provenance, ...message }),
+  apply: applyEnd,
+  toRecord: (ended) => ended,
+  fromRecord: (record) => ({ kind: "skippingEnded", ...record }),
+  audit: { fields: END_FIELDS, detailsOf: ({ wasSkipping }, { reason }) => (wasSkipping ? { reason } : undefined) },
+};

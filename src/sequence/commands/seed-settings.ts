@@ -22,6 +22,26 @@ export interface Seeded {
   readonly kind: "seeded";
 }
 
+function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {
+  const { autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone = "", zoneTransitions = [] } = seed;
+  if (!isWithin(idempotencyRetentionMs, 1, RETENTION_MS_MAX)) {
+    return invalid("idempotencyRetentionMs", "invalidRetention");
+  }
+  if (!isWithin(idempotencyKeysMax, 0, KEYS_MAX)) {
+    return invalid("idempotencyKeysMax", "invalidKeysMax", { max: KEYS_MAX });
+  }
+  const problem = transitionsProblem(zoneTransitions);
+  if (problem !== undefined) return refusedWith("VALIDATION_ERROR", "timeZone", problem);
+  if (state.settings() === undefined) {
+    state.putSettings({ autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone, zoneTransitions });
+  }
+  return { kind: "seeded" };
+}
+
+function isWithin(value: number, min: number, max: number): boolean {
+  return Number.isSafeInteger(value) && value >= min && value <= max;
+}
+
 export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
   result: "seeded",
   fieldsNeed: ({ timeZone }) => (timeZone === undefined ? [] : ["chosenZones"]),
@@ -42,23 +62,3 @@ export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
   fromRecord: () => ({ kind: "seeded" }),
   audit: undefined,
 };
-
-function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {
-  const { autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone = "", zoneTransitions = [] } = seed;
-  if (!isWithin(idempotencyRetentionMs, 1, RETENTION_MS_MAX)) {
-    return invalid("idempotencyRetentionMs", "invalidRetention");
-  }
-  if (!isWithin(idempotencyKeysMax, 0, KEYS_MAX)) {
-    return invalid("idempotencyKeysMax", "invalidKeysMax", { max: KEYS_MAX });
-  }
-  const problem = transitionsProblem(zoneTransitions);
-  if (problem !== undefined) return refusedWith("VALIDATION_ERROR", "timeZone", problem);
-  if (state.settings() === undefined) {
-    state.putSettings({ autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone, zoneTransitions });
-  }
-  return { kind: "seeded" };
-}
-
-function isWithin(value: number, min: number, max: number): boolean {
-  return Number.isSafeInteger(value) && value >= min && value <= max;
-}

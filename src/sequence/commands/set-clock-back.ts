@@ -23,6 +23,15 @@ export interface ClockSetBack {
   readonly to: number;
 }
 
+function applySetBack(state: SequenceState, _command: SetClockBack, context: CommandContext): ClockSetBack {
+  const { time: from, stamp: to, index, rules } = context;
+  if (to < from) {
+    state.putClockSetBack(index);
+    if (rules.clusterRecords) state.indexAudit(CLUSTER, index);
+  }
+  return { kind: "clockSetBack", from, to };
+}
+
 const AUDIT_FIELDS = { change: "settings", reason: "text" } as const;
 
 export const SET_CLOCK_BACK: CommandKind<SetClockBack, ClockSetBack, typeof AUDIT_FIELDS> = {
@@ -39,12 +48,3 @@ export const SET_CLOCK_BACK: CommandKind<SetClockBack, ClockSetBack, typeof AUDI
       from === to ? undefined : { change: { previousTime: instantText(from), time: instantText(to) }, reason },
   },
 };
-
-function applySetBack(state: SequenceState, _command: SetClockBack, context: CommandContext): ClockSetBack {
-  const { time: from, stamp: to, index, rules } = context;
-  if (to < from) {
-    state.putClockSetBack(index);
-    if (rules.clusterRecords) state.indexAudit(CLUSTER, index);
-  }
-  return { kind: "clockSetBack", from, to };
-}

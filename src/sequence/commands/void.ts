@@ -23,6 +23,11 @@ export interface Voided extends Settlement {
   readonly kind: "voided";
 }
 
+function applyVoid(state: SequenceState, command: Void, context: CommandContext): Voided | Refused {
+  const settlement = settleNumber(state, command, "void", context);
+  return "kind" in settlement ? settlement : { kind: "voided", ...settlement };
+}
+
 const AUDIT_FIELDS = { ...SETTLED_FIELDS, reason: "text" } as const;
 
 export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
@@ -48,8 +53,3 @@ export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
     },
   },
 };
-
-function applyVoid(state: SequenceState, command: Void, context: CommandContext): Voided | Refused {
-  const settlement = settleNumber(state, command, "void", context);
-  return "kind" in settlement ? settlement : { kind: "voided", ...settlement };
-}

@@ -1,3 +1,4 @@
+import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { markRestored, type PendingSkip, pendingSkip } from "../commands/restore.js";
 import { closedProblem } from "../definition/closed-periods.js";
@@ -80,14 +81,11 @@ export function planAllocation(
   const { definition, template } = sequence;
   const place = resolveDrawTarget(definition, template, wanted, context.time);
   if ("kind" in place) return place;
-  const isFar = context.rules.typoChecks
-    ? farDateProblem(definition, wanted.documentDate, place.day, context.time)
-    : undefined;
-  if (isFar !== undefined) return isFar;
-  const isClosed = closedProblem(sequence, place.day, given.provenance);
-  if (isClosed !== undefined) return isClosed;
-  const isInvalid = validityProblem(definition, place.date);
-  if (isInvalid !== undefined) return isInvalid;
+  const dateProblem =
+    (context.rules.typoChecks ? farDateProblem(definition, wanted.documentDate, place.day, context.time) : undefined) ??
+    closedProblem(sequence, place.day, given.provenance) ??
+    validityProblem(definition, place.date);
+  if (dateProblem !== undefined) return dateProblem;
 
   const { count, scope } = wanted;
   const found = state.series(wanted.prefix, place.period, place.scopeKey);
@@ -140,7 +138,7 @@ function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): Number
 }
 
 /**
- * Issues the planned numbers.
+ * Issues the planned numbers. A plain draw has only fresh ones.
  * @param initialState absent for a plain draw
  */
 export function takeNumbers(
@@ -150,57 +148,61 @@ export function takeNumbers(
   context: CommandContext,
   initialState?: InitialState,
 ): Drawn {
-  const { sequence, created, place, found, floor, reuse, fresh, pending } = allocation;
-  const skipped = pending?.range;
-  const { definition, ledger } = sequence;
-  const { prefix, count, scope } = wanted;
-  const { time, index } = context;
-  if (created) createSequence(state, sequence, context.rules);
-  const series = found ?? state.newSeries(prefix, place.period, place.scopeKey);
-  applyFloor(series, floor, ledger.floor.generation);
-  if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
-  if (pending !== undefined && fresh !== undefined) {
-    markRestored(series, (skipped ?? fresh).first, index);
-    freezePool(state, series, context.steadyTime);
-  }
-  if (skipped !== undefined) {
-    state.indexSlot(series, skipped.first, index);
-    dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
-  }
-  if (fresh !== undefined) {
-    const { step } = definition;
-    // An import can land one step after the last run although a reset has skipped slots in between.
-    const startsRun = context.rules.indexesEveryReset && series.current !== series.segment?.last;
-    const fields = { range: fresh, count: count - (reuse?.count ?? 0), step, time, startsRun };
-    appendRange(series, fields, (run) => state.sealSegment(series, run));
-    if (initialState !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, initialState);
-  }
-  recordDay(series, definition, place.day, count, context.rules);
-  recordFormat(sequence, series, context.rules);
+  const { sequence, place, pending, reuse } = allocation;
+  const series = openSeries(state, allocation, context.rules);
+  if (pending !== undefined) skipAfterRestore(state, allocation, series, context);
+  takeFresh(state, allocation, series, wanted.count - (reuse?.count ?? 0), context, initialState);
+  // `recordDay` reads `series.issued`, so old logs only replay unchanged if it comes before `takeReused`.
+  recordDay(series, sequence.definition, place.day, wanted.count, context.rules);
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, initialState);
-  const ranges = rangesOf(reuse, fresh, definition.step);
-  state.dates.touch(place.day);
-  recordDraw(ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
-  indexAllocation(state, sequence, series, fresh, index);
-  const drawn: Drawn = {
-    kind: "drawn",
-    prefix,
-    definition,
-    period: place.period,
-    epoch: series.epoch,
-    date: place.date,
-    scope,
-    ranges,
-    count,
-    time,
-    messageId: messageIdOf(context),
-    replayed: false,
-    created,
-  };
-  const withReused = reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
-  return skipped === undefined ? withReused : { ...withReused, skipped };
+  const drawn = toDrawn(allocation, series, wanted, context);
+  storeDraw(state, allocation, series, drawn, context);
+  return drawn;
 }
 
+/** The series to draw from. Its first draw creates it, and its sequence too if that is new. */
+function openSeries(state: SequenceState, allocation: Allocation, rules: Rules): Series {
+  const { sequence, created, place, found, floor } = allocation;
+  const { definition, ledger } = sequence;
+  if (created) createSequence(state, sequence, rules);
+  const series = found ?? state.newSeries(definition.prefix, place.period, place.scopeKey);
+  applyFloor(series, floor, ledger.floor.generation);
+  if (definition.scope !== "global") series.hasEqualText = rules.normalizesTexts;
+  return series;
+}
+
+/** Gives up the slots that the data lost in a restore may have used: the safety distance, and the whole pool. */
+function skipAfterRestore(state: SequenceState, allocation: Allocation, series: Series, context: CommandContext): void {
+  const { pending, fresh, place } = allocation;
+  const skipped = pending?.range;
+  invariant(fresh !== undefined, "a draw that skips after a restore must have fresh numbers");
+  markRestored(series, (skipped ?? fresh).first, context.index);
+  freezePool(state, series, context.steadyTime);
+  if (skipped === undefined) return;
+  state.indexSlot(series, skipped.first, context.index);
+  dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
+}
+
+/** Moves the counter over the numbers that were never drawn. Only reserved or confirmed ones get a mark. */
+function takeFresh(
+  state: SequenceState,
+  allocation: Allocation,
+  series: Series,
+  count: number,
+  context: CommandContext,
+  initialState: InitialState | undefined,
+): void {
+  const { fresh } = allocation;
+  if (fresh === undefined) return;
+  const { step } = allocation.sequence.definition;
+  // An import can land one step after the last run although a reset has skipped slots in between.
+  const startsRun = context.rules.indexesEveryReset && series.current !== series.segment?.last;
+  const fields = { range: fresh, count, step, time: context.time, startsRun };
+  appendRange(series, fields, (run) => state.sealSegment(series, run));
+  if (initialState !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, initialState);
+}
+
+/** Takes released numbers out of the pool. */
 function takeReused(
   state: SequenceState,
   allocation: Allocation,
@@ -239,6 +241,27 @@ function assignSlots(
   );
 }
 
+function toDrawn(allocation: Allocation, series: Series, wanted: NormalizedRequest, context: CommandContext): Drawn {
+  const { sequence, created, place, reuse, fresh, pending } = allocation;
+  const drawn: Drawn = {
+    kind: "drawn",
+    prefix: wanted.prefix,
+    definition: sequence.definition,
+    period: place.period,
+    epoch: series.epoch,
+    date: place.date,
+    scope: wanted.scope,
+    ranges: rangesOf(reuse, fresh, sequence.definition.step),
+    count: wanted.count,
+    time: context.time,
+    messageId: messageIdOf(context),
+    replayed: false,
+    created,
+  };
+  const withReused = reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
+  return pending?.range === undefined ? withReused : { ...withReused, skipped: pending.range };
+}
+
 /** The reused numbers followed by the fresh ones, joined where they meet. */
 function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step: number): readonly NumberRange[] {
   if (reuse === undefined) return fresh === undefined ? [] : [fresh];
@@ -247,6 +270,28 @@ function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step
   if (fresh === undefined || before === undefined) return ranges;
   if (before.last + step !== fresh.first) return [...ranges, fresh];
   return [...ranges.slice(0, -1), { first: before.first, last: fresh.last }];
+}
+
+/**
+ * Adds the draw to the ledger, and stores the series. Writes one audit row per sequence and entry, and one slot row per
+ * series and entry, so a busy entry costs no more. Reused slots are found by their marks.
+ */
+function storeDraw(
+  state: SequenceState,
+  { sequence, place, fresh }: Allocation,
+  series: Series,
+  { ranges, count, time }: Drawn,
+  { index, rules }: CommandContext,
+): void {
+  recordFormat(sequence, series, rules);
+  recordDraw(sequence.ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
+  state.dates.touch(place.day);
+  indexInAudit(state, sequence, index);
+  if (fresh !== undefined && series.lastIndex !== index) {
+    series.lastIndex = index;
+    state.indexSlot(series, fresh.first, index);
+  }
+  state.putSeries(series);
 }
 
 /** Creates a sequence on its first use. */
@@ -296,25 +341,6 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
   const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;
   if (meant !== undefined) return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant });
   return buildSequence(state, initialDefinition(state, prefix, context.time), context);
-}
-
-/**
- * Writes one audit row per sequence and entry, and one slot row per series and entry, so a busy entry costs no more.
- * Reused slots are found by their marks.
- */
-function indexAllocation(
-  state: SequenceState,
-  sequence: Sequence,
-  series: Series,
-  fresh: NumberRange | undefined,
-  entry: number,
-): void {
-  indexInAudit(state, sequence, entry);
-  if (fresh !== undefined && series.lastIndex !== entry) {
-    series.lastIndex = entry;
-    state.indexSlot(series, fresh.first, entry);
-  }
-  state.putSeries(series);
 }
 
 /** Indexes the entry in the sequence's audit trail. */

@@ -13,6 +13,24 @@ import type { SequenceState } from "../state/state.js";
 import type { EarlierDraw } from "./earlier-draw.js";
 import { isForgotten, keyFingerprint, parseFingerprint, toEarlierDraw } from "./earlier-draw.js";
 
+/** Like `findCallByKey`, but also looks under the caller's former names. */
+export function findDrawByKey(
+  state: SequenceState,
+  draw: Draw,
+  given: Draw,
+  context: CommandContext,
+  document: EarlierDraw | undefined,
+): EarlierDraw | undefined {
+  const own = findCallByKey(state, toKeyedCall(draw), context, document);
+  if (own !== undefined || !context.rules.lastingNames) return own;
+  for (const principal of draw.earlierPrincipals ?? []) {
+    const earlier = findCallByKey(state, toKeyedCall(draw, { principal }), context, document);
+    // Callers may have shared a name, such as "anonymous": a different request was another caller's.
+    if (earlier !== undefined && isSameRequest(earlier.record, draw, given)) return earlier;
+  }
+  return undefined;
+}
+
 /**
  * The earlier call that used this key; undefined if the key is free.
  * @param document the draw of the document that the call names
@@ -80,24 +98,6 @@ function findOrigin(
   if (documentRef === "") return keyed;
   const document = state.documentDraw(prefix, documentRef);
   return document !== undefined && isSamePosition(document.place, keyed.place) ? document : undefined;
-}
-
-/** Like `findCallByKey`, but also looks under the caller's former names. */
-export function findDrawByKey(
-  state: SequenceState,
-  draw: Draw,
-  given: Draw,
-  context: CommandContext,
-  document: EarlierDraw | undefined,
-): EarlierDraw | undefined {
-  const own = findCallByKey(state, toKeyedCall(draw), context, document);
-  if (own !== undefined || !context.rules.lastingNames) return own;
-  for (const principal of draw.earlierPrincipals ?? []) {
-    const earlier = findCallByKey(state, toKeyedCall(draw, { principal }), context, document);
-    // Callers may have shared a name, such as "anonymous": a different request was another caller's.
-    if (earlier !== undefined && isSameRequest(earlier.record, draw, given)) return earlier;
-  }
-  return undefined;
 }
 
 /** @param given the draw before normalization, which is how the oldest keys store it */

@@ -20,9 +20,8 @@ import {
   toEarlierDraw,
   toIdempotencyRecord,
 } from "./earlier-draw.js";
-import { findDrawByKey, isSameRequest, keyMismatch, rememberUnderKey, toKeyedCall } from "./keys.js";
-import type { LaneDraw } from "./lanes.js";
-import { advanceLane, findDrawInLane, staleTurnProblem } from "./lanes.js";
+import { findDrawByKey, isSameRequest, keyLimitRefusal, keyMismatch, rememberUnderKey, toKeyedCall } from "./keys.js";
+import { advanceLane, findDrawInLane, findLane, type LaneDraw, staleTurnProblem } from "./lanes.js";
 
 /** A draw that may be a retry. */
 interface Attempt {
@@ -31,6 +30,10 @@ interface Attempt {
   readonly given: Draw;
   /** undefined: its key is not numbered. */
   readonly lane: LaneDraw | undefined;
+}
+
+export function toAttempt(state: SequenceState, draw: Draw, given: Draw, context: CommandContext): Attempt {
+  return { draw, given, lane: findLane(state, draw, context) };
 }
 
 /**
@@ -49,6 +52,31 @@ export function replayIfRetry(
   if (keyed !== undefined) return replayByKey(state, attempt, keyed, context.rules);
   if (document !== undefined) return replayByDocument(state, attempt, document, context);
   return lane && staleTurnProblem(lane);
+}
+
+/** Rejects a new draw whose key doesn't fit. A lane that has a row needs no more room. */
+export function newKeyRefusal(
+  state: SequenceState,
+  { draw, lane }: Attempt,
+  context: CommandContext,
+): Refused | undefined {
+  return lane?.row === undefined ? keyLimitRefusal(state, draw.idempotencyKey, context) : undefined;
+}
+
+/** Stores a new draw under its key and its document, if it has them. */
+export function rememberDraw(
+  state: SequenceState,
+  { draw, lane }: Attempt,
+  drawn: Drawn,
+  context: CommandContext,
+): void {
+  const { prefix, idempotencyKey, documentRef } = draw;
+  if (lane !== undefined) advanceLane(state, lane, draw, drawn, context);
+  else if (idempotencyKey !== "") {
+    rememberUnderKey(state, toKeyedCall(draw), toIdempotencyRecord(keyFingerprint(draw), drawn, context), context);
+  }
+  if (documentRef === "") return;
+  state.putDocumentDraw(prefix, documentRef, toIdempotencyRecord(documentFingerprint(draw), drawn, context));
 }
 
 function findByKey(
@@ -123,26 +151,6 @@ function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw
   const span = { first: ranges.at(0)?.first ?? 0, last: ranges.at(-1)?.last ?? 0 };
   const numbers = rangeText(state, draw.prefix, earlier, span);
   return refused("IDEMPOTENCY_MISMATCH", "documentRef", "documentMismatch", { numbers });
-}
-
-/** Stores a new draw under its key and its document, if it has them. */
-export function rememberDraw(
-  state: SequenceState,
-  { draw, lane }: Attempt,
-  drawn: Drawn,
-  context: CommandContext,
-): void {
-  if (lane !== undefined) advanceLane(state, lane, draw, drawn, context);
-  else if (draw.idempotencyKey !== "") {
-    rememberUnderKey(state, toKeyedCall(draw), toIdempotencyRecord(keyFingerprint(draw), drawn, context), context);
-  }
-  if (draw.documentRef !== "") {
-    state.putDocumentDraw(
-      draw.prefix,
-      draw.documentRef,
-      toIdempotencyRecord(documentFingerprint(draw), drawn, context),
-    );
-  }
 }
 
 /** The result that a retry for the document would get; undefined if it would draw. */
