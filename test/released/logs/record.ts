@@ -1,9 +1,4 @@
 /** Records the logs of released levels: `node dist/test/released/logs/record.js LEVEL...`. See README.md. */
-import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { buildSync } from "esbuild";
 import { Batch, Group, SessionCommand } from "../../../src/generated/folio/log/v1/log.js";
 import { SESSION_MACHINE_ID } from "../../../src/raft/state-machine/replicated-state.js";
 import type { CommandPart } from "../../../src/raft/state-machine/state-machine.js";
@@ -11,6 +6,7 @@ import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { Random } from "../../simulation/engine/random.js";
 import { instrument } from "./coverage.js";
 import { NUMBERING_STORIES, NumberingCalls, type Proposal, type Story } from "./numbering-calls.js";
+import { loadRelease, type Release } from "./release.js";
 import {
   findDifference,
   hasRecording,
@@ -24,53 +20,12 @@ import {
 } from "./replay.js";
 import { SHOP_STORIES, ShopCalls } from "./shop-calls.js";
 
-const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 /** Beyond this many, a log is only kept if it executes a new branch. */
 const LOGS_MIN = 16;
 const SEEDS_MAX = Number(process.env["FOLIO_SEEDS"] ?? 100);
 const ENTRIES_PER_LOG = 150;
 const DAY_MS = 86_400_000;
 const PAUSES_MS = [1000, 1000, 130_000, DAY_MS / 2, DAY_MS, 30 * DAY_MS];
-
-/** The protobuf packages of the machines, in the order of their ids. */
-const PACKAGES = ["sequence", "inventory", "orders"];
-
-interface Release extends Version {
-  readonly commit: string;
-  /** The codec of each machine's commands, by machine id. */
-  readonly codecs: readonly ({ decode(bytes: Uint8Array): Message; encode(message: Message): Writer } | undefined)[];
-}
-type Message = { readonly body: unknown };
-type Writer = { finish(): Uint8Array };
-
-/** Bundles the state machines of a commit. Files have moved since, so they are found by what they export. */
-async function loadRelease(commit: string): Promise<Release> {
-  const folder = join(ROOT, "dist/earlier", `${commit}-machines`);
-  const outfile = join(folder, "machines.mjs");
-  const git = (...parameters: string[]) => execFileSync("git", parameters, { cwd: ROOT, encoding: "utf8" });
-  if (!existsSync(outfile)) {
-    mkdirSync(folder, { recursive: true });
-    git("archive", "--output", join(folder, "source.tar"), commit, "src");
-    execFileSync("tar", ["-xf", "source.tar"], { cwd: folder });
-    const names = "MemoryDisk|openMemoryStateStore|ReplicatedState|SequenceMachine|mountMachines";
-    const files = git("grep", "-lE", `^export (class|function) (${names})[ (]`, commit, "--", "src").trim().split("\n");
-    const lines = files.map((file) => `export * from "./${file.slice(commit.length + 1)}";`);
-    for (const name of PACKAGES) {
-      const file = `src/generated/folio/${name}/v1/${name}.ts`;
-      if (existsSync(join(folder, file))) lines.push(`export { Command as ${name} } from "./${file}";`);
-    }
-    const stdin = { contents: lines.join("\n"), resolveDir: folder };
-    buildSync({ stdin, outfile, bundle: true, packages: "external", platform: "node", format: "esm" });
-  }
-  const exported = await import(pathToFileURL(outfile).href);
-  return {
-    // The first release had only one machine.
-    mountMachines: (state) => ({ sequence: new exported.SequenceMachine(state) }),
-    ...exported,
-    commit,
-    codecs: [undefined, ...PACKAGES.map((name) => exported[name])],
-  };
-}
 
 /** Encodes a command as the release would have, without later fields; undefined if it lacks the command. */
 function encodeAs(release: Release, parts: readonly CommandPart[]): CommandPart[] | undefined {

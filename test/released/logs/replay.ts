@@ -10,6 +10,8 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import { within } from "../../cluster/harness/wait.js";
 
 /** What a version of Folio needs to apply a log. */
@@ -17,10 +19,17 @@ export interface Version {
   readonly MemoryDisk: typeof MemoryDisk;
   readonly openMemoryStateStore: typeof openMemoryStateStore;
   readonly ReplicatedState: typeof ReplicatedState;
+  readonly SequenceQueries: typeof SequenceQueries;
   mountMachines(state: StateStore): Readonly<Record<string, Machine>>;
 }
 
-export const THIS_VERSION: Version = { MemoryDisk, openMemoryStateStore, ReplicatedState, mountMachines };
+export const THIS_VERSION: Version = {
+  MemoryDisk,
+  openMemoryStateStore,
+  ReplicatedState,
+  SequenceQueries,
+  mountMachines,
+};
 
 /** What applying a log produced. Bytes are latin1 strings, which compress well. */
 export interface Outcome {
@@ -70,10 +79,19 @@ export class Replayer {
   readonly #state: StateStore;
   readonly #replicated: ReplicatedState;
   readonly #records: string[][] = [];
+  readonly #version: Version;
+  readonly #machines: Readonly<Record<string, Machine>>;
 
   constructor(version: Version) {
     this.#state = version.openMemoryStateStore({ disk: new version.MemoryDisk(), nodeId: 1, storeId: "0".repeat(32) });
-    this.#replicated = new version.ReplicatedState(this.#state, Object.values(version.mountMachines(this.#state)));
+    this.#version = version;
+    this.#machines = version.mountMachines(this.#state);
+    this.#replicated = new version.ReplicatedState(this.#state, Object.values(this.#machines));
+  }
+
+  queries(): SequenceQueries {
+    const node = { pause: () => Promise.resolve(), appliedIndex: () => this.#records.length, setBackMs: () => 0 };
+    return new this.#version.SequenceQueries(this.#state, this.#machines["sequence"] as SequenceMachine, node);
   }
 
   /** Applies the next entry, and returns its results by request. */

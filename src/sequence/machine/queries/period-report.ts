@@ -8,7 +8,7 @@ import { type Calendar, RecordDays, toCalendar } from "../../report/calendar.js"
 import { PeriodRecords } from "../../report/period-records.js";
 import type { SeriesName } from "../../report/records.js";
 import { type ExportedRecord, monthText, readDay, seriesId } from "../../report/records.js";
-import { type ReportLookups, ReportWriter } from "../../report/report.js";
+import { type ReportLookups, writeReport } from "../../report/report.js";
 import type { Sequence } from "../../state/ledger.js";
 import { newSeries, type Series } from "../../state/series.js";
 import { indexFrom, within } from "../../state/slot-ranges.js";
@@ -91,7 +91,7 @@ export class PeriodQueries {
     // Draws after the close are listed one by one.
     const mayMergeDraws = () => records.closed === undefined;
     await this.#index.read(prefix, { months, lastRecord: query.record, mayMergeDraws }, visit, pause);
-    const lists = await new ReportWriter(records, this.#lookups(sequence, dates, pause), time).write();
+    const lists = await writeReport({ records, lookups: this.#lookups(sequence, dates, pause) }, time);
     // Records from before the audit chain can only be proved all together.
     const since = first?.["record"] === 0 ? 0 : first === undefined ? time : Date.parse(String(first["time"]));
     return {

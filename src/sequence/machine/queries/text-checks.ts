@@ -7,7 +7,7 @@ import { dateText } from "../../definition/template/date-tokens.js";
 import { resolveDrawTarget } from "../../draws/select-series.js";
 import { NEWEST_RULES } from "../../levels.js";
 import type { CorrectionAnswer, FoundNumber, OtherText, OtherTextQuery } from "../../query.js";
-import { drawnAfter, drawnBefore } from "../../report/report.js";
+import { drawnAfter, drawnBefore } from "../../report/between.js";
 import { hasSlot, runFrom } from "../../slots/slots.js";
 import type { Sequence } from "../../state/ledger.js";
 import { normalizedScope } from "../../state/normalize.js";

@@ -1,0 +1,117 @@
+import type { NumberRange } from "../state/series.js";
+import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
+import type { SeriesName } from "./records.js";
+
+/** What the state knows about all counters of a series, whichever period they count for. */
+export interface CounterLookups {
+  /** Lists all numbers that were drawn or imported, ascending. */
+  runs(series: SeriesName): Promise<readonly Run[]>;
+  /** Lists the skipped numbers in a range between two runs, with the day that they count for. */
+  skipped(series: SeriesName, range: SlotRange): Promise<readonly (SlotRange & { readonly day: number })[]>;
+  /** Lists the counters that resets and imports moved over, ascending, including those between two steps. */
+  passed(series: SeriesName): readonly SlotRange[];
+  /** Anything shorter is only the room between two steps, in every series. */
+  readonly shortestJump: number;
+}
+
+interface Run extends SlotRange {
+  /** Imported without moving the counter. */
+  readonly isFill?: true;
+}
+
+/** Counters that were drawn or skipped for another period, or that the series jumped over to pass a floor. */
+export interface Between {
+  readonly kind: "drawn" | "skipped" | "jump";
+  readonly range: SlotRange;
+  /** The day that skipped counters count for. */
+  readonly skippedOn?: number;
+}
+
+/**
+ * Accounts for every counter after `bounds.first` and up to `bounds.last` that isn't the period's own. It walks the
+ * runs in ascending order: first the hole before each, then the run itself.
+ */
+export async function* countersBetween(
+  lookups: CounterLookups,
+  series: SeriesName,
+  own: readonly SlotRange[],
+  bounds: NumberRange,
+): AsyncGenerator<Between> {
+  const runs = await lookups.runs(series);
+  const start = indexFrom(runs, bounds.first);
+  const steps = largestSteps(runs);
+  let before: Run | undefined;
+  for (const [offset, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
+    const shortestJump = Math.max(steps[start + offset] ?? 1, lookups.shortestJump);
+    for (const hole of without(before && holeBetween(before, run), own)) {
+      const skipped = await lookups.skipped(series, hole);
+      for (const range of skipped) yield { kind: "skipped", range, skippedOn: range.day };
+      const unexplained = unexplainedParts(hole, run, skipped, lookups.passed(series));
+      for (const range of unexplained) if (sizeOf(range) * range.step >= shortestJump) yield { kind: "jump", range };
+    }
+    const drawn = within(run, { first: bounds.first + 1, last: bounds.last });
+    for (const range of without(drawn, own)) yield { kind: "drawn", range };
+    before = run;
+  }
+}
+
+/** The slots between two runs, in the later one's step. */
+function holeBetween(before: SlotRange, next: SlotRange): SlotRange | undefined {
+  return within({ ...next, first: before.last + next.step }, { first: 0, last: next.first - 1 });
+}
+
+/**
+ * The parts of a hole that no reset or import accounts for. A reset can leave the counter between two steps, or precede
+ * a change of step, so less than a step before the next run or before a passed range doesn't count.
+ */
+function unexplainedParts(
+  hole: SlotRange,
+  next: SlotRange,
+  skipped: readonly SlotRange[],
+  passed: readonly SlotRange[],
+) {
+  const room = within(hole, { first: 0, last: next.first - next.step });
+  const widened = passed.map((range) => ({ ...range, first: range.first - next.step + 1 }));
+  return without(room, skipped).flatMap((part) => without(part, widened));
+}
+
+/**
+ * For each run, the largest step among the fills of its hole and the run that ends the hole. Any of them may have recorded
+ * the hole in its own step.
+ */
+function largestSteps(runs: readonly Run[]): readonly number[] {
+  const steps: number[] = [];
+  let largest = 1;
+  for (const [index, { step, isFill }] of runs.entries()) {
+    largest = Math.max(largest, step);
+    if (isFill === true && index < runs.length - 1) continue;
+    while (steps.length <= index) steps.push(largest);
+    largest = 1;
+  }
+  return steps;
+}
+
+/** The parts of a range that none of the ascending ranges covers. */
+function without(range: SlotRange | undefined, ranges: readonly SlotRange[]): readonly SlotRange[] {
+  if (range === undefined) return [];
+  const parts: SlotRange[] = [];
+  let first = range.first;
+  for (const item of ranges.slice(indexFrom(ranges, range.first), indexFrom(ranges, range.last) + 1)) {
+    const part = within(range, { first, last: item.first - 1 });
+    if (part !== undefined) parts.push(part);
+    first = item.last + 1;
+  }
+  const rest = within(range, { first, last: range.last });
+  return rest === undefined ? parts : [...parts, rest];
+}
+
+export function drawnBefore(runs: readonly SlotRange[], counter: number): number | undefined {
+  const index = indexFrom(runs, counter);
+  const run = runs[index];
+  return (run && within(run, { first: 0, last: counter - 1 }))?.last ?? runs[index - 1]?.last;
+}
+
+export function drawnAfter(runs: readonly SlotRange[], counter: number): number | undefined {
+  const run = runs[indexFrom(runs, counter + 1)];
+  return run && within(run, { first: counter + 1, last: run.last })?.first;
+}

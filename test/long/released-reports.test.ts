@@ -1,0 +1,51 @@
+import t from "tap";
+import { hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
+import { loadRelease } from "../released/logs/release.js";
+import { Replayer, readRecording, THIS_VERSION, type Version } from "../released/logs/replay.js";
+
+const { commit = "", level = 0 } = RELEASED_LEVELS.at(-1) ?? {};
+const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
+
+/** The recorded logs start on 2020-12-31. */
+const PERIODS = ["2020", "2020-12", "2021", "2021-01", "2021-02"];
+/** Early enough that some of their reservations are still open. */
+const NOW = Date.UTC(2020, 11, 31, 12);
+
+/** Replays a log, and returns the report of each sequence and period as JSON. */
+async function writeReports(version: Version, entries: readonly string[]): Promise<string[]> {
+  const replayer = new Replayer(version);
+  for (const entry of entries) replayer.apply(entry);
+  const queries = replayer.queries();
+  const reports: string[] = [];
+  for (const prefix of ["A", "B", "A1"]) {
+    for (const period of PERIODS) {
+      const found = await queries.run({ kind: "period", prefix, period }, NOW, level);
+      if (found.kind !== "period" || found.days === undefined) continue;
+      const { days, calendars } = found;
+      const query = {
+        kind: "periodReport",
+        prefix,
+        days,
+        calendars,
+        record: Number.MAX_SAFE_INTEGER,
+        time: NOW,
+      } as const;
+      reports.push(JSON.stringify(await queries.run(query, NOW, level)));
+    }
+  }
+  await replayer.finish();
+  return reports;
+}
+
+await t.test(`reports of the recorded logs are byte for byte those of release ${commit}`, { skip }, async (t) => {
+  const release = await loadRelease(commit);
+  const all: string[] = [];
+  for (const { name, entries } of RELEASED_LEVELS.flatMap((released) => readRecording(released.level).logs)) {
+    const reports = await writeReports(THIS_VERSION, entries);
+    t.same(reports, await writeReports(release, entries), name);
+    all.push(...reports);
+  }
+  const lists = ["series", "gaps", "open", "changes", "after_close", "other_periods", "jumps"];
+  const alwaysEmpty = lists.filter((list) => !all.some((report) => report.includes(`"${list}":[{`)));
+  t.same(alwaysEmpty, []);
+});
