@@ -73,7 +73,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "shared-reuse",
     "a document keeps a number that was released and drawn again",
     "retries/earlier-draw",
-    "return isSamePosition(mark.life, FIRST_DRAW) || isSamePosition(mark.life, record.place)",
+    "return isSamePosition(mark.drawnBy, FIRST_DRAW) || isSamePosition(mark.drawnBy, record.place)",
     "return true",
   ),
   mutant(
