@@ -158,17 +158,23 @@ export function hasLiveLeader(state: CoreState): boolean {
  * heartbeats.
  */
 export function suspectLeader(state: CoreState): void {
+  state.leaderHeardAt = Number.NEGATIVE_INFINITY;
+  preVoteSoon(state);
+}
+
+/** Brings the next PreVote forward to one or two heartbeats from now. */
+export function preVoteSoon(state: CoreState): void {
   const { electionTimeoutMs, heartbeatMs } = state.options;
   const waitMs = (drawElectionTimeout(state) / electionTimeoutMs) * heartbeatMs;
-  state.leaderHeardAt = Number.NEGATIVE_INFINITY;
   state.electionDeadline = Math.min(state.electionDeadline, state.now + waitMs);
 }
 
 /**
  * Restarts the election timer after a local stall. A stall explains the leader's silence, but not a broken connection.
+ * A node that has just restarted often stalls while it warms up, and has no leader to wait for.
  */
 export function resumeAfterStall(state: CoreState): void {
-  if (!suspectsLeader(state)) restartElectionTimer(state);
+  if (!suspectsLeader(state) && !state.hasJustRestarted) restartElectionTimer(state);
 }
 
 function suspectsLeader(state: CoreState): boolean {
@@ -209,6 +215,7 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
 function deferToCandidate(state: CoreState, { from, term }: VoteRequest): void {
   if (term <= state.deferredInTerm) return;
   state.deferredInTerm = term;
+  state.hasJustRestarted = false;
   // Two simultaneous PreVotes would both succeed and split the vote, so the node with the higher id withdraws.
   if (state.role.name === "preCandidate" && from < state.options.id)
     becomeFollower(state, undefined, "deferred to another candidate");

@@ -15,6 +15,7 @@ import {
 export function hearLeader(state: CoreState, leader: NodeId): void {
   invariant(state.role.name !== "leader", () => `term ${state.term} must have at most one leader (Election Safety)`);
   becomeFollower(state, leader, "heard from the leader");
+  state.hasJustRestarted = false;
   state.leaderHeardAt = state.now;
   restartElectionTimer(state);
 }

@@ -3,6 +3,7 @@ import {
   electionTimedOut,
   hardStatePersisted,
   hasLiveLeader,
+  preVoteSoon,
   preVotesOf,
   receivePreVote,
   receiveTimeoutNow,
@@ -198,6 +199,16 @@ export class RaftCore {
   peerUnreachable(peer: NodeId, now: number): void {
     this.#begin(now);
     if (this.leader === peer) suspectLeader(this.#state);
+    this.#end();
+  }
+
+  /**
+   * A connection to a peer is up. A node that has just restarted starts a PreVote soon, because all nodes may have
+   * restarted. If there is a leader, it and its followers reject the PreVote.
+   */
+  peerReachable(now: number): void {
+    this.#begin(now);
+    if (this.#state.hasJustRestarted) preVoteSoon(this.#state);
     this.#end();
   }
 

@@ -36,6 +36,7 @@ export function setHardState(state: CoreState, term: Term, votedFor: NodeId | un
   state.term = term;
   state.votedFor = votedFor;
   state.pending.hardStateChanged = true;
+  state.hasJustRestarted = false;
 }
 
 /** A higher term was seen: whatever its role, this node becomes a follower of that term (§3.3). */

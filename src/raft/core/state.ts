@@ -151,6 +151,8 @@ export interface CoreState {
   preVotesOnceDurable: boolean;
   /** The newest term in which this node delayed its own election for another candidate. */
   deferredInTerm: Term;
+  /** The node started with a term on disk, and hasn't heard a leader, granted a PreVote, or changed its term or vote since. */
+  hasJustRestarted: boolean;
   /** The host doesn't want this node to lead. It still votes. */
   abstains: boolean;
   /** How long the last write took; 0 before the first. */
@@ -187,6 +189,7 @@ export function initialState(
     electionDeadline: now,
     preVotesOnceDurable: false,
     deferredInTerm: 0,
+    hasJustRestarted: hardState.term > 0,
     abstains: false,
     writeMs: 0,
     leaderHeardAt: Number.NEGATIVE_INFINITY,

@@ -103,6 +103,8 @@ export class ReadyLoop implements Progress {
       const { core } = membership;
       if (core === undefined) return;
       core.streamReplaced(peer, ports.clock.monotonic());
+      // The turn that follows the peer's hello sets the election timer to the new deadline.
+      core.peerReachable(ports.clock.monotonic());
       health.sendStatus([peer], core, this);
       // Messages in flight on the previous stream may be lost.
       if (peer === core.leader) requests.leaderChanged(peer);

@@ -219,6 +219,8 @@ t.test("a sole initial member that lost its data stops serving when its former p
   const late = lost.propose("late");
   cluster.time.until(() => late.failure === "NOT_EXECUTED", 100);
   t.match(late.reason, new RegExp(`node-[23]:7070 belongs to cluster ${clusterId}`));
+  // The periodic check logs this, and an idle node only runs it once a second.
+  cluster.time.advance(LIMITS.idleHousekeepingMs);
   t.match(lost.notices.join("\n"), /belongs to cluster .* rejects requests/);
   const answer = others[0]?.propose("the cluster goes on");
   cluster.time.until(() => answer?.result !== undefined);
