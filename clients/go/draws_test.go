@@ -111,7 +111,7 @@ func TestADrawThatTimedOutUnsentIsNeverSent(t *testing.T) {
 	stream := &drawStream{router: draws, waiting: map[string]*pendingDraw{}}
 	failure := stream.add(drawAttempt{requestID: "late"}, true).finish(context.Background(), time.Now()).failure
 	if left := stream.nextBatch(); failure.Code != NotExecuted || len(left) > 0 {
-		t.Errorf("%v, with %d draws left to send", failure, len(left))
+		t.Errorf("got %v with %d draws left to send, want NOT_EXECUTED with none", failure, len(left))
 	}
 }
 

@@ -11,7 +11,7 @@ func TestALaneThatWasIdleForAnHourIsDropped(t *testing.T) {
 	lanes.release(first, nil)
 	lanes.free[0].succeededAt = time.Now().Add(-laneIdleMax)
 	if next := lanes.take(); next.name == first.name || next.turn != 1 {
-		t.Errorf("%v follows %v", next, first)
+		t.Errorf("got lane %v, want a new one instead of %v", next, first)
 	}
 }
 
@@ -21,6 +21,6 @@ func TestARejectedNewLaneDoesNotHideOneThatWorks(t *testing.T) {
 	lanes.release(works, nil)
 	lanes.release(refused, &Error{Code: NotExecuted})
 	if next := lanes.take(); next.name != works.name || next.turn != 2 {
-		t.Errorf("%v follows %v", next, works)
+		t.Errorf("got lane %v, want the next turn of %v", next, works)
 	}
 }

@@ -149,7 +149,7 @@ t.test("a retry doesn't draw a second number after API keys are enabled, named a
     return answer.body["full_number"];
   };
   const [first, second] = ["first", "second"].map((key) => ({ name: "erp", key }));
-  if (first === undefined || second === undefined) throw new Error("there are two");
+  if (first === undefined || second === undefined) throw new Error("expected two keys");
   t.equal(await retry([], ""), "SG000001");
   t.equal(await retry(["first"], "first"), "SG000001", "the retry is recognized after keys are enabled");
   t.equal(await retry([first], "first"), "SG000001", "the retry is recognized after the key is named");

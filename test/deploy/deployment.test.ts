@@ -179,7 +179,7 @@ const learner = three.services["learner"];
 const container = () => ({ eth0: [{ address: "172.18.0.7", internal: false }] });
 
 t.test("--scale learner=N starts learners that join through any initial member and leave when stopped", (t) => {
-  if (learner === undefined) throw new Error("there is a service of learners");
+  if (learner === undefined) throw new Error("the Compose file has no learner service");
   t.equal(learner.deploy?.replicas, 0, "no learner starts without --scale");
   const config = loadConfig(environmentOf(learner), container);
   const founders = startedBy(three, undefined).map(([name]) => name);

@@ -49,7 +49,7 @@ t.test("an unreachable node's role is reported as unknown, regardless of its las
   cluster.untilReady();
   const { leader, followers } = cluster;
   const [asked, other] = followers;
-  if (asked === undefined || other === undefined) throw new Error("there are two followers");
+  if (asked === undefined || other === undefined) throw new Error("expected two followers");
   const backend = backendOf(asked);
   cluster.time.until(() => roleOf(backend, leader.id) === "leader" && roleOf(backend, other.id) === "follower");
   t.equal(roleOf(backend, asked.id), "follower", "the node reports its own role");
@@ -72,7 +72,7 @@ t.test("an unreachable node's role is reported as unknown, regardless of its las
 t.test("a command isn't available until every member supports it", async (t) => {
   const cluster = new VirtualCluster(3, 1);
   const [, , old] = cluster.nodes;
-  if (old === undefined) throw new Error("there are three nodes");
+  if (old === undefined) throw new Error("expected three nodes");
   old.newestLevel = 1;
   await cluster.start();
   cluster.untilReady();

@@ -230,7 +230,7 @@ export class World {
 
   apply(command: Command): CommandResult {
     const [result] = this.entry([command]).results;
-    if (result === undefined) throw new Error("a command has a result");
+    if (result === undefined) throw new Error("the command has no result");
     return result;
   }
 

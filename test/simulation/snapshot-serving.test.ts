@@ -13,7 +13,7 @@ async function clusterWithStraggler(
   await cluster.start();
   cluster.untilReady();
   const [straggler] = cluster.followers;
-  if (straggler === undefined) throw new Error("there is a follower");
+  if (straggler === undefined) throw new Error("there is no follower");
   await straggler.crash();
   const answers: Answer[] = [];
   for (let draw = 0; draw < 200; draw++) {

@@ -19,7 +19,7 @@ export class StallingProxy {
     const server = createServer();
     await within("the proxy to listen", new Promise<void>((resolve) => server.listen(0, HOST, resolve)));
     const address = server.address();
-    if (address === null || typeof address === "string") throw new Error("a TCP listener has an address with a port");
+    if (address === null || typeof address === "string") throw new Error("expected the proxy to listen on a TCP port");
     const proxy = new StallingProxy(server, address.port);
     server.on("connection", (dialler) => proxy.#join(dialler, connect(targetPort, HOST)));
     return proxy;

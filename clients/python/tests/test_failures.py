@@ -7,7 +7,7 @@ from folio_numbers.grpc_failure import folio_error_of
 
 
 class Unavailable:
-    """As gRPC raises it."""
+    """An UNAVAILABLE error, as gRPC raises it."""
 
     def __init__(self, details: str) -> None:
         self._details = details

@@ -9,7 +9,7 @@ from folio_numbers.stubs.sequentialid import sequential_id_pb2 as wire
 
 
 def given(kind: Any) -> Any:
-    """A value for every option that there is."""
+    """A value for every option."""
     values: dict[Any, Any] = {str: "x", int: 1, bool: True, float: 1.0}
     kinds = {name: (get_args(hint) or [hint])[0] for name, hint in get_type_hints(kind).items()}
     return {name: values.get(kind, "x") for name, kind in kinds.items()}
@@ -30,7 +30,7 @@ def missing_in(message: Message) -> list[str]:
 
 
 class NewestMessage:
-    """A message as protobuf 7 has it: its fields say nothing of a label."""
+    """A message as in protobuf 7, whose fields have no `label`."""
 
     def __init__(self, message: Any) -> None:
         kept = ("name", "cpp_type", "message_type")

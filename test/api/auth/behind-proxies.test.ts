@@ -50,7 +50,7 @@ t.test(
 
 async function connected(t: Test, app: RestApp): Promise<Socket> {
   const address = app.server.address();
-  if (address === null || typeof address === "string") throw new Error("the app listens on a port");
+  if (address === null || typeof address === "string") throw new Error("expected the app to listen on a TCP port");
   const socket = connect({ host: "127.0.0.1", port: address.port });
   t.teardown(() => socket.destroy());
   await once(socket, "connect");

@@ -144,6 +144,6 @@ t.test("error codes and their HTTP and gRPC statuses match the contract", async 
 
 function portOf(app: { readonly server: { address(): string | { readonly port: number } | null } }): number {
   const address = app.server.address();
-  if (address === null || typeof address === "string") throw new Error("the app listens on a port");
+  if (address === null || typeof address === "string") throw new Error("expected the app to listen on a TCP port");
   return address.port;
 }

@@ -12,7 +12,7 @@ async function listening(t: Test) {
   const server = await startTestServer(t);
   await server.app.listen({ host: "127.0.0.1", port: 0 });
   const address = server.app.server.address();
-  if (address === null || typeof address === "string") throw new Error("the app listens on a port");
+  if (address === null || typeof address === "string") throw new Error("expected the app to listen on a TCP port");
   const { port } = address;
   return { ...server, send: (text: string) => send(port, text) };
 }

@@ -110,7 +110,7 @@ t.test(
     t.equal(status, 200);
     t.equal(headers["etag"], '"7"');
     const [command] = backend.commands;
-    if (command?.kind !== "configure") throw new Error("a configure command was proposed");
+    if (command?.kind !== "configure") throw new Error("expected a configure command");
     t.same(Object.keys(command.change).sort(), ["isActive", "resetRule", "template", "timeZone", "zoneTransitions"]);
     t.equal(command.change.timeZone, "Europe/Berlin");
     t.same(command.change.zoneTransitions?.[0], { from: 0, offsetSeconds: 3600 });

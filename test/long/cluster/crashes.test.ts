@@ -25,7 +25,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
     for (let round = 0; round < 3; round++) {
       const leader = await agreedLeader(cluster);
       const [asked, target] = cluster.ids.filter((id) => id !== leader);
-      if (asked === undefined || target === undefined) throw new Error("three nodes have two followers");
+      if (asked === undefined || target === undefined) throw new Error("expected two followers");
       const response = await fetch(`${cluster.rest(asked)}/api/v1/cluster/leader`, {
         method: "POST",
         headers: { "x-api-key": ADMIN_KEY, "content-type": "application/json" },
@@ -45,7 +45,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
   await t.test("pausing a follower for five seconds causes no election and only delays its own clients", async (t) => {
     const leader = await agreedLeader(cluster);
     const [paused, awake] = cluster.ids.filter((id) => id !== leader);
-    if (paused === undefined || awake === undefined) throw new Error("three nodes have two followers");
+    if (paused === undefined || awake === undefined) throw new Error("expected two followers");
     const others = startLoad(cluster, { prefix: "PAUSED", clients: 2, nodes: [leader, awake], draws: 1_000_000 });
     const own = startLoad(cluster, { prefix: "PAUSED", clients: 2, nodes: [paused], draws: 1_000_000 });
     await until(() => others.drawn > 20 && own.drawn > 10);

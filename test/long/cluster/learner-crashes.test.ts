@@ -14,7 +14,7 @@ t.test(
     learner.process.signal("SIGKILL");
     await exitOf(learner.process);
     const claim = await readClaim(learner.dataDir);
-    if (claim === undefined) throw new Error("the claim survives the crash");
+    if (claim === undefined) throw new Error("the claim didn't survive the crash");
     t.match(claim, { nodeId: 10_000, stage: "opened" });
     await writeClaim(learner.dataDir, { ...claim, stage: "leaving" });
     await restart(learner);

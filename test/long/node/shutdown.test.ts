@@ -90,7 +90,7 @@ class Trio {
     };
     await until(() => leaderOf() !== undefined);
     const leader = leaderOf();
-    if (leader === undefined) throw new Error("there was a leader a moment ago");
+    if (leader === undefined) throw new Error("expected a leader");
     return leader;
   }
 

@@ -133,7 +133,7 @@ t.test("at most two snapshots are sent at once, and further requests wait", asyn
   const cluster = await clusterOf(1, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const [first] = cluster.nodes;
-  if (first === undefined) throw new Error("there is one node");
+  if (first === undefined) throw new Error("expected a node");
   load.run([first], 300);
   const joiners: VirtualNode[] = [];
   for (const id of [2, 3, 4, 5]) {
@@ -298,7 +298,7 @@ t.test("a node whose id is reassigned during a log write finishes the write and 
   const cluster = await clusterOf(3, {});
   const node = aFollower(cluster);
   const core = node.replica?.core;
-  if (core === undefined) throw new Error("the node is a member");
+  if (core === undefined) throw new Error("expected the node to be a member");
   node.syncMs = 100;
   cluster.leader.propose("slow");
   cluster.time.until(() => core.state.inFlight !== undefined);

@@ -52,7 +52,7 @@ function oldCluster(commands: readonly Command[], level = 1) {
   if (level > 1) node.apply(log.raise(levelRaise(level)));
   const results = commands.map((command, place) => {
     const result = node.apply(log.one(2, place + 1, command), 2).get(place + 1);
-    if (result === undefined) throw new Error("a command has a result");
+    if (result === undefined) throw new Error("the command has no result");
     return result;
   });
   node.checkpoint();

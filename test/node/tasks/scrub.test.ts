@@ -31,7 +31,7 @@ async function storesWithTables(t: Test): Promise<readonly string[]> {
 
 async function damageTable(directory: string): Promise<void> {
   const name = (await readdir(directory)).find((file) => file.endsWith(".ldb"));
-  if (name === undefined) throw new Error(`${directory} has a table`);
+  if (name === undefined) throw new Error(`${directory} has no table file`);
   const bytes = await readFile(join(directory, name));
   bytes.writeUInt8(bytes.readUInt8(20) ^ 1, 20);
   await writeFile(join(directory, name), bytes);
@@ -60,7 +60,7 @@ t.test("a background integrity check detects a flipped bit in a table file and s
   t.teardown(() => scrub.stop());
   await twiceSound;
   const state = directories[1];
-  if (state === undefined) throw new Error("there is a state directory");
+  if (state === undefined) throw new Error("there is no state directory");
   await damageTable(state);
   const failure = await found;
   t.equal(failure.code, "DAMAGED");

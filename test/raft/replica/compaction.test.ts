@@ -47,7 +47,7 @@ t.test("log entries that follow a snapshot being transferred are retained, but n
   cluster.time.until(() => isFetching(away));
   const core = () => {
     const { core } = cluster.leader.replica ?? {};
-    if (core === undefined) throw new Error("the leader has a core");
+    if (core === undefined) throw new Error("the leader has no core");
     return core;
   };
   cluster.time.until(() => cluster.leader.snapshots.length === 0 && (cluster.leader.replica?.appliedIndex ?? 0) > 300);

@@ -506,7 +506,7 @@ t.test("an unreadable row stops the node before any caller requests it", async (
   const [damaged] = cluster.followers;
   if (damaged === undefined) throw new Error("there is no follower");
   const [row] = damaged.stateDisk.rows({ gte: "m7/line/", lt: "m7/line/~" });
-  if (row === undefined) throw new Error("there are rows");
+  if (row === undefined) throw new Error("expected at least one row");
   const [key, value] = row;
   const flipped = Buffer.from(value);
   flipped[flipped.length - 1] = (flipped.at(-1) ?? 0) ^ 1;

@@ -131,7 +131,7 @@ t.test("a wiped node rejects draws and reads immediately, with a definite outcom
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [wiped] = cluster.followers;
-  if (wiped === undefined) throw new Error("there is a follower");
+  if (wiped === undefined) throw new Error("there is no follower");
   await wiped.crash();
   wiped.wipe();
   await wiped.start();

@@ -32,7 +32,7 @@ async function drawingCluster() {
   const answered = (node: VirtualNode, command: Command): CommandResult => {
     const answer = ask(node, command);
     cluster.time.until(() => answer.result !== undefined);
-    if (answer.result === undefined) throw new Error("it was answered");
+    if (answer.result === undefined) throw new Error("the command has no result");
     return answer.result;
   };
   answered(cluster.leader, seed({ autoCreate: false }));

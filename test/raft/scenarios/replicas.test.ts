@@ -98,7 +98,7 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
   cluster.untilReady();
   const { leader: former, followers } = cluster;
   const [origin, next] = followers;
-  if (origin === undefined || next === undefined) throw new Error("there are two followers");
+  if (origin === undefined || next === undefined) throw new Error("expected two followers");
   const forwards: Passage[] = [];
   const refusals: Passage[] = [];
   let isStale = true;
@@ -187,7 +187,7 @@ t.test("a ReadIndex reply from before a restart doesn't complete a read after it
   cluster.untilReady();
   const { leader, followers } = cluster;
   const [reader, other] = followers;
-  if (reader === undefined || other === undefined) throw new Error("there are two followers");
+  if (reader === undefined || other === undefined) throw new Error("expected two followers");
   cluster.settledLines();
   // Node `reader` asks, and the leader waits for its round: nobody's answers arrive there any more.
   let isHeard = false;

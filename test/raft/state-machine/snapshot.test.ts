@@ -44,7 +44,7 @@ function same(nodes: Three, entry: Entry, session: number) {
   for (const other of others) deepEqual(other, one);
   const [first, ...restored] = nodes.map(plainDigest);
   for (const digest of restored) deepEqual(digest, first);
-  if (one === undefined) throw new Error("a node has results");
+  if (one === undefined) throw new Error("expected results from at least one node");
   return one;
 }
 

@@ -219,7 +219,7 @@ t.test(
           const group = groupOf(request, commands.map(partsOf));
           const settled = node.apply([group]);
           deepEqual(steady.apply([group]), settled);
-          deepEqual(node.apply([group]), new Map(), "a repeated tag does nothing");
+          deepEqual(node.apply([group]), new Map(), "a repeated tag isn't executed again");
           steady.apply([group]);
           for (const command of commands) model.run(command);
           for (const [tag, result] of settled) answers.set(tag, result);

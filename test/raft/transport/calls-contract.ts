@@ -38,7 +38,7 @@ async function failure(call: Promise<unknown>): Promise<PeerCallFailure> {
     if (error instanceof PeerCallFailure) return error;
     throw error;
   }
-  throw new Error("it was answered");
+  throw new Error("expected the call to fail");
 }
 
 /** How every transport must answer those who ask by address. */

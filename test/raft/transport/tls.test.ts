@@ -119,7 +119,7 @@ t.test("a joining node's certificate is valid only for automatically assigned no
   const joiner = await nodes.start(10_000, new Witness());
   await speak(one, joiner);
   const shown = files.get(10_000);
-  if (shown === undefined) throw new Error("the joiner has files");
+  if (shown === undefined) throw new Error("the joiner has no certificate files");
   const peers = new SecurePeers({ certificates: shown.watch, isChangingOver: false });
   t.match(await exchange(one.address, peers, { as: 10_001, to: 1 }), { code: status.OK });
   for (const as of [2, 9999]) {

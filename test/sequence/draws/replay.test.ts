@@ -340,7 +340,7 @@ t.test("an idempotency key returns the same response throughout its retention pe
         if (known !== undefined && world.time < known.until) {
           if (known.request !== same) {
             if (result.kind !== "refused" || result.code !== "IDEMPOTENCY_MISMATCH")
-              throw new Error("a mismatch passed");
+              throw new Error("a different request was accepted under the same key");
           } else if (result.kind !== "drawn" || fullNumbers(result).join() !== known.answer || !result.replayed) {
             throw new Error("another answer");
           }

@@ -132,7 +132,7 @@ t.test("draws that reuse released numbers don't rescan the reserved numbers each
   world.entry(Array.from({ length: 10 }, (_, index) => releaseOf(1001 + 2 * index)));
   const { tables } = world.machine;
   const series = tables.series("P", "", "");
-  if (series === undefined) throw new Error("numbers were drawn");
+  if (series === undefined) throw new Error("expected the series to exist");
   const pool = tables.pool(series);
   let looks = 0;
   const watched = new Proxy(pool.ranges, {

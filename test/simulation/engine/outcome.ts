@@ -33,7 +33,7 @@ export function outcomeOf(step: OperationStep, answer: CommandResult | string): 
   switch (answer.kind) {
     case "drawn": {
       const range = answer.ranges[0];
-      if (range === undefined || answer.ranges.length !== 1) throw new Error(`${step.id} asked for one range`);
+      if (range === undefined || answer.ranges.length !== 1) throw new Error(`${step.id} didn't get exactly one range`);
       const { period, epoch, messageId } = answer;
       return { kind: "drawn", period, epoch, ...range, step: answer.definition.step, messageId };
     }

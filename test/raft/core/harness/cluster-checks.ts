@@ -83,11 +83,11 @@ export class ClusterChecks {
     for (let index = compared + 1; index <= core.commitIndex; index++) {
       if (index <= log.base.index) {
         // The entry was compacted or came in a snapshot, so another node committed it earlier.
-        check(index <= this.committed.length, "a snapshot holds what is committed", () => `node ${node.id}, ${index}`);
+        check(index <= this.committed.length, "a snapshot holds only committed entries", () => `node ${node.id}, ${index}`);
         continue;
       }
       const own = entryAt(log, index);
-      check(own !== undefined, "what is committed is in the log", () => `node ${node.id}, entry ${index}`);
+      check(own !== undefined, "committed entries are in the log", () => `node ${node.id}, entry ${index}`);
       const known = this.committed[index - 1];
       if (known === undefined) this.#firstCommit(node, own);
       else {
@@ -100,12 +100,12 @@ export class ClusterChecks {
     const { durable, applied } = { durable: lastIndexOf(node.disk), applied: node.appliedIndex };
     check(
       core.applicableIndex <= durable && applied <= core.commitIndex && applied <= durable,
-      "apply never passes the disk",
+      "only durable entries are applied",
       () => `node ${node.id} at ${core.applicableIndex}`,
     );
     check(
       node.checkpointIndex >= node.disk.base.index,
-      "the state in force holds all that the log does not",
+      "the checkpoint covers every compacted entry",
       () => `node ${node.id}: state at ${node.checkpointIndex}, log from ${node.disk.base.index}`,
     );
   }
@@ -126,7 +126,7 @@ export class ClusterChecks {
     );
     check(
       2 * holders.length > voters.length,
-      "what commits is on the disks of a majority",
+      "a committed entry is durable on a majority",
       () => `entry ${entry.index}/${entry.term} is on ${holders.length} of ${voters.length}`,
     );
     this.committed.push(entry);
@@ -221,7 +221,7 @@ export class ClusterChecks {
       );
       check(
         mode !== "snapshot" || inFlightCount === 0,
-        "nothing is in flight to one that waits for a snapshot",
+        "no appends are in flight to a peer that awaits a snapshot",
         () => `${peer}`,
       );
     }

@@ -20,7 +20,7 @@ export class Load {
   run(nodes: readonly VirtualNode[], count: number, pauseMs = 5): void {
     for (let draw = 0; draw < count; draw++) {
       const node = nodes[draw % nodes.length];
-      if (node === undefined) throw new Error("somebody has to draw");
+      if (node === undefined) throw new Error("the load needs at least one node");
       const line = `${this.draws.length} of ${node.id}${this.#padding}`;
       this.draws.push({ line, answer: node.propose(line) });
       this.#cluster.time.advance(pauseMs);
@@ -30,7 +30,7 @@ export class Load {
   /** Draws while something takes its time. */
   runUntil(nodes: () => readonly VirtualNode[], holds: () => boolean, pauseMs = 5): void {
     for (let draw = 0; !holds(); draw++) {
-      if (draw > 4000) throw new Error(`it did not come about under load:\n${this.#cluster.describe()}`);
+      if (draw > 4000) throw new Error(`the condition never held under load:\n${this.#cluster.describe()}`);
       this.run(nodes(), 1, pauseMs);
     }
   }

@@ -163,7 +163,7 @@ export class VirtualNode {
     this.#asked.add(answer);
     const asked = request.kind === "add" ? { level: NEWEST_LEVEL, ...request } : request;
     this.replica?.changeMembers(asked, (reply) => {
-      if (answer.reply !== undefined) throw new Error("a change is answered once");
+      if (answer.reply !== undefined) throw new Error("the membership change got two replies");
       this.#asked.delete(answer);
       answer.reply = reply;
     });
@@ -279,7 +279,7 @@ export class VirtualCluster {
       if (leader !== undefined && this.time.now >= notBefore) asked = leader.change(request);
       return false;
     }, limitMs);
-    if (reply === undefined) throw new Error("it was not answered");
+    if (reply === undefined) throw new Error("the membership change got no reply");
     return reply;
   }
 

@@ -98,7 +98,7 @@ t.test(
     const cluster = await new VirtualCluster(3).start();
     cluster.untilReady();
     const core = cluster.followers[0]?.replica?.core;
-    if (core === undefined) throw new Error("a follower has a core");
+    if (core === undefined) throw new Error("the follower has no core");
     const { timer, loop } = handDriven();
     const readTwice = () => {
       for (let round = 1; round <= 2; round++) loop.rounds.shift()?.();
@@ -128,7 +128,7 @@ t.test("a stall resets the election timer only once per term (seed 3107057)", as
   cluster.untilReady();
   const [node] = cluster.followers;
   const core = node?.replica?.core;
-  if (core === undefined) throw new Error("a follower has a core");
+  if (core === undefined) throw new Error("the follower has no core");
   const { timer, loop } = handDriven();
   const standStill = () => {
     timer.arm(core.nextDeadline);

@@ -217,7 +217,7 @@ t.test(
   async (t) => {
     const cluster = new VirtualCluster(3);
     const [slow, other, wiped] = cluster.nodes;
-    if (slow === undefined || other === undefined || wiped === undefined) throw new Error("there are three nodes");
+    if (slow === undefined || other === undefined || wiped === undefined) throw new Error("expected three nodes");
     for (const node of [slow, other]) node.syncMs = 50;
     await cluster.start();
     // The slow nodes have made up their minds, and are writing.
@@ -302,7 +302,7 @@ t.test(
       cluster.changed({ kind: "promote", nodeId });
     }
     const [founder, ...others] = cluster.nodes;
-    if (founder === undefined) throw new Error("there are three nodes");
+    if (founder === undefined) throw new Error("expected three nodes");
     await founder.crash();
     founder.wipe();
     await founder.start();
@@ -318,7 +318,7 @@ t.test("a member's address in PEERS overrides the one recorded at bootstrap", as
   cluster.untilReady();
   const [node] = cluster.nodes;
   await node?.crash();
-  if (node === undefined) throw new Error("there are three nodes");
+  if (node === undefined) throw new Error("expected three nodes");
   node.founders = [...cluster.founders.slice(0, 2), { id: 3, address: "moved:7070" }];
   await node.start();
   cluster.untilReady();

@@ -76,7 +76,7 @@ t.test("a node recovered on its own and its former cluster ignore each other", a
     cluster.time.until(() => answer.result !== undefined);
     // An operator may even enter a member of the other cluster, with its old store.
     const [entered] = others;
-    if (entered === undefined) throw new Error("there are two others");
+    if (entered === undefined) throw new Error("expected two other nodes");
     const { id: nodeId, storeId, address } = entered;
     const asked = alone.change({ kind: "add", nodeId, storeId, address });
     cluster.time.until(() => asked.reply?.outcome === "done");
@@ -306,7 +306,7 @@ t.test("a single voter serves if its configured peers are unreachable or in its 
   const cluster = await clusterOf(1);
   cluster.options = { named: NAMED };
   const [node] = cluster.nodes;
-  if (node === undefined) throw new Error("there is a node");
+  if (node === undefined) throw new Error("expected a node");
   const clusterId = clusterIdOf(cluster);
   await node.crash("durable");
   await node.start();

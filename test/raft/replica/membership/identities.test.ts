@@ -66,7 +66,7 @@ function heardOf(identities: Identities, from: Hello): { readonly asks: boolean;
   identities.received(from);
   const asks = new Set(ASKS.map((type) => identities.admits(from.nodeId, type)));
   const counts = new Set(COUNTS.map((type) => identities.admits(from.nodeId, type)));
-  if (asks.size !== 1 || counts.size !== 1) throw new Error("messages of one kind fare alike");
+  if (asks.size !== 1 || counts.size !== 1) throw new Error("messages of the same kind were treated differently");
   return { asks: asks.has(true), counts: counts.has(true) };
 }
 

@@ -312,7 +312,7 @@ t.test("a membership change whose log entry was overwritten stays pending until 
     });
   const asked = leader.change({ kind: "add", nodeId: 9, storeId: "new", address: "x:1" });
   const [left, right] = [leader.replica?.core, bystander.replica?.core];
-  if (left === undefined || right === undefined) throw new Error("both are members");
+  if (left === undefined || right === undefined) throw new Error("expected both nodes to be members");
   cluster.time.until(() => right.configuration.members.length === 6);
   // The entry is on two of five nodes when another leader, which only the old one hears, replaces it there.
   cluster.time.until(() => usurper.replica?.isLeader === true);

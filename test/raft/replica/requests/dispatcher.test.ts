@@ -16,7 +16,7 @@ t.test("commands pending during a leadership transfer move to the next leader an
   cluster.untilReady();
   const { leader, followers } = cluster;
   const [target, other] = followers;
-  if (target === undefined || other === undefined) throw new Error("there are two followers");
+  if (target === undefined || other === undefined) throw new Error("expected two followers");
   // The successor hears nothing for a while, so the old leader takes no proposals and its inbox fills.
   cluster.filter = (_from, to, messages) => (to === target.id ? [] : messages);
   leader.replica?.transferLeadership(target.id);
@@ -110,7 +110,7 @@ t.test("a rejection addressed to a node before it restarted is ignored after the
   cluster.untilReady();
   const { leader: old, followers } = cluster;
   const [node, next] = followers;
-  if (node === undefined || next === undefined) throw new Error("there are two followers");
+  if (node === undefined || next === undefined) throw new Error("expected two followers");
   let refusals = 0;
   cluster.filter = (from, to, messages) => {
     if (to === node.id) refusals += messages.filter(({ type }) => type === "forwardRejected").length;

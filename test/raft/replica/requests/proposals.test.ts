@@ -29,7 +29,7 @@ class Desk {
     const packed: PackedGroup | undefined = this.proposals.pack(SESSION, room, now);
     if (packed === undefined) throw new Error("there was nothing to pack");
     const { session, lowWater, commands } = Group.decode(packed.bytes);
-    if (session !== SESSION || commands.length !== packed.commandCount) throw new Error("not what was packed");
+    if (session !== SESSION || commands.length !== packed.commandCount) throw new Error("the decoded group differs from the packed one");
     return { attempt: packed.attempt, requests: commands.map(({ request }) => request), lowWater };
   }
 }

@@ -125,17 +125,17 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       t.throws(
         () => store.write({ base, entries }, () => t.fail("the callback of a rejected call was invoked")),
         InvariantViolation,
-        message,
+        `${message} is rejected`,
       );
     const configuration = FOUNDING;
-    refused("a base that goes back", { position: { index: 2, term: 1 }, configuration, keepsTail: true });
-    refused("another term than the entry's", { position: { index: 4, term: 2 }, configuration, keepsTail: true });
+    refused("a base below the current one", { position: { index: 2, term: 1 }, configuration, keepsTail: true });
+    refused("a term that differs from the entry's", { position: { index: 4, term: 2 }, configuration, keepsTail: true });
     refused("a term that is not stored", { position: { index: 9, term: 7 }, configuration, keepsTail: false });
     const position = { index: 4, term: 1 };
     refused("an older generation", { position, configuration, keepsTail: true, stateGeneration: 1 });
     refused("the same generation", { position, configuration, keepsTail: true, stateGeneration: 2 });
-    refused("entries at the base", { position, configuration, keepsTail: false }, [command(4, 1)]);
-    refused("entries beyond a gap", { position, configuration, keepsTail: false }, [command(6, 1)]);
+    refused("an entry at the base", { position, configuration, keepsTail: false }, [command(4, 1)]);
+    refused("an entry after a gap", { position, configuration, keepsTail: false }, [command(6, 1)]);
     await store.close();
     const again = await place.open();
     t.same(again.recovery.base, { index: 3, term: 1 });

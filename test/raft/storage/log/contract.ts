@@ -228,16 +228,16 @@ function writing(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       t.throws(
         () => store.write(write, () => t.fail("the callback of a rejected call was invoked")),
         InvariantViolation,
-        message,
+        `${message} is rejected`,
       );
     refused("a hole", { entries: [command(4, 2)] });
-    refused("an entry again", { entries: [command(2, 2)] });
+    refused("a duplicate entry", { entries: [command(2, 2)] });
     refused("a hole within the write", { entries: [command(3, 2), command(5, 2)] });
     refused("an older term", { entries: [command(3, 1)] });
     refused("a term that is not stored", { entries: [command(3, 3)] });
     refused("a truncation beyond the end", { truncateFrom: 3, entries: [] });
     refused("a truncation of the base", { truncateFrom: 0, entries: [] });
-    refused("the term going back", { hardState: { term: 1, votedFor: undefined }, entries: [] });
+    refused("a decreasing term", { hardState: { term: 1, votedFor: undefined }, entries: [] });
     refused("a vote changed within its term", { hardState: { term: 2, votedFor: 3 }, entries: [] });
     refused("a vote forgotten within its term", { hardState: { term: 2, votedFor: undefined }, entries: [] });
     const tooLarge = new Uint8Array(16 * 1024 * 1024 + 1);

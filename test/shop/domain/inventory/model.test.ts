@@ -265,7 +265,7 @@ t.test("stock, versions, idempotency keys and events match a naive model for any
           ["s1", "s2"].map((store) => world.machine.tables.share(store, id)),
           [one, two],
         );
-        deepEqual(one + two, setAside, "what is set aside is all stores' shares");
+        deepEqual(one + two, setAside, "setAside is the sum of the stores' shares");
       }
       deepEqual(end, model.events.length);
     }),
