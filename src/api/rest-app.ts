@@ -42,7 +42,8 @@ export async function buildRestApp(options: RestOptions): Promise<RestApp> {
 const versionOne: FastifyPluginAsyncTypebox<{ server: RestOptions }> = async (api, { server: options }) => {
   const { backend, administration, tickets = new EventTickets("") } = options;
   await controlAccess(api, { ...options, tickets });
-  // After the other onRoute hooks, whose handlers therefore run later: a foreign page spends no caller's rate limit.
+  // Registered after access control so that it runs first: a page from a foreign origin must not use up a caller's rate
+  // limit.
   rejectForeignOrigins(api, allowedOriginCheck(options));
   rejectUnknownQueries(api);
   rejectUnsupportedHeaders(api);

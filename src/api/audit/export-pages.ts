@@ -152,7 +152,10 @@ export async function documentFilter(
   };
 }
 
-/** The numbers whose dates were corrected into these days, by series and ascending. Their draws have other dates. */
+/**
+ * Finds the numbers whose date was corrected to one of these days, by series and in ascending order. Their draw records
+ * still have the old date.
+ */
 async function movedInto(backend: Backend, prefix: string, days: Days, options: ProposeOptions) {
   const moved = new Map<string, (NumberRange & { readonly messageId: string })[]>();
   for (let after: string | undefined = ""; after !== undefined; ) {

@@ -156,7 +156,7 @@ function gapJson(
   const hasExpired = state === "released" && record?.kind === "reserved";
   const time = record && record.time + (hasExpired ? (record.limitMs ?? 0) : 0);
   const since = time === undefined ? undefined : instantText(time);
-  // The command that skipped a slot may name a document that belongs to another number.
+  // A skipped number has no draw, and so no document: the command that skipped it may name another number's.
   const documents = (draw === undefined ? [] : [draw, ...changes])
     .map((one) => one?.documentRef ?? "")
     .filter((text) => text !== "");

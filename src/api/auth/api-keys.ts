@@ -123,7 +123,8 @@ export class ApiKeys {
   /** Replaces the keys from this node's settings. */
   replace(keys: KeySettings): void {
     const all = [...keys.clients, ...keys.admins];
-    // A client may have called anonymously before keys became mandatory. While they aren't, anonymous calls belong to others.
+    // A client may have called anonymously before keys became mandatory. While keys are optional, an anonymous call may
+    // be any other caller's.
     const before = keys.clients.length === 0 ? [] : [ANONYMOUS];
     this.#clients = keys.clients.map((key) => configuredKey(key, all, before));
     this.#admins = keys.admins.map((key) => {
@@ -196,7 +197,7 @@ export class ApiKeys {
     const { principal, role, tenants } = bearer;
     if (tenants !== undefined) {
       const readablePrefixes = tenants.map((tenant) => `${tenant}:*`);
-      // Administration concerns all tenants.
+      // A tenant's token is at most an operator, because administration affects all tenants.
       const ownRole = role === "administrator" ? "operator" : role;
       return requireRole({ ok: true, principal, isRestricted: true, readablePrefixes }, ownRole, needed);
     }

@@ -110,7 +110,7 @@ export class Tokens implements KnownTokens {
     const caller = { principal: `token:${sub}`, role };
     if (tenantClaim === undefined) return caller;
     const tenants = readClaim(payload, tenantClaim);
-    // A provider that omits the claim by mistake must not open every tenant.
+    // Only an administrator may omit the claim, so that a provider's mistake doesn't give access to every tenant.
     if (tenants === undefined && role === "administrator") return caller;
     const ids = [tenants].flat().map((id) => (Number.isSafeInteger(id) ? String(id) : id));
     if (ids.length > 0 && ids.every((id): id is string => typeof id === "string" && isTenant(id)))

@@ -46,7 +46,7 @@ function valueReader({ properties, items }: SchemaNode, unset: "" | undefined): 
     const read = valueReader(items, "");
     return (values) => (Array.isArray(values) ? values.map(read) : values);
   }
-  // An int64 that loses digits here exceeds the maximum of every schema.
+  // Losing precision is safe: such a large int64 exceeds every schema's maximum, so it is rejected.
   return (value) => (typeof value === "bigint" ? Number(value) : value);
 }
 

@@ -283,7 +283,8 @@ async function dryRunImport(
   const query = { kind: "importDryRun", prefix, commands: [...before, ...commands], level } as const;
   const { answer } = await backend.query(query, "linearizable");
   const { results } = expectAnswer(answer, "importDryRun", prefix);
-  // Earlier calls have already checked their numbers. Without their dates and documents, those might be rejected here.
+  // Ignore the results for `before`. Earlier calls have checked those numbers, and here they lack their dates and
+  // documents, so they might be rejected.
   return results
     .slice(before.length)
     .map((result, index) => expectResult(result, "takenOver", (field) => nameInNumbers(index, field)));

@@ -64,7 +64,8 @@ export class SiteNumbers {
     const result = await this.#propose(request, provenance, heldMs);
     const isMismatch = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
     if (!isMismatch || !rulesAt(this.#backend.cluster().level).heldKeys) return result;
-    // If the setting changed from or to 0 since the first attempt, the key stands for the other command.
+    // If `suppressed_seconds` changed from or to 0 since the first attempt, that attempt was a draw instead of a
+    // reservation, or the reverse. Retry as the other command.
     return this.#propose(request, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
   }
 

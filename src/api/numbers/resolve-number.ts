@@ -81,7 +81,7 @@ async function findDraws(given: NumberFields, backend: Backend): Promise<readonl
   // After a new series, the counter may stand for an old number and a new one.
   const all = await read(query);
   const valid = all.filter(({ isCurrent }) => isCurrent);
-  // A forced reset has always handed the counters to the new numbers, and callers rely on that.
+  // After a forced reset, a counter refers to the number drawn since the reset. Callers rely on that.
   const sinceForce = valid.filter(({ precedesForce }) => !precedesForce);
   const candidates = sinceForce.length > 0 ? sinceForce : valid;
   const match =

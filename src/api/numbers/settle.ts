@@ -46,7 +46,7 @@ async function importUnused(
   options: ProposeOptions | undefined,
 ): Promise<boolean> {
   const { prefix = "", reason = "", period = "", message_id: messageId = "" } = request;
-  // Such a gap has neither a period nor a draw.
+  // A gap in an imported list has no period and no draw, so a request that names either isn't about one.
   if (period !== "" || messageId !== "" || !rulesAt(backend.cluster().level).fills) return false;
   const { answer: known } = await backend.query({ kind: "definition", prefix }, "local");
   if (known.kind !== "definition" || !declaresUnused(known.definition)) return false;
@@ -64,7 +64,7 @@ async function importUnused(
     );
     return expectAnswer(answer, "gaps", prefix).gaps[0];
   };
-  // Only the current epoch takes imports. A cursor beyond it finds its first gap.
+  // Only the current epoch accepts imports. A cursor past the last epoch returns the current epoch's first gap.
   const first = await gapAt(Number.MAX_SAFE_INTEGER);
   const gap = first && (await gapAt(first.epoch));
   if (gap?.first !== counter || gap.scopeKey !== scopeKey) return false;

@@ -46,7 +46,7 @@ export const CLOSE_PERIOD = defineEndpoint({
     },
   },
   handler: async ({ prefix, period, mode, reason }, { backend, propose }) => {
-    // Only the days of a fiscal year depend on settings.
+    // Only a year needs a lookup, because it may be a fiscal year, whose days depend on the sequence's settings.
     const { days = undefined } = /^[0-9]{4}$/.test(period)
       ? await resolvePeriod(backend, prefix, period, { orShared: true })
       : {};

@@ -77,7 +77,7 @@ export function endConnectionsOnClose(app: RestApp, drainMs: number): void {
   });
   app.addHook("preClose", async () => {
     await app.endKeepAlive();
-    // New connections are refused by now, and each response closes its own.
+    // By now, new connections are refused and each response closes its connection.
     while ([...open.values()].some(isBetweenCalls)) await pause(POLL_INTERVAL_MS);
     const polling = setInterval(() => {
       const now = performance.now();
@@ -103,7 +103,7 @@ function isBetweenCalls({ exchanges, idleSince }: Connection): boolean {
 
 function isPending(exchange: Exchange, now: number, drainMs: number): boolean {
   if (!exchange.request.complete) return false;
-  // The backend enforces its own deadline.
+  // Wait for a response that hasn't started, without a limit here: the backend enforces its own deadline.
   if (!exchange.response.headersSent) return true;
   exchange.begunAt ??= now;
   return now < exchange.begunAt + drainMs;

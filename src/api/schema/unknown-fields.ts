@@ -10,7 +10,7 @@ import { displayName, type FieldCheck, nearName, plainName, unknownAmong } from 
 
 const RULES = Symbol("unknown field rules");
 const ERRORS_MAX = 10;
-/** Each name is compared with all known ones, on the node's thread. */
+/** Limits the work for one request, because each unknown name is compared with all known ones on the node's thread. */
 const IGNORED_MAX = 1000;
 const TOO_MANY = {
   field: "",

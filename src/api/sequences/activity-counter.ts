@@ -5,7 +5,7 @@ import { localDate } from "../../sequence/definition/time-zone.js";
 const SLOT_MS = 15 * 60_000;
 const SLOTS_PER_HOUR = 4;
 export const TALLIED_HOURS = 24;
-/** The longest day has 25 hours. One more slot has just begun. */
+/** Covers the longest day, which has 25 hours, plus the slot that has just begun. */
 const SLOTS = (TALLIED_HOURS + 1) * SLOTS_PER_HOUR + 1;
 
 /** Counts each sequence's numbers over the last day, in slots of 15 minutes. */

@@ -40,7 +40,10 @@ export class DrawActivity {
     return { tally: this.#tally, since: Math.max(this.#countedSince, this.#tally.beginsAt()) };
   }
 
-  /** Draws that came without a key in the last 24 hours, at any node. A long journal is not counted to its end. */
+  /**
+   * Counts the draws without an API key in the last 24 hours, at any node. The count is incomplete if the journal is
+   * too long to read in one call.
+   */
   async keylessDraws(now: number): Promise<{ readonly draws: number; readonly isComplete: boolean }> {
     const { tally, since } = await this.read(now);
     this.#keyless.advance(now);

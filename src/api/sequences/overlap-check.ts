@@ -37,7 +37,7 @@ export async function proposeUnlessOverlap(
     const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
     const current = answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
     const next = changeDefinition(prefix, current ?? (answer.kind === "absent" ? answer.copy : undefined), change, 0);
-    // Apply reports a definition that is invalid in itself.
+    // An invalid definition skips the overlap check, because apply rejects it.
     const { messages, formatChanges } = await sharedNumbers(backend, "kind" in next ? [] : [next], caller);
     const [message] = messages;
     if (message !== undefined) {

@@ -131,7 +131,8 @@ function describeReset(done: ResetDone): string {
   const moved = `the counter of ${name} was moved from ${done.oldValue} to ${done.newValue}`;
   if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
   const { skipped, oldValue } = done;
-  // The range repeats what earlier resets skipped, perhaps with another step, so only its new part is described.
+  // `skipped` may include numbers that earlier resets skipped, perhaps with another step, so describe only its new
+  // part.
   if (skipped === undefined || skipped.last <= oldValue) return moved;
   const from = skipped.first > oldValue ? `from ${skipped.first}` : `after ${oldValue} up`;
   return `${moved}; the numbers ${from} to ${skipped.last} are recorded as skipped`;

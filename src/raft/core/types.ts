@@ -54,7 +54,7 @@ export interface OlderCluster {
   readonly clusterId: string;
   /** host:port of its voter that called. */
   readonly address: string;
-  /** An administrator has decided to continue beside it. */
+  /** An administrator has decided that this cluster may issue numbers despite the older one. */
   readonly isDismissed: boolean;
 }
 

@@ -82,7 +82,7 @@ export class ElectionTimer {
   /** The core's newest deadline: the timer may be armed for an earlier one. */
   #deadline = Number.POSITIVE_INFINITY;
   #isDue = false;
-  /** When the read before the tick began. */
+  /** When the node began to read input before the tick. */
   #readSince = 0;
   #hasReadAgain = false;
   #stalled = false;
@@ -98,7 +98,8 @@ export class ElectionTimer {
     if (!this.#isDue) return;
     this.#isDue = false;
     if (now - this.#readSince > this.#options.latenessMaxMs && !this.#hasReadAgain) {
-      // The stall began after the read, so read again. Only once, or a loop that is always slow would never tick.
+      // A stall began after the input was read, so read it again. Do so only once, or an event loop that is always slow
+      // would never tick.
       this.#hasReadAgain = true;
       this.#stalled = true;
       this.#readThenTick(0);
@@ -143,8 +144,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Reads input twice before ticking, because the first round may unblock more. It always does, since a stall may have
-   * ended just as the timer fired.
+   * Reads input twice before every tick, because the first round may unblock more input. It does so even if the timer
+   * was on time, since a stall may have ended just as the timer fired.
    */
   #readThenTick(lateMs: number): void {
     this.#readSince = this.#options.clock.monotonic();

@@ -231,7 +231,7 @@ export class ReplicatedState {
     this.reload();
     for (const attempt of attempts) runToEnd(this.#applyEntry(attempt, ALREADY_REPORTED));
     this.#settled = [];
-    // Another failure in this entry needn't redo the earlier ones.
+    // Take a savepoint, so that another failure in this entry doesn't apply the earlier entries again.
     this.flush();
     this.#state.savepoint();
   }

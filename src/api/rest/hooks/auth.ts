@@ -47,7 +47,7 @@ export async function controlAccess(
     app.addHook("onRequest", readToken);
   }
   if (limiter !== undefined) await limitRates(app, { access, limiter, proxies });
-  // After the limiter's own onRoute hook, whose handler therefore runs first.
+  // Registered after the rate limiter's onRoute hook, so that the limit is checked before authorization.
   app.addHook("onRoute", (route) => {
     const { config } = route;
     // A route without an access rule would be open to any caller.

@@ -39,7 +39,7 @@ interface PeerDigests {
   readonly ahead: Map<LogIndex, Report>;
   /** The highest report that equals this node's digest. */
   agreed: Report | undefined;
-  /** Set until the peer agrees at that index or later. The report is missing after a restart. */
+  /** Where the peer's digest differs, until it agrees at that index or later. `newest` is lost in a restart. */
   differs: { readonly index: LogIndex; readonly newest: Report | undefined } | undefined;
 }
 
@@ -116,7 +116,7 @@ export class Comparison {
     if (report.index >= (digests.agreed?.index ?? 0)) digests.agreed = report;
     // The peer's state was replaced, or the rows that differed were overwritten.
     if (digests.differs !== undefined && report.index >= digests.differs.index) digests.differs = undefined;
-    // What is confirmed for the peer is confirmed for every equal state.
+    // This node has the same state as the peer, so the peer's confirmation applies to it too.
     this.#confirmedIndex = Math.max(this.#confirmedIndex, Math.min(report.index, report.confirmedIndex));
     if (report.index >= report.confirmedIndex) this.#ruling = Math.max(this.#ruling, report.ruling);
   }

@@ -116,7 +116,7 @@ export function buildView(
       id,
       kind,
       address,
-      // A former leader's last status still says that it leads.
+      // A former leader's last status still says that it leads, so its role is reported as unknown.
       role: status === undefined || (status.role === "leader" && id !== core.leader) ? "unknown" : status.role,
       restAddress: status?.restAddress ?? "",
       grpcAddress: status?.grpcAddress ?? "",

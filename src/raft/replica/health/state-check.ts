@@ -257,7 +257,8 @@ export class StateCheck {
     const { observer } = this.#context.ports;
     const { out, failures } = this.#note;
     if (this.#reason === "") return `Node ${nodeId}'s state is not disputed, so there is nothing to resolve.`;
-    // After `folio recover --new-cluster`, a state that was contradicted may be the only one left.
+    // A contradicted state can only be trusted on a sole voter: after `folio recover --new-cluster`, it may be the only
+    // one left.
     if (out !== undefined && this.#electorate("entries").voters.some((voter) => voter !== nodeId)) {
       return `Node ${nodeId}'s state differs from the majority's. Replace its data with \`folio repair --rejoin\`.`;
     }
@@ -326,7 +327,8 @@ function readNote({ ports, replicated }: ReplicaContext): Note {
       out: undefined,
     };
   }
-  // A confirmation doesn't cover a header that has changed since. An older version may have applied further entries.
+  // Drop the confirmation if the header at the same index has changed. A later index is fine: an older version may have
+  // applied more entries without updating the note.
   const isIntact = note.applied.index < index || note.applied.hash === applied.hash;
   return isIntact ? note : { ...note, entries: { ...note.entries, ...UNCONFIRMED } };
 }

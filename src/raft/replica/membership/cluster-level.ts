@@ -14,7 +14,10 @@ export interface LevelRejection {
 
 interface ClusterLevelOptions {
   readonly newest: number | undefined;
-  /** An operator holds the level, to allow a downgrade. A new cluster has no version to go back to. */
+  /**
+   * Whether an operator holds the level to allow a downgrade. A new cluster ignores this, because it has no version to
+   * go back to.
+   */
   readonly isHeld: () => boolean;
   readonly applied: () => { readonly level: number; readonly index: LogIndex };
   readonly reportedBy: (peer: NodeId) => number | undefined;
@@ -73,7 +76,8 @@ export class ClusterLevel {
   raiseDue(core: RaftCore): { readonly level: number; readonly group: Uint8Array } | undefined {
     const { current } = this;
     if (current >= this.newest || this.#isRaisePending(core)) return undefined;
-    // A node that joins or restarts before a new cluster's first raise must not leave it at the first level.
+    // A new cluster ignores holds. Otherwise a node that joins or restarts before the first raise would keep it at the
+    // first level.
     const isNew = current === FIRST_LEVEL && core.configuration.history?.startedEmpty === true && this.#isKnown(core);
     if (!isNew && this.#options.isHeld()) return undefined;
     let level = this.newest;
@@ -106,7 +110,7 @@ export class ClusterLevel {
   checkJoin(core: RaftCore, known: number): LevelRejection | undefined {
     if (known >= this.newest) return undefined;
     const proposed = this.#isRaisePending(core) ? (this.#proposed?.level ?? 0) : 0;
-    // A new cluster has a history before its level has risen.
+    // A new cluster stores a history before its level is raised, and a joining node must be able to read it.
     const stored = core.configuration.history === undefined ? 0 : LOG_LEVELS.clusterHistory;
     const level = Math.max(this.current, proposed, stored);
     if (known < level)

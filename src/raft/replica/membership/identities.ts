@@ -439,7 +439,7 @@ export class Identities {
     return {
       clusterId: "",
       members: founders.map(({ id, address }) => ({ id, kind: "voter", storeId: this.#storeOf(id), address })),
-      // Each founder has its own time here. The first leader's commits, with the cluster id.
+      // Each founder proposes its own `createdAt`. The first leader's value commits, together with the cluster id.
       ...(hasHistory && { history: { ...NO_HISTORY, createdAt: Math.floor(wall()), startedEmpty: true } }),
     };
   }

@@ -132,7 +132,10 @@ export class MemberChanges {
     }
   }
 
-  /** This goes before any request: until it is recorded, a restart would let the cluster issue numbers again. */
+  /**
+   * Records an older cluster before any request is handled. Until then, a restart would let this cluster issue numbers
+   * again.
+   */
   #recordOlderCluster(core: RaftCore, now: number): void {
     const { unrecordedCluster } = this.#options.membership;
     if (unrecordedCluster === undefined || core.roleName !== "leader") return;

@@ -104,7 +104,7 @@ export class Proposals {
 
   /** Queues a command. The waiter is registered before anything can complete it. */
   submit(command: ProposedCommand, deadline: number, waiter: Waiter): void {
-    // Only `pack` advances the mark otherwise, and it isn't called while there is no leader.
+    // `pack` normally advances the low-water mark, but it isn't called while there is no leader.
     if (this.#nextRequest - this.#lowWater >= LIMITS.requestSpanMax) this.#advanceLowWater();
     const span = this.#nextRequest - this.#lowWater;
     if (this.#waiting.size >= LIMITS.waitersMax || span >= LIMITS.requestSpanMax) {

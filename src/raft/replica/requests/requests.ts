@@ -89,7 +89,7 @@ export class Requests {
     const reason = gate.distrust;
     return new Promise((resolve, reject) => {
       const fail = (message: string) => reject(new OperatingFailure("NOT_EXECUTED", message, 1000));
-      // A snapshot opens the gate, but doesn't vouch for a result from the state that it replaced.
+      // Installing a snapshot opens the gate, but a result read from the replaced state may still be wrong.
       const ready = () => (ports.state.generation === generation ? resolve() : fail(reason));
       if (gate.rejectsReads || lifecycle.isStopped) fail(reason);
       else this.#reads.addLocal({ ready, fail }, this.#accept(Number.POSITIVE_INFINITY));

@@ -300,7 +300,7 @@ export class SnapshotTransfer implements SnapshotSink {
     } else if (position.index < this.#options.least) {
       this.#fail(`the snapshot ends at entry ${position.index}, but entry ${this.#options.least} is needed`);
     } else if (isDisplaced(header.configuration, this.#options.self)) {
-      // Installing it would silence this node for good, although a later entry may have added it again.
+      // Installing this snapshot would shut the node out permanently, although a later entry may have added it again.
       this.#fail(`in the snapshot at entry ${position.index}, this node's id belongs to another data directory`);
     } else if (this.#options.isOvertaken(position.index)) {
       this.#fail("this node caught up without the snapshot");

@@ -74,7 +74,10 @@ export class SnapshotServer {
     );
   }
 
-  /** A peer whose level is unknown finds the required one in the snapshot's header. */
+  /**
+   * Why the peer's version is too old for the snapshot. A peer whose level is unknown checks the snapshot's header
+   * itself.
+   */
   #levelRejection(peer: NodeId | undefined): string | undefined {
     const { level } = this.#membership;
     const known = peer === undefined ? undefined : level.reportedBy(peer);
@@ -133,7 +136,7 @@ export class SnapshotServer {
       rateLimiter: this.#rateLimiter,
       clock,
       ended: (closed, failure) => this.#ended(closed, failure),
-      // If this node kept leading, no peer that needs a snapshot could catch up.
+      // Stop this node: while it leads, no peer that needs a snapshot could catch up.
       unreadable: (failure) => this.#context.lifecycle.fail(failure),
     });
     this.#open.set(source, peer);

@@ -68,7 +68,7 @@ export class Snapshots implements SnapshotLogHooks {
     const awaited = this.#pendingInstall;
     if (awaited === undefined || stateGeneration !== awaited.snapshot.builder.generation) return;
     this.#pendingInstall = undefined;
-    // A node that failed meanwhile starts on the new state.
+    // A node that has stopped meanwhile adopts the new state when it restarts.
     if (!this.#context.lifecycle.isStopped) this.#adopt(awaited);
   }
 

@@ -106,7 +106,7 @@ export class Applier {
     const until = this.#options.clock.monotonic() + this.#msPerTurnMax;
     if (this.#partialEntry !== undefined) {
       if (!this.#continueEntry(until)) return true;
-      // This turn may end in the middle of the next one, too.
+      // Checkpoint between the two entries, because this turn may also end in the middle of the next one.
       this.checkpointIfDue();
     }
     while (this.appliedIndex < index && !this.#atBoundary && !this.#isHeld) {

@@ -140,7 +140,7 @@ export class Compaction {
     const bytes = log.bytesBetween(base, checkpointIndex);
     if (entries <= this.#options.entriesMax && bytes <= this.#options.bytesMax) return base;
     let target = Math.max(base, checkpointIndex - this.#options.tailEntries);
-    // Entries may be large: the tail is a fraction of the log by bytes, too.
+    // Entries may be large, so the tail is also limited to half of the log's byte limit.
     while (target < checkpointIndex && log.bytesBetween(target, checkpointIndex) > this.#options.bytesMax / 2) target++;
     const pinned = pins.pinnedAt(core);
     const isPinned =

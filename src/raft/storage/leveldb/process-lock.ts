@@ -31,7 +31,7 @@ export async function claimForProcess(
   while (!(await isClaimedByProcess(directory))) {
     const claim = await claimAlone(directory);
     if (claim !== undefined) return claim;
-    // Simultaneous claims see each other, and all withdraw.
+    // Simultaneous claims see each other and all withdraw, so retry after a random pause.
     await pause(randomInt(BACKOFF_MS_MAX));
   }
   return undefined;
@@ -40,7 +40,7 @@ export async function claimForProcess(
 /** @returns undefined if there is another claim */
 async function claimAlone(directory: string): Promise<ProcessClaim | undefined> {
   const draft = join(directory, `OPEN-${randomBytes(8).toString("hex")}`);
-  // Not a FileHandle: that may be closed before the thread's databases are.
+  // Use a raw descriptor, because Node may close a FileHandle before it closes the thread's databases.
   const descriptor = await promisify(open)(draft, "wx", 0o600);
   const path = draft.slice(0, -DESCRIPTOR_DIGITS) + descriptor.toString(16).padStart(DESCRIPTOR_DIGITS, "0");
   let released: Promise<void> | undefined;
@@ -54,7 +54,7 @@ async function claimAlone(directory: string): Promise<ProcessClaim | undefined> 
     const { held } = await claimsIn(directory);
     isAlone = held.length === 1 && held[0] === path;
   } catch (error) {
-    // The holder of the lock took the draft for an old claim.
+    // ENOENT means that the lock's holder removed the draft, mistaking it for an old claim.
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   } finally {
     if (!isAlone) await release();

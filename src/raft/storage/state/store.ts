@@ -147,7 +147,7 @@ export class OverlayStateStore implements StateStore {
     const changes = new Map<string, Change>();
     this.#frozen?.collect(bounds, changes);
     this.#active.collect(bounds, changes);
-    // A row on disk may turn out to be deleted; one that was only replaced still fills its place.
+    // Read one extra row for each pending deletion, so that the page is still full after the merge.
     let deletions = 0;
     for (const change of changes.values()) if (change === "deleted") deletions += 1;
     this.#disk.scan({ ...bounds, limit: range.limit + deletions, reverse }, (error, rows) => {
@@ -258,7 +258,7 @@ export class OverlayStateStore implements StateStore {
     else done(this.#checksumFailure(broken[0]), []);
   }
 
-  /** Taken one by one while the disk is ready for more: `frozen` does not change any more. */
+  /** Yields a checkpoint's operations as the disk asks for them. That is safe because `frozen` no longer changes. */
   *#operations(frozen: Overlay, note: Uint8Array | undefined): Generator<DiskOperation> {
     yield* this.#trail.advance(frozen.bytes);
     if (note !== undefined) yield noteRow(note);

@@ -24,7 +24,7 @@ export class ServedSnapshots {
     }
     const served = new ServedSnapshot({ call, stallMs: this.#stallMs, onDone: () => this.#open.delete(served) });
     this.#open.add(served);
-    // Not from within grpc-js, which would swallow what it throws.
+    // Call `request` in a microtask, because grpc-js would swallow its exceptions.
     queueMicrotask(() => request((response) => served.onResponse(response)));
   }
 
@@ -91,7 +91,7 @@ class ServedSnapshot {
     this.#stalled = setTimeout(() => this.end({ code: status.DEADLINE_EXCEEDED, details }), this.#stallMs);
     this.#call.write(encodeChunk(chunk), (error: Error | null | undefined) => {
       clearTimeout(this.#stalled);
-      // A failed write also ends the call, and that is where it is noticed.
+      // A failed write also ends the call, whose handlers clean up.
       if (!error) queueMicrotask(() => this.#readNext(source));
     });
   }

@@ -128,7 +128,7 @@ export class PeerStream {
     this.#options.counters.bytesSent += size;
     this.#options.call.write(bytes, (error: Error | null | undefined) => {
       this.#unsentBytes -= size;
-      // A failed write also ends the call, and that is where it is reported.
+      // A failed write also ends the call, whose handlers report the error.
       if (!error) this.#writeNext();
     });
   }

@@ -75,7 +75,7 @@ export class MemorySnapshot implements SnapshotFetch {
       return;
     }
     this.#source = response.source;
-    // Cut or cancelled while the sender was preparing the snapshot.
+    // The transfer was cut or cancelled while the sender was preparing the snapshot.
     if (this.#isSourceDone) response.source.close();
     else this.#readNext(response.source);
   }
