@@ -155,7 +155,7 @@ const GATEWAY_REPLIES = [
   ["", ""],
 ] as const;
 
-t.test("no call takes a gateway's own 200 for Folio's response", async (t) => {
+t.test("no call mistakes a gateway's own 200 for Folio's response", async (t) => {
   const writes =
     /folio\.(next|nextBatch|reserve|void|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|deleteSequence)\(|folio\.release\(\{/;
   const wrong: string[] = [];
@@ -172,7 +172,7 @@ t.test("no call takes a gateway's own 200 for Folio's response", async (t) => {
   t.same(wrong, []);
 });
 
-t.test("the command line and FolioOrders don't take a gateway's own 200 for success", async (t) => {
+t.test("the command line and FolioOrders don't mistake a gateway's own 200 for success", async (t) => {
   for (const [body, type] of GATEWAY_REPLIES) {
     const { url } = await serverOf(t, 200, body, type);
     const commands = { "next INV": 7, "stock allot s1 A 5": 7, "keys revoke erp": 7, "status INV": 6, "export INV": 6 };

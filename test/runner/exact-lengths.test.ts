@@ -41,7 +41,7 @@ const CASES: readonly (readonly [title: string, found: unknown, pattern: object,
 ];
 
 for (const [name, assert] of Object.entries(ASSERTIONS)) {
-  t.test(`lengths count in t.${name}`, async (t) => {
+  t.test(`t.${name} compares array lengths`, async (t) => {
     for (const [title, found, pattern, matches] of CASES) {
       t.equal(await passes((probe) => assert(probe, found, pattern)), matches, title);
     }

@@ -498,7 +498,7 @@ t.test("the gap list, the period report and the summary agree", async (t) => {
   t.match((await get("/summary/B")).body, { months: [{ first_counter: 1, last_counter: 3, total: 3, reserved: 1 }] });
 });
 
-t.test("a reset that goes back over a gap claims no new gap, and gives its reason to the rest", async (t) => {
+t.test("a reset back into a gap reports no new gap, and the remaining gap takes its reason", async (t) => {
   const { get, next, define, restart } = await start(t);
   await define("N{SEQ}", { start: 5, step: 5 });
   await next();
@@ -510,7 +510,7 @@ t.test("a reset that goes back over a gap claims no new gap, and gives its reaso
   t.match((await restart({ new_value: 23 })).body, { message: /numbers after 20 up to 23 are recorded as skipped$/ });
 });
 
-t.test("a report doesn't blame other settings for the room that a reset's larger step left", async (t) => {
+t.test("a report shows no counter jump for the space that a reset with a larger step left", async (t) => {
   const { get, next, define, restart, importing } = await start(t);
   await define("N{SEQ}");
   await restart({ new_value: 3 });
@@ -522,7 +522,7 @@ t.test("a report doesn't blame other settings for the room that a reset's larger
   t.same((await get("/periods/INV/report?period=2026-12")).body["jumps"], []);
 });
 
-t.test("gaps leaves out the numbers that a reset at level 8 went back over, even within one log entry", async (t) => {
+t.test("the gap list omits numbers that a backward reset at level 8 made available again, even within one log entry", async (t) => {
   const { world, get, define, importing } = await start(t);
   world.level = 8;
   await define("N{SEQ}", { start: 10, step: 10 });

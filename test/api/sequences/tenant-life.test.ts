@@ -258,7 +258,7 @@ t.test("ids that differ only in case and placeholders are reported once each", a
   t.match(tenantFindings(ids, ["ORG_AB"]), [{ tenant: "ORG_AB", other: "org_ab" }]);
 });
 
-t.test("the log warns when a draw creates a sequence for a doubtful or deleted tenant", async (t) => {
+t.test("a warning is logged when a draw creates a sequence for a suspicious or deleted tenant", async (t) => {
   const { world, backend, asked } = await withShared(t);
   const lines: string[] = [];
   const onDrawn = watchTenants(backend, pino({}, { write: (line) => void lines.push(JSON.parse(line).msg) }));

@@ -112,7 +112,7 @@ t.test("import asks the user about ambiguous columns", async (t) => {
   });
 });
 
-t.test("before its first draw, a sequence that requires documents asks about columns with ids", async (t) => {
+t.test("an import prompts for the document column if the sequence requires documents and has no draws yet", async (t) => {
   const desk = await listDesk(t);
   await desk.define("DR", "DR-{SEQ:4}", { document_required: true });
   const list = desk.file("invoice_id,number,customer_id\n101,DR-0001,c-17\n102,DR-0002,c-18\n");

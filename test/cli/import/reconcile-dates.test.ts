@@ -6,7 +6,7 @@ interface Report {
   readonly findings: readonly Readonly<Record<string, unknown>>[];
 }
 
-t.test("reconcile never leaves out a list's dates without saying so", async (t) => {
+t.test("reconcile reports any dates in a list that it doesn't compare", async (t) => {
   const { file, run, runPlain, define } = await listDesk(t);
   const list = (prefix: string, dates: readonly string[], first = 1) =>
     file(
@@ -53,7 +53,7 @@ t.test("reconcile never leaves out a list's dates without saying so", async (t) 
     t.strictSame(mixed.found, ["date B-4 2026-06-03"], "all dates in a file are read in the same order");
   });
 
-  await t.test("each file has its own order", async (t) => {
+  await t.test("the date order is inferred separately for each file", async (t) => {
     const [dayFirst, monthFirst] = [
       list("B", ["03/02/2026", "04/02/2026"]),
       list("B", ["03/05/2026", "03/07/2026"], 3),

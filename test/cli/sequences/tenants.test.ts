@@ -98,7 +98,7 @@ t.test("--update-copies changes the copies that have the old values, and the sha
   t.match(await script(`${set} --if-version 1`), { code: 4 });
 });
 
-t.test("commands that are easy to mistake for a tenant's point to the right one", async (t) => {
+t.test("a command that was probably meant to affect a whole tenant or all its copies suggests the right one", async (t) => {
   const { script } = await office(t, "acme");
   t.match(await script("config set acme:* --no-active --yes"), { code: 0, stderr: /folio tenants suspend acme/ });
   t.match(await script("config set acme:* --active --yes"), { code: 0, stderr: /^$/ });

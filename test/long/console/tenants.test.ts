@@ -116,7 +116,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
   });
 
-  await t.test("an administrator voids one of two equal texts", async (t) => {
+  await t.test("an administrator can void one of two numbers with the same text", async (t) => {
     for (const prefix of ["acme:INV", "globex:INV", "acme:INV", "globex:INV"]) await call("next", { prefix });
     await go("numbers?q=INV-0001");
     await page.getByRole("heading", { name: "INV-0001 of acme:INV" }).waitFor();

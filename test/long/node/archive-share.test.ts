@@ -31,7 +31,7 @@ t.test("after a short unmount, the node raises an alert and a restore has every 
   t.equal(await drawAndStop(world, "new", 1), 4);
 });
 
-t.test("a node whose share hangs serves, reports it, and ends after SIGTERM", async (t) => {
+t.test("a node whose archive share hangs keeps serving, reports the problem, and exits on SIGTERM", async (t) => {
   const world = await archiveWorld(t);
   for (let runs = 0; runs < 2; runs++) await drawAndStop(world, "node", 5);
   // Opening a pipe without a writer blocks the thread, as a share does.

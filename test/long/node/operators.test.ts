@@ -17,7 +17,7 @@ const FROM: Readonly<Record<string, number>> = {
   "both-given-up": 7,
 };
 
-t.test("the manual's promises hold in 100 of the operator's histories", async (t) => {
+t.test("the documented guarantees hold in 100 random histories of operator actions", async (t) => {
   const failures: string[] = [];
   for (let seed = 1; seed <= 100; seed++) {
     const { failure } = await playHistory(seed);
@@ -27,7 +27,7 @@ t.test("the manual's promises hold in 100 of the operator's histories", async (t
 });
 
 for (const mutant of OPERATOR_MUTANTS) {
-  t.test(`the operator's histories fail when ${mutant.name}`, async (t) => {
+  t.test(`the operator histories detect the bug when ${mutant.name}`, async (t) => {
     const from = FROM[mutant.bug] ?? 1;
     const found = await withMutatedModule(mutant, "test/node/archive/operators/run.js", (mutated: OperatorsModule) =>
       findFailure(mutated, from),

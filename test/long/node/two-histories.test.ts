@@ -78,7 +78,7 @@ t.test("markers without a position, as 0.9.0 wrote them, are compared by time", 
   t.match(await world.restore(world.archive, "new", ...NO_DISTANCE), { code: 2, stderr: /has 2 histories/ });
 });
 
-t.test("an unreadable object of the other history only rules out the automatic distance", async (t) => {
+t.test("an unreadable object in the other history prevents only an automatic safety distance", async (t) => {
   const world = await archiveWorld(t);
   const { production, drill } = await afterDrill(world);
   const full = join(world.archive, (await world.objects()).find((name) => name.startsWith(`${drill}/full`)) ?? "");
@@ -91,7 +91,7 @@ t.test("an unreadable object of the other history only rules out the automatic d
   t.equal(await drawAndStop(world, "new", 1), 1406);
 });
 
-t.test("a drill that is given up stays so when its log is deleted, and its numbers aren't skipped", async (t) => {
+t.test("an abandoned drill stays abandoned when its log is deleted, and its numbers aren't skipped", async (t) => {
   const world = await archiveWorld(t);
   const { production, drill } = await afterDrill(world);
   const waiting = await world.start("production");
@@ -176,7 +176,7 @@ t.test("a restore doesn't take over an unrelated cluster in BACKUP_TO", async (t
   await (await world.start("new")).waitsWith(/doesn't continue that history/);
 });
 
-t.test("a restore proposes no distance across a hole, and its node starts with the operator's", async (t) => {
+t.test("a restore proposes no safety distance if the archive has a hole, and accepts the operator's distance", async (t) => {
   const world = await archiveWorld(t);
   for (let runs = 0; runs < 3; runs++) await drawAndStop(world, "old", 100);
   await rm(join(world.archive, (await world.objects()).filter((name) => name.endsWith(".log")).at(-2) ?? ""));

@@ -85,7 +85,7 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
   }
 }
 
-t.test("a copy's segments cause an alert and one full backup while production is busy", async (t) => {
+t.test("segments written by a copy of the cluster cause an alert and one full backup, even under load", async (t) => {
   const { site, node } = await running();
   const copy = new ScriptedNode(site, { journal: new Map(node.journal) });
   await site.pass(1000);
@@ -163,7 +163,7 @@ t.test("an outage is retried with back-off, and the leader catches up soon after
   t.match(node.status, { problem: /^$/, lagMs: 0 });
 });
 
-t.test("a hanging store shows as a problem and as lag, also for a new leader", async (t) => {
+t.test("a hanging archive store is reported as a problem and as lag, even by a new leader", async (t) => {
   for (const isNew of [false, true]) {
     const { site, node } = await running();
     site.before = hang;
@@ -191,7 +191,7 @@ t.test("a rolled-back node stays closed through errors and slow replies", async 
   }
 });
 
-t.test("a node starts with a warning after 10 s of errors or silence, or 30 s of listings", async (t) => {
+t.test("a node that can't check the archive starts with a warning after 10 s, or after 30 s if only the top folder can be listed", async (t) => {
   const cases: [Site["before"], number][] = [
     [refuse, 10_000],
     [hang, 10_000],
@@ -207,7 +207,7 @@ t.test("a node starts with a warning after 10 s of errors or silence, or 30 s of
   }
 });
 
-t.test("an unmount doesn't release a node that the archive holds back", async (t) => {
+t.test("a rolled-back node stays closed when its archive is unmounted", async (t) => {
   const { site, node } = await rolledBack(() => undefined);
   await site.pass(5000);
   site.objects = new Map();

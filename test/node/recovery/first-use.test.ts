@@ -268,7 +268,7 @@ t.test("a restore with --replace leaves no gap if the replaced data only confirm
   t.match(await node.run(draw("T", at("B"))), { ranges: [{ first: 6 }] });
 });
 
-t.test("a node that missed `folio end-skipping` doesn't bring the ended distance back into a restore", async (t) => {
+t.test("replacing a node that missed `folio end-skipping` doesn't revive the ended safety distance", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "first", 5);
   t.match(await world.restore(world.archive, "node", "--safety-distance", "1000"), { code: 0 });
@@ -339,7 +339,7 @@ t.test("a restore with --replace skips the archived numbers that the replaced da
   t.equal(await (await world.start("node", OFF)).draw("LOST"), 606);
 });
 
-t.test("a restore that replaces one to an earlier time doesn't move a site past another site's numbers", async (t) => {
+t.test("replacing a point-in-time restore doesn't advance one site's counter past another site's numbers", async (t) => {
   const world = await archiveWorld(t);
   const at = (site: string) => ({ scope: { ...NOWHERE, site } });
   await drawAndStop(world, "old", 1);

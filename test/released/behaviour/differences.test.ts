@@ -6,13 +6,13 @@ const bodies = (before: unknown, after: unknown) => differences("GET x", { body:
 const command = (format: string, stdout: string, code = 0, stderr = "") =>
   observeCommand(["-o", format], { code, stdout, stderr });
 
-t.test("wording, ids, times and new fields may change", async (t) => {
+t.test("wording, ids, times and new fields may differ between releases", async (t) => {
   const before = { detail: "No such thing", message_id: "5-0", time: "2026-01-01T00:00:00Z", notes: ["One"] };
   const after = { detail: "Not found", message_id: "7-0", time: "2027-02-03T04:05:06Z", notes: ["Two"], more: 1 };
   t.same(bodies(before, after), []);
 });
 
-t.test("numbers, codes, states, dates and what callers sent may not", async (t) => {
+t.test("numbers, codes, states, dates and echoed input must not differ between releases", async (t) => {
   for (const [field, before, after] of [
     ["full_number", "00003-1", "00003-2"],
     ["full_number", "RE 2026 1", "RE 2026 2"],
@@ -45,7 +45,7 @@ t.test("a new column is only allowed at the end, and cells are compared", async 
   t.same(since("a,b\n1,5\n"), ['x: rows[0].b: "2" -> "5"']);
 });
 
-t.test("a command's exit code and error code count, but not its table or message", async (t) => {
+t.test("a command's exit code and error code are compared, but not its table or message", async (t) => {
   const before = command("table", "A B", 3, "folio: NOT_FOUND: no such thing");
   t.same(differences("x", before, command("table", "B A", 3, "folio: NOT_FOUND: nothing")), []);
   t.same(differences("x", before, command("table", "A B", 4, "folio: CONFLICT: no such thing")), [
@@ -54,7 +54,7 @@ t.test("a command's exit code and error code count, but not its table or message
   ]);
 });
 
-t.test("a status and the metrics' names and types count, but not their values", async (t) => {
+t.test("statuses and the metrics' names and types are compared, but not the metrics' values", async (t) => {
   const metrics = (text: string, status = 200) => observeResponse(new Response(text, { status }));
   const before = await metrics("# TYPE a counter\na 1\n");
   t.same(differences("x", before, await metrics("# TYPE b gauge\n# TYPE a counter\na 2\n")), []);
@@ -62,7 +62,7 @@ t.test("a status and the metrics' names and types count, but not their values", 
   t.same(differences("x", before, await metrics("# TYPE a counter\n", 201)), ["x: status: 200 -> 201"]);
 });
 
-t.test("a difference must be listed and newly explained, and a listed one must occur", async (t) => {
+t.test("every difference must be listed and explained, and every listed difference must occur", async (t) => {
   const intended = [{ differences: [/^a: exit/], explanation: "exits with 4" }];
   const upgrades = { before: "", after: "It exits with 4." };
   const unexplained = ["not new in docs/upgrades.md: exits with 4"];
