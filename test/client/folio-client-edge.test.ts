@@ -143,7 +143,7 @@ t.test("errors keep their code, field, message and request id across the wire", 
     message: "there is no leader",
     retryAfterMs: 2000,
   });
-  t.equal(backend.commands.length, 3, "NOT_EXECUTED is retried up to the limit");
+  t.equal(backend.commands.length, 3);
 });
 
 t.test("a configuration update or counter reset isn't retried if its outcome is unknown", async (t) => {

@@ -177,7 +177,7 @@ t.test("the outcome stays unknown if a retry fails with FORBIDDEN, RATE_LIMIT_EX
     const { client, nodes } = await world(t, [["unknown", step]]);
     const error = await failureOf(t, client.next("SG"), "OUTCOME_UNKNOWN");
     t.equal(error.idempotencyKey, nodes[0]?.draws[0]?.idempotencyKey, "the error includes the idempotency key");
-    t.match(error.message, code, "the message includes the last error");
+    t.match(error.message, code);
   }
 });
 

@@ -217,7 +217,7 @@ const CASES: Readonly<Record<string, Case>> = {
   "a draw that no leader accepts before its deadline is NOT_EXECUTED": async (t, { node, connect, next }) => {
     await connect(undefined, { deadline_ms: 6000 });
     node.beforePropose = async (deadlineMs) => {
-      t.ok(deadlineMs < 2000, "the node knows the attempt's deadline");
+      t.ok(deadlineMs < 2000, "the proposal gets the attempt's deadline");
       await sleep(Math.min(deadlineMs, 2 * QUIET_MS));
       throw new OperatingFailure("NOT_EXECUTED", "no leader");
     };

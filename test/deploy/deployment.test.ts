@@ -91,7 +91,7 @@ for (const { title, nodes, size } of clusters) {
     for (const [name, node] of nodes) {
       t.strictSame(node.volumes, [`${name}:/data`, "archive:/archive", "/tmp", "/tls"]);
       t.equal(node.read_only, true, "the root file system is read-only");
-      t.ok(name in three.volumes, "the volume is declared");
+      t.ok(name in three.volumes);
       t.match(node.stop_grace_period, /^[1-9]\d+s$/);
       t.equal(node.restart, "unless-stopped");
       const port = loadConfig(environmentOf(node)).port;

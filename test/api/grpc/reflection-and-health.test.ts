@@ -164,5 +164,5 @@ t.test("the server listens on an IPv6 host, or fails with an error that shows th
     () => true,
     (error: Error) => /^gRPC cannot listen on \[::1\]:0: /.test(error.message),
   );
-  t.ok(listening, "it listens, or says why on this machine it cannot");
+  t.ok(listening);
 });

@@ -82,11 +82,7 @@ t.test("only the site that holds a number can release it, and a repeated release
   const release = (siteId: string, sequenceNumber = 2) =>
     post("/release", { ...at(siteId), sequenceNumber, reason: "suppressed-bill" });
   t.same([await drawFor("site-3"), await drawFor("site-1")], [[1], [2]]);
-  t.match(
-    await release("site-9"),
-    { status: 400, body: { success: false, error: /site-1/ } },
-    "a site can't release another site's number",
-  );
+  t.match(await release("site-9"), { status: 400, body: { success: false, error: /site-1/ } });
   const otherPartition = { ...at("site-1"), partitionId: "partition-b", sequenceNumber: 2, reason: "suppressed-bill" };
   t.match(await post("/release", otherPartition), { status: 400, body: { success: false } });
   t.match(await release("site-1"), { status: 200, body: { success: true, replayed: false } });

@@ -522,18 +522,21 @@ t.test("a report shows no counter jump for the space that a reset with a larger 
   t.same((await get("/periods/INV/report?period=2026-12")).body["jumps"], []);
 });
 
-t.test("the gap list omits numbers that a backward reset at level 8 made available again, even within one log entry", async (t) => {
-  const { world, get, define, importing } = await start(t);
-  world.level = 8;
-  await define("N{SEQ}", { start: 10, step: 10 });
-  world.entry([reset("INV", 55), reset("INV", 25)]);
-  await importing([{ full_number: "N45" }]);
-  const gaps: Record<string, number>[] = Object((await get("/gaps/INV")).body["gaps"]);
-  t.same(
-    gaps.map((gap) => `${gap["first_counter"]}-${gap["last_counter"]}`),
-    ["10-20", "35-35"],
-  );
-});
+t.test(
+  "the gap list omits numbers that a backward reset at level 8 made available again, even within one log entry",
+  async (t) => {
+    const { world, get, define, importing } = await start(t);
+    world.level = 8;
+    await define("N{SEQ}", { start: 10, step: 10 });
+    world.entry([reset("INV", 55), reset("INV", 25)]);
+    await importing([{ full_number: "N45" }]);
+    const gaps: Record<string, number>[] = Object((await get("/gaps/INV")).body["gaps"]);
+    t.same(
+      gaps.map((gap) => `${gap["first_counter"]}-${gap["last_counter"]}`),
+      ["10-20", "35-35"],
+    );
+  },
+);
 
 t.test("a month's export includes a document whose date was corrected to fall in that month", async (t) => {
   const { app, get, post, next, correct } = await start(t);

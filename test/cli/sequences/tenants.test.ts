@@ -98,14 +98,17 @@ t.test("--update-copies changes the copies that have the old values, and the sha
   t.match(await script(`${set} --if-version 1`), { code: 4 });
 });
 
-t.test("a command that was probably meant to affect a whole tenant or all its copies suggests the right one", async (t) => {
-  const { script } = await office(t, "acme");
-  t.match(await script("config set acme:* --no-active --yes"), { code: 0, stderr: /folio tenants suspend acme/ });
-  t.match(await script("config set acme:* --active --yes"), { code: 0, stderr: /^$/ });
-  t.match(await script("config set *:INV --maximum 99 --yes"), { code: 0, stderr: /config set INV --update-copies/ });
-  t.match(await script("keys create a --prefixes acme"), { code: 0, stderr: /use --prefixes 'acme:\*'/ });
-  t.notMatch((await script("keys change a --prefixes INV,acme:*")).stderr, /--prefixes/);
-});
+t.test(
+  "a command that was probably meant to affect a whole tenant or all its copies suggests the right one",
+  async (t) => {
+    const { script } = await office(t, "acme");
+    t.match(await script("config set acme:* --no-active --yes"), { code: 0, stderr: /folio tenants suspend acme/ });
+    t.match(await script("config set acme:* --active --yes"), { code: 0, stderr: /^$/ });
+    t.match(await script("config set *:INV --maximum 99 --yes"), { code: 0, stderr: /config set INV --update-copies/ });
+    t.match(await script("keys create a --prefixes acme"), { code: 0, stderr: /use --prefixes 'acme:\*'/ });
+    t.notMatch((await script("keys change a --prefixes INV,acme:*")).stderr, /--prefixes/);
+  },
+);
 
 t.test("the export of a pattern includes deleted sequences", async (t) => {
   const { script } = await office(t, "bob", "other");

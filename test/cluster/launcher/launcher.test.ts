@@ -46,7 +46,7 @@ t.test("start() resolves once every node is serving, and stop() shuts them all d
   const pids = cluster.ids.map((id) => cluster.pid(id) ?? 0);
   for (const id of cluster.ids) t.equal((await fetch(`${cluster.rest(id)}/ready`)).status, 200);
   await cluster.stop();
-  for (const pid of pids) t.notOk(exists(pid), "no process is left");
+  for (const pid of pids) t.notOk(exists(pid));
   for (const id of cluster.ids) {
     t.equal(cluster.pid(id), undefined);
     t.match(readFileSync(cluster.logPath(id), "utf8"), /stopping in order/);

@@ -166,7 +166,7 @@ t.test("the command that reconcile suggests for a wrong date works", async (t) =
   t.match(withDocuments.stdout, /folio correct-date.*`folio import` with --write/s);
   const list = `Invoice no.;Date\nINV000001;${dayBefore}\n`;
   const { stdout } = await reconcile(list);
-  t.notMatch(stdout, "import", "an import would reject a drawn number without its document");
+  t.notMatch(stdout, "import", "no import is suggested, because it would reject a drawn number without its document");
   const command = /^ {2}folio (correct-date .*)$/m.exec(stdout)?.[1] ?? "";
   t.equal((await folio(command, { ...env, FOLIO_API_KEY: "admin-key" })).code, 0, command);
   t.equal((await reconcile(list)).code, 0);

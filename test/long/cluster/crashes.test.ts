@@ -81,7 +81,7 @@ t.test("leadership transfers, pauses and crashes under load", async (t) => {
       await until(() => surviving.drawn > drawnAtRestart + 60);
       surviving.stop();
       await Promise.all([surviving.ended, dying.ended]);
-      t.same(errorsOf(surviving.attempts), [], "the surviving nodes' clients saw no errors");
+      t.same(errorsOf(surviving.attempts), []);
       t.same(faultsOf([...surviving.attempts, ...dying.attempts], 1), []);
       const statuses = await Promise.all(cluster.ids.map((id) => statusOf(cluster, id, "LEADER")));
       t.equal(new Set(statuses.map((status) => status.current_counter)).size, 1, "the killed node has caught up");

@@ -176,21 +176,24 @@ t.test("a restore doesn't take over an unrelated cluster in BACKUP_TO", async (t
   await (await world.start("new")).waitsWith(/doesn't continue that history/);
 });
 
-t.test("a restore proposes no safety distance if the archive has a hole, and accepts the operator's distance", async (t) => {
-  const world = await archiveWorld(t);
-  for (let runs = 0; runs < 3; runs++) await drawAndStop(world, "old", 100);
-  await rm(join(world.archive, (await world.objects()).filter((name) => name.endsWith(".log")).at(-2) ?? ""));
-  const [listed] = await histories(world.archive);
-  t.match(listed, { is_complete: false });
-  const time = /--until (\S+Z)/.exec((await world.restore(world.archive, "new", ...NO_DISTANCE)).stderr)?.[1] ?? "";
-  t.match(listed, { restorable_until: time });
+t.test(
+  "a restore proposes no safety distance if the archive has a hole, and accepts the operator's distance",
+  async (t) => {
+    const world = await archiveWorld(t);
+    for (let runs = 0; runs < 3; runs++) await drawAndStop(world, "old", 100);
+    await rm(join(world.archive, (await world.objects()).filter((name) => name.endsWith(".log")).at(-2) ?? ""));
+    const [listed] = await histories(world.archive);
+    t.match(listed, { is_complete: false });
+    const time = /--until (\S+Z)/.exec((await world.restore(world.archive, "new", ...NO_DISTANCE)).stderr)?.[1] ?? "";
+    t.match(listed, { restorable_until: time });
 
-  const shown = await world.restore(world.archive, "new", "--until", time);
-  t.match(shown, { code: 2, stderr: /pass a number for --safety-distance/ });
-  t.equal(JSON.parse(shown.stdout).proposed_safety_distance, null);
-  t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "300"), { code: 0 });
-  t.ok((await drawAndStop(world, "new", 1)) > 300);
-});
+    const shown = await world.restore(world.archive, "new", "--until", time);
+    t.match(shown, { code: 2, stderr: /pass a number for --safety-distance/ });
+    t.equal(JSON.parse(shown.stdout).proposed_safety_distance, null);
+    t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "300"), { code: 0 });
+    t.ok((await drawAndStop(world, "new", 1)) > 300);
+  },
+);
 
 t.test(
   "if two copies wrote under one id, a restore follows the longer one and skips the numbers of both",

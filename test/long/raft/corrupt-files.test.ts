@@ -32,7 +32,7 @@ t.test("a flipped bit in any storage file is detected, has no effect, or loses a
   for (const { result, lost, file } of outcomes) {
     if (result !== "shortened") continue;
     t.match(file, /\.log$/, "data is only lost from the write-ahead log, where a flip looks like a torn write");
-    t.equal(lost, 1, "only the last write is lost");
+    t.equal(lost, 1);
   }
   t.ok(outcomes.some(({ result }) => result === "refused"));
 });

@@ -191,21 +191,24 @@ t.test("a rolled-back node stays closed through errors and slow replies", async 
   }
 });
 
-t.test("a node that can't check the archive starts with a warning after 10 s, or after 30 s if only the top folder can be listed", async (t) => {
-  const cases: [Site["before"], number][] = [
-    [refuse, 10_000],
-    [hang, 10_000],
-    [(_, key) => key !== "" && refuse(), 30_000],
-  ];
-  for (const [before, waitMs] of cases) {
-    const { site, node } = await rolledBack(before);
-    await site.pass(waitMs - 100);
-    t.ok(node.closure);
-    await site.pass(200);
-    t.equal(node.closure, undefined);
-    t.match(node.status.problem, /can't tell whether its disk was rolled back/);
-  }
-});
+t.test(
+  "a node that can't check the archive starts with a warning after 10 s, or after 30 s if only the top folder can be listed",
+  async (t) => {
+    const cases: [Site["before"], number][] = [
+      [refuse, 10_000],
+      [hang, 10_000],
+      [(_, key) => key !== "" && refuse(), 30_000],
+    ];
+    for (const [before, waitMs] of cases) {
+      const { site, node } = await rolledBack(before);
+      await site.pass(waitMs - 100);
+      t.ok(node.closure);
+      await site.pass(200);
+      t.equal(node.closure, undefined);
+      t.match(node.status.problem, /can't tell whether its disk was rolled back/);
+    }
+  },
+);
 
 t.test("a rolled-back node stays closed when its archive is unmounted", async (t) => {
   const { site, node } = await rolledBack(() => undefined);

@@ -32,10 +32,7 @@ t.test(
     t.equal(await empty.draw("INV"), 1);
     await empty.stop();
     const kept = await world.objects();
-    t.ok(
-      before.every((name) => kept.includes(name)),
-      "nothing was deleted",
-    );
+    t.ok(before.every((name) => kept.includes(name)));
     await (await world.start("third", IMPATIENT)).waitsWith(/holds the numbers of cluster/);
   },
 );

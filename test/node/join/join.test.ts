@@ -223,7 +223,7 @@ t.test("a leaving node keeps its data directory and retries until its removal is
     reply("refused", { reason: "The node is shutting down." }),
   ];
   cluster.answer = (request) => {
-    t.ok(existsSync(pathOf(dataDir, "log")), "the data is kept until the removal is confirmed");
+    t.ok(existsSync(pathOf(dataDir, "log")));
     return passing.shift() ?? decide(request);
   };
   t.same(await claimIdentity(joining, 5), { nodeId: 5, store: undefined });
@@ -362,7 +362,7 @@ t.test("a voter doesn't request promotion, and a node that is shutting down stop
   stopping.abort();
   const { length } = cluster.asked;
   await Promise.all([promotion, new Promise((resolve) => setTimeout(resolve, 500))]);
-  t.equal(cluster.asked.length, length, "no request is sent after shutdown begins");
+  t.equal(cluster.asked.length, length);
 });
 
 /** As a node that runs asks: whom, it looks up each time. */

@@ -339,19 +339,22 @@ t.test("a restore with --replace skips the archived numbers that the replaced da
   t.equal(await (await world.start("node", OFF)).draw("LOST"), 606);
 });
 
-t.test("replacing a point-in-time restore doesn't advance one site's counter past another site's numbers", async (t) => {
-  const world = await archiveWorld(t);
-  const at = (site: string) => ({ scope: { ...NOWHERE, site } });
-  await drawAndStop(world, "old", 1);
-  const old = await world.start("old");
-  const tooEarly = await instantBetween();
-  await old.run(configure("S", { template: "{SITE}-{SEQ}", scope: "site" }));
-  await old.run(batch("S", 50_000, at("HQ")));
-  await old.run(batch("S", 3, at("B")));
-  await old.stop();
-  t.match(await world.restore(world.archive, "node", "--until", tooEarly, "--safety-distance", "100"), { code: 0 });
-  t.match(await world.restore(world.archive, "node", "--safety-distance", "100", "--replace"), { code: 0 });
-  const node = await world.start("node", OFF);
-  t.match(await node.run(draw("S", at("B"))), { ranges: [{ first: 104 }] });
-  t.match(await node.run(draw("S", at("new"))), { ranges: [{ first: 101 }] });
-});
+t.test(
+  "replacing a point-in-time restore doesn't advance one site's counter past another site's numbers",
+  async (t) => {
+    const world = await archiveWorld(t);
+    const at = (site: string) => ({ scope: { ...NOWHERE, site } });
+    await drawAndStop(world, "old", 1);
+    const old = await world.start("old");
+    const tooEarly = await instantBetween();
+    await old.run(configure("S", { template: "{SITE}-{SEQ}", scope: "site" }));
+    await old.run(batch("S", 50_000, at("HQ")));
+    await old.run(batch("S", 3, at("B")));
+    await old.stop();
+    t.match(await world.restore(world.archive, "node", "--until", tooEarly, "--safety-distance", "100"), { code: 0 });
+    t.match(await world.restore(world.archive, "node", "--safety-distance", "100", "--replace"), { code: 0 });
+    const node = await world.start("node", OFF);
+    t.match(await node.run(draw("S", at("B"))), { ranges: [{ first: 104 }] });
+    t.match(await node.run(draw("S", at("new"))), { ranges: [{ first: 101 }] });
+  },
+);

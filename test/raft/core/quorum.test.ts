@@ -32,7 +32,7 @@ t.test("majorityReached() returns the highest value that a majority has reached"
       return majorityReached(values) === Math.max(...reachedBy);
     }),
   );
-  t.equal(majorityReached([]), 0, "the result is 0 without voters");
+  t.equal(majorityReached([]), 0);
   t.end();
 });
 
@@ -50,7 +50,7 @@ t.test("tally() matches a brute-force enumeration of the outstanding votes", (t)
       return tally(voters, answers) === expected;
     }),
   );
-  t.equal(tally([], new Map()), "lost", "an election without voters is lost");
+  t.equal(tally([], new Map()), "lost");
   t.end();
 });
 

@@ -237,7 +237,7 @@ for (const { where, happen } of breaks) {
       reconnect(cluster, node);
       cluster.time.advance(3000);
       t.same(sent, [], "the node sends nothing, even on new streams");
-      t.same(rowsOf(), rows, "the node writes nothing");
+      t.same(rowsOf(), rows);
       t.equal(waiting.result, undefined);
       t.not(waiting.failure, undefined, "the pending command fails");
       t.equal(late.failure, "NOT_EXECUTED");

@@ -47,7 +47,7 @@ t.test("a deposed leader's entry may still commit, so its outcome is unknown, no
   const answer = leader.propose("committed by another", 250);
   cluster.time.until(() => followers.some((node) => node.replica?.isLeader === true));
   cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined);
-  t.equal(answer.failure, "OUTCOME_UNKNOWN", "the deposed leader reports an unknown outcome");
+  t.equal(answer.failure, "OUTCOME_UNKNOWN");
   cluster.filter = (_from, _to, messages) => messages;
   cluster.untilReady();
   const next = cluster.leader.propose("the next one");
@@ -68,11 +68,7 @@ t.test("given enough time, the deposed leader's client gets the result of the co
   cluster.time.until(() => followers.some((node) => node.replica?.isLeader === true));
   cluster.filter = (_from, _to, messages) => messages;
   cluster.time.until(() => answer.result !== undefined);
-  t.equal(
-    cluster.settledLines().filter((line) => line === "committed by another").length,
-    1,
-    "the entry was committed exactly once",
-  );
+  t.equal(cluster.settledLines().filter((line) => line === "committed by another").length, 1);
 });
 
 /** A command on its way to whom its node takes for the leader, and a refusal on its way back. */
@@ -117,11 +113,7 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
   cluster.time.advance(20);
   const [first] = forwards;
   t.match(first, { from: origin.id, to: former.id });
-  t.same(
-    refusals,
-    [{ from: former.id, to: origin.id, forwardId: first?.forwardId, tags: [] }],
-    "the former leader returns the forwarded command",
-  );
+  t.same(refusals, [{ from: former.id, to: origin.id, forwardId: first?.forwardId, tags: [] }]);
   t.equal(answer.result, undefined);
   // It asks again and again, and hears of the other leader at last.
   cluster.time.advance(120);

@@ -46,11 +46,11 @@ t.test("a restarted node replays each log entry at its original feature level", 
   const { machine, levels } = witness();
   before.disk.crash("lost");
   const after = new World({ disk: before.disk, machines: [machine] });
-  t.equal(after.replicated.level, FIRST_LEVEL, "the raise is lost if it wasn't checkpointed");
+  t.equal(after.replicated.level, FIRST_LEVEL, "the level change is lost if it wasn't checkpointed");
   after.apply(entry(2, 100, levelRaise(2)));
   after.apply(entry(3, 100, draw(1, 1)));
   after.checkpoint();
-  t.equal(after.reopened().replicated.level, 2, "the raise survives once it is checkpointed");
+  t.equal(after.reopened().replicated.level, 2, "the level change survives once it is checkpointed");
   t.same(levels, [2]);
 });
 

@@ -44,5 +44,5 @@ t.test("the generator covers every setting and country profile", async (t) => {
   const known = new Set(changes.flatMap((change) => [...Object.keys(change), change.profile]));
   const missing = [...SETTING_NAMES, ...PROFILE_NAMES].filter((name) => !known.has(name));
   t.same(missing, [], "values.ts covers every setting and profile");
-  t.same(Object.keys(PROFILES).sort(), [...PROFILE_NAMES].sort(), "the ledger knows the rules of every profile");
+  t.same(Object.keys(PROFILES).sort(), [...PROFILE_NAMES].sort(), "the model has rules for every profile");
 });

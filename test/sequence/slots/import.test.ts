@@ -91,7 +91,11 @@ t.test(
     world.reset("A", 0);
     t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
     const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
-    t.match(world.apply(again), { kind: "refused", code: "CONFLICT" }, "NEW-1 belongs to document y");
+    t.match(
+      world.apply(again),
+      { kind: "refused", code: "CONFLICT" },
+      "the import is rejected because NEW-1 belongs to document y",
+    );
   },
 );
 
@@ -121,5 +125,9 @@ t.test("an import is rejected if it has the same bounds as the document's batch 
   world.drawn(draw("A", { count: 2, batch: true, documentRef: "x" }));
   world.configured("A", { step: 1 });
   const list = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
-  t.match(world.apply(list), { kind: "refused", code: "CONFLICT" }, "A-2 was never issued");
+  t.match(
+    world.apply(list),
+    { kind: "refused", code: "CONFLICT" },
+    "the import is rejected because A-2 was never issued",
+  );
 });

@@ -83,7 +83,11 @@ export class ClusterChecks {
     for (let index = compared + 1; index <= core.commitIndex; index++) {
       if (index <= log.base.index) {
         // The entry was compacted or came in a snapshot, so another node committed it earlier.
-        check(index <= this.committed.length, "a snapshot holds only committed entries", () => `node ${node.id}, ${index}`);
+        check(
+          index <= this.committed.length,
+          "a snapshot holds only committed entries",
+          () => `node ${node.id}, ${index}`,
+        );
         continue;
       }
       const own = entryAt(log, index);

@@ -37,7 +37,10 @@ export function configurationAt({ baseConfiguration, entries }: LogContent, inde
 
 /** An entry joins the log; it replaces the one at its index and all that follow. */
 export function put(log: LogContent, entry: Entry): void {
-  invariant(entry.index > log.base.index && entry.index <= lastIndexOf(log) + 1, `entry ${entry.index} is after the base and leaves no gap`);
+  invariant(
+    entry.index > log.base.index && entry.index <= lastIndexOf(log) + 1,
+    `entry ${entry.index} is after the base and leaves no gap`,
+  );
   log.entries.length = entry.index - log.base.index - 1;
   log.entries.push(entry);
 }
@@ -47,7 +50,8 @@ export function cut(log: LogContent, { position, configuration, keepsTail }: Non
   const { index } = position;
   invariant(index > log.base.index, "the log's base only increases");
   const first = entryAt(log, index);
-  if (keepsTail && first !== undefined) invariant(first.term === position.term, "a tail is only kept if the base entry's term matches");
+  if (keepsTail && first !== undefined)
+    invariant(first.term === position.term, "a tail is only kept if the base entry's term matches");
   log.entries = keepsTail ? log.entries.filter((entry) => entry.index > index) : [];
   log.base = position;
   log.baseConfiguration = configuration;

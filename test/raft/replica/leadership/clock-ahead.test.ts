@@ -15,7 +15,7 @@ t.test("the node logs once when the cluster clock is ahead, and once when it rec
   t.match(notices, [/^warn: The cluster's clock is 100 s ahead of this node's/]);
   t.equal(notices.length, 1);
   wall = 1_096_000;
-  t.equal(time.aheadMs, 4000, "the lead has shrunk to twice the allowed skew");
+  t.equal(time.aheadMs, 4000, "the cluster's clock is now only 4 s ahead");
   time.watch();
   t.match(notices[1], /^info: .*no longer ahead of this node's/);
   wall = 2_000_000;

@@ -113,7 +113,7 @@ t.test(
     const deadlineBefore = core.nextDeadline;
     timer.tick(core, loop.now);
     t.equal(core.nextDeadline, deadlineBefore, "the timer doesn't fire while messages may be unread");
-    t.equal(loop.rounds.length, 1, "the node polls for messages again");
+    t.equal(loop.rounds.length, 1);
     readTwice();
     t.equal(loop.isBelieved, true);
     // A loop that is always that slow ticks all the same.

@@ -29,7 +29,8 @@ class Desk {
     const packed: PackedGroup | undefined = this.proposals.pack(SESSION, room, now);
     if (packed === undefined) throw new Error("there was nothing to pack");
     const { session, lowWater, commands } = Group.decode(packed.bytes);
-    if (session !== SESSION || commands.length !== packed.commandCount) throw new Error("the decoded group differs from the packed one");
+    if (session !== SESSION || commands.length !== packed.commandCount)
+      throw new Error("the decoded group differs from the packed one");
     return { attempt: packed.attempt, requests: commands.map(({ request }) => request), lowWater };
   }
 }
@@ -87,7 +88,7 @@ t.test("a session's low-water mark never advances past its oldest pending reques
   desk.proposals.settled(2, "two");
   desk.proposals.settled(3, "three");
   desk.submit("d");
-  t.equal(desk.pack().lowWater, 1, "the mark stays at the pending request");
+  t.equal(desk.pack().lowWater, 1);
   desk.proposals.settled(1, "one");
   desk.submit("e");
   t.equal(desk.pack().lowWater, 4);

@@ -79,11 +79,23 @@ t.test("the Snappy decoder handles every element type", (t) => {
   const refused = (bytes: Buffer, message: string) => t.throws(() => decompressSnappy(bytes), Malformed, message);
   refused(block([9], literal(Buffer.from("abc"))), "output shorter than declared is rejected");
   refused(block([2], literal(Buffer.from("abc"))), "output longer than declared is rejected");
-  refused(block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 4, 0])), "a copy from before the start is rejected");
-  refused(block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 0, 0])), "a copy with offset 0 is rejected");
-  refused(block([4], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 1, 0])), "a copy past the end is rejected");
+  refused(
+    block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 4, 0])),
+    "a copy from before the start is rejected",
+  );
+  refused(
+    block([5], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 0, 0])),
+    "a copy with offset 0 is rejected",
+  );
+  refused(
+    block([4], literal(Buffer.from("abc")), Buffer.from([(1 << 2) | 2, 1, 0])),
+    "a copy past the end is rejected",
+  );
   refused(block([5], Buffer.from([60 << 2])), "a truncated literal is rejected");
-  refused(Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]), "an invalid length is rejected");
+  refused(
+    Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]),
+    "an invalid length is rejected",
+  );
   refused(Buffer.from([0xff, 0xff, 0xff, 0xff, 0x7f]), "an implausibly large length is rejected");
   t.end();
 });

@@ -129,7 +129,11 @@ function cutting(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       );
     const configuration = FOUNDING;
     refused("a base below the current one", { position: { index: 2, term: 1 }, configuration, keepsTail: true });
-    refused("a term that differs from the entry's", { position: { index: 4, term: 2 }, configuration, keepsTail: true });
+    refused("a term that differs from the entry's", {
+      position: { index: 4, term: 2 },
+      configuration,
+      keepsTail: true,
+    });
     refused("a term that is not stored", { position: { index: 9, term: 7 }, configuration, keepsTail: false });
     const position = { index: 4, term: 1 };
     refused("an older generation", { position, configuration, keepsTail: true, stateGeneration: 1 });

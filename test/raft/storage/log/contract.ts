@@ -103,7 +103,7 @@ function truncating(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
     await writeLog(store, { hardState: { term: 2, votedFor: undefined }, truncateFrom: 3, entries: fresh });
     const expected = plain([...old.slice(0, 2), ...fresh]);
     t.same(plain(store.read(1, 4)), expected);
-    t.throws(() => store.read(5, 5), InvariantViolation, "the truncated tail is gone");
+    t.throws(() => store.read(5, 5), InvariantViolation);
     await writeLog(store, { entries: [command(5, 2)] });
     await store.close();
     const again = await place.open();

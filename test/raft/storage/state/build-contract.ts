@@ -107,7 +107,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
       const store = await (await makePlace(t)).open(0);
       put(store, "a", "1");
       const writing = checkpoint(store);
-      t.throws(() => store.openView(), InvariantViolation, "a view can't be opened during a checkpoint");
+      t.throws(() => store.openView(), InvariantViolation);
       await writing;
       const view = store.openView();
       let delivered = false;

@@ -107,7 +107,8 @@ t.test(
             if (generation !== before.generation && generation !== next) throw new Error(`generation ${generation}`);
             if (!wanted.includes(content)) throw new Error(`generation ${generation} holds ${content}`);
             if (base.index !== generation * 10) throw new Error(`the log begins at ${base.index}`);
-            if (node.passed.includes("switched") && generation !== next) throw new Error("the durable switch to the new state was lost");
+            if (node.passed.includes("switched") && generation !== next)
+              throw new Error("the durable switch to the new state was lost");
             if (JSON.stringify(node.disks.generations) !== JSON.stringify([generation])) throw new Error("leftovers");
             before = { generation, content };
             seen.add(`${node.passed.at(-1) ?? "nothing"} → ${generation === next ? "new" : "old"}`);

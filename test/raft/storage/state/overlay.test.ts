@@ -38,14 +38,16 @@ test("an overlay returns the newest change of each key, like a map", async (t) =
       bytes += name.length + (content === "deleted" ? 0 : content.length / 2);
       if (hexOf(overlay.get(name)) !== content) throw new Error(`${name.slice(-20)} is another`);
     }
-    if (overlay.get("m1/a/nobody's") !== undefined) throw new Error("the overlay returned a key that was never written");
+    if (overlay.get("m1/a/nobody's") !== undefined)
+      throw new Error("the overlay returned a key that was never written");
     if (overlay.bytes !== bytes) throw new Error(`${overlay.bytes} bytes, not ${bytes}`);
     const collected = new Map();
     overlay.collect({ gte, lt }, collected);
     const inRange = [...wanted].filter(([name]) => name >= gte && name < lt);
     if (collected.size !== inRange.length) throw new Error(`${collected.size} in the range, not ${inRange.length}`);
     for (const [name, content] of inRange) {
-      if (hexOf(collected.get(name)) !== content) throw new Error(`${name.slice(-20)} has the wrong value in the range`);
+      if (hexOf(collected.get(name)) !== content)
+        throw new Error(`${name.slice(-20)} has the wrong value in the range`);
     }
     const written = new Map([...overlay.operations()].map((operation) => [operation.key, operation]));
     if (written.size !== wanted.size) throw new Error(`${written.size} operations, not ${wanted.size}`);
@@ -53,7 +55,8 @@ test("an overlay returns the newest change of each key, like a map", async (t) =
       const operation = written.get(name);
       const row = operation?.type === "put" ? operation.value : "deleted";
       if (hexOf(row) !== content) throw new Error(`${name.slice(-20)} is written with the wrong value`);
-      if (row !== "deleted" && !hasValidChecksum(name, row)) throw new Error(`${name.slice(-20)} has an invalid checksum`);
+      if (row !== "deleted" && !hasValidChecksum(name, row))
+        throw new Error(`${name.slice(-20)} has an invalid checksum`);
     }
   });
   fc.assert(property, { numRuns: 40 });

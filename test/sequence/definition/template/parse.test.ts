@@ -30,10 +30,10 @@ t.test("the fiscal year, site and day are parsed from a full number", (t) => {
   world.configured("M", { template: "M{YY}{MM}-{SEQ}", resetRule: "yearly", fiscalYearStart: 4 });
   t.same(slots(world, "M", "M2603-7"), [{ period: "2026", scopeKey: "", counter: 7 }]);
   t.same(slots(world, "M", "M2604-7"), [{ period: "2027", scopeKey: "", counter: 7 }]);
-  t.same(slots(world, "M", "M2613-7"), [], "there is no thirteenth month");
+  t.same(slots(world, "M", "M2613-7"), [], "month 13 doesn't parse");
   world.configured("D", { template: "{SITE}/{YYYY}{DOY}{SEQ:3}", resetRule: "daily", scope: "site" });
   t.same(slots(world, "D", "Köln/2026060012"), [{ period: "2026-03-01", scopeKey: "site=Köln", counter: 12 }]);
-  t.same(slots(world, "D", "Köln/2026366012"), [], "2026 has 365 days");
+  t.same(slots(world, "D", "Köln/2026366012"), [], "day 366 doesn't parse in 2026");
   t.end();
 });
 

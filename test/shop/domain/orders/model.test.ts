@@ -35,7 +35,11 @@ class World {
     const judged = this.#machine.prepare(payload, context);
     const { record } = this.#machine.apply(payload, context);
     const { refusal } = this.#machine.outcomeOf(payload, record);
-    deepEqual(judged.verdict === "refuses", refusal !== "", "prepare and apply agree on whether the command is rejected");
+    deepEqual(
+      judged.verdict === "refuses",
+      refusal !== "",
+      "prepare and apply agree on whether the command is rejected",
+    );
     return refusal;
   }
 
