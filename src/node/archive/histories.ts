@@ -46,10 +46,13 @@ export function endAt(clusterId: string, { index, entryHash }: Position): Histor
   return { clusterId, index, entryHash };
 }
 
+function endsAt({ id, end }: ArchivedCluster, seen: HistoryEnd): boolean {
+  return id === seen.clusterId && end.index === seen.index && end.entryHash === seen.entryHash;
+}
+
 /** A history that ends earlier than it was seen has lost objects, or was seen at another location. */
-function endsWithin({ id, end }: ArchivedCluster, seen: HistoryEnd): boolean {
-  if (seen.clusterId !== id) return false;
-  return end.index < seen.index || (end.index === seen.index && end.entryHash === seen.entryHash);
+function endsWithin(cluster: ArchivedCluster, seen: HistoryEnd): boolean {
+  return endsAt(cluster, seen) || (cluster.id === seen.clusterId && cluster.end.index < seen.index);
 }
 
 /** Whether one of the node's restores recorded an end that the cluster hasn't passed. */
@@ -69,10 +72,13 @@ export function follows({ predecessors, ends }: ArchivedCluster, otherId: string
   return predecessors.includes(otherId) || ends.some(({ clusterId }) => clusterId === otherId);
 }
 
-/** A successor only replaces a cluster that still ends where the restore saw it. */
+/**
+ * A successor only replaces a cluster that still ends where the restore saw it. An earlier end doesn't count either:
+ * the restore may have seen a copy of that cluster, and names don't show whether both are one branch.
+ */
 export function replaces(successor: ArchivedCluster, other: ArchivedCluster): boolean {
   const seen = successor.ends.filter(({ clusterId }) => clusterId === other.id);
-  if (seen.length > 0) return seen.some((end) => endsWithin(other, end));
+  if (seen.length > 0) return seen.some((end) => endsAt(other, end));
   // Below level 10, a marker has no position.
   return successor.predecessors.includes(other.id) && other.end.time <= firstTime(successor);
 }

@@ -74,7 +74,16 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
   for (const one of found) {
     const { cluster, catalog } = one;
     const end = endAt(cluster.id, cluster.end);
-    if (ends.has(endId(end)) || hasRecorded(history, cluster)) continue;
+    if (ends.has(endId(end))) continue;
+    const marks = await recentMarks(one.target, cluster);
+    if (hasRecorded(history, cluster)) {
+      // If the recorded end is a copy's, the old nodes may have drawn since then without passing it.
+      const newer = marks.filter(({ time }) => time > cluster.end.time);
+      const read = await replayBranches(one, newer, { ...point, history }, { ...options, isRequired: false });
+      replays.push(...read.replays.map((replay) => ({ ...replay, isCurrent: false, isContinued: false })));
+      hasHole ||= read.hasHole;
+      continue;
+    }
     ends.set(endId(end), end);
     // A restore below level 10 may have missed numbers of the history that it replaced, so that is read once more.
     // Its old holes and pending skips are no longer of interest.
@@ -82,7 +91,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     const isPast = own !== undefined && replaces(own, cluster);
     const isContinued = !isPast && clusters.includes(cluster.id);
     const role = { isCurrent: !isPast && currentClusters(catalog).includes(cluster), isContinued };
-    const read = await replayBranches(one, { ...point, history }, { ...options, isRequired: isContinued });
+    const read = await replayBranches(one, marks, { ...point, history }, { ...options, isRequired: isContinued });
     replays.push(...read.replays.map((replay) => ({ ...replay, ...role })));
     hasHole ||= read.hasHole && !isPast;
   }
@@ -167,16 +176,17 @@ interface Replay {
 const FAILURES_MAX = 3;
 
 /**
- * Replays a cluster as far as it can, to learn the numbers that it issued after a point. If a copy of the cluster has
+ * Replays a cluster up to these marks, to learn the numbers that it issued after a point. If a copy of the cluster has
  * written under the same id, it replays that branch too.
  * @param options.isRequired false: an object that the store refuses, such as an old drill's in Glacier, counts as a hole
  */
 async function replayBranches(
   { target, cluster }: Found,
+  marks: readonly JournalMark[],
   after: RestorePoint & { readonly history: History },
   { inScratch, notice, isRequired }: LaterOptions & { readonly isRequired: boolean },
 ): Promise<{ readonly replays: readonly Replay[]; readonly hasHole: boolean }> {
-  let unread = (await recentMarks(target, cluster)).filter((mark) => !hasApplied(after.history, mark));
+  let unread = marks.filter((mark) => !hasApplied(after.history, mark));
   const replays: Replay[] = [];
   let [furthest, failures] = [0, 0];
   const read = ({ parts, log }: RestoreSource) =>

@@ -26,6 +26,16 @@ t.test("the documented guarantees hold in 100 random histories of operator actio
   t.same(failures, []);
 });
 
+const RARE_HISTORIES = {
+  "a restore skips what the old nodes drew behind a copy's recorded end": 10118,
+  "a node that has waited for days serves again after start-afresh --keep": 10715,
+  "a drill that was restored from a copy doesn't replace production's shorter history": 10777,
+};
+
+for (const [title, seed] of Object.entries(RARE_HISTORIES)) {
+  t.test(title, async (t) => t.equal((await playHistory(seed)).failure, undefined));
+}
+
 for (const mutant of OPERATOR_MUTANTS) {
   t.test(`the operator histories detect the bug when ${mutant.name}`, async (t) => {
     const from = FROM[mutant.bug] ?? 1;

@@ -10,7 +10,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     "drill-wins",
     "a drill replaces production although that kept running",
     "archive/histories",
-    "seen.some((end) => endsWithin(other, end))",
+    "seen.some((end) => endsAt(other, end))",
     "true",
   ),
   mutant(

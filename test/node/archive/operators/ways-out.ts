@@ -1,3 +1,4 @@
+import { ARCHIVE_LIMITS } from "../../../../src/node/archive/limits.js";
 import type { Random } from "../../../simulation/engine/random.js";
 import { contains, lineOf } from "./blocks.js";
 import { rebuild, startAfresh } from "./commands.js";
@@ -28,7 +29,7 @@ export async function followManual(company: Company, random: Random): Promise<vo
   if (way === "start-afresh --keep") {
     company.note(`  start-afresh ${location.name} --keep ${company.production?.clusterId}`);
     await startAfresh(location, company.production?.clusterId);
-    await time.pass(5000);
+    await time.pass(ARCHIVE_LIMITS.waitPauseMaxMs + 5000);
   } else {
     await company.stopProduction("SIGTERM");
     if (way === "a new BACKUP_TO") company.backupTo = company.newLocation();
