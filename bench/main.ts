@@ -235,10 +235,10 @@ async function measureOwnCluster(options: BenchOptions): Promise<Results> {
     const installed = installedSystems(options);
     const goClients = await buildGoClients(installed, options);
     const fresh = freshSystems(newFolder, installed, options);
-    const steady = await measureArrivals(fresh, { ...options, seconds: options.arrivalSeconds, goClients, say });
+    const arrivals = await measureArrivals(fresh, { ...options, seconds: options.arrivalSeconds, goClients, say });
     cluster = await startFolio(newFolder(), options);
     await others.start(installed);
-    return { steady, ...(await measureWarm(cluster, others, goClients, options)) };
+    return { ...arrivals, ...(await measureWarm(cluster, others, goClients, options)) };
   } finally {
     await others.stop();
     await cluster?.stop();
@@ -250,7 +250,7 @@ async function measureRunningCluster(server: URL, options: BenchOptions): Promis
   say(`drawing at ${server.origin} for ${options.inFlight.length * options.runs * options.seconds} s ...`);
   const generator = generatorFor("rest", options);
   const compared = await measureServer(server, generator, options, process.env["FOLIO_API_KEY"]);
-  return { rows: [], compared, steady: [], spread: [], stock: [], kills: [] };
+  return { rows: [], compared, steady: [], warm: [], spread: [], stock: [], kills: [] };
 }
 
 /** @returns the exit code: 1 if a sequence's status disagrees with what was acknowledged, or a load got no answer */
@@ -260,7 +260,9 @@ async function bench(options: BenchOptions): Promise<number> {
   show(results, options);
   const counted = [...results.compared, ...results.stock, ...results.kills];
   const isRight = counted.every((row) => row.disagreement === "" && row.outcome.acknowledged > 0);
-  const areArrivalsRight = results.steady.every((row) => row.disagreement === "" && row.answered > 0);
+  const areArrivalsRight = [...results.steady, ...results.warm].every(
+    (row) => row.disagreement === "" && row.answered > 0,
+  );
   return isRight && areArrivalsRight && results.compared.length > 0 ? 0 : 1;
 }
 

@@ -24,8 +24,10 @@ export interface BenchOptions {
   readonly builtIn: boolean;
   /** Names of the systems to compare with, where they are installed. */
   readonly against: readonly SystemName[];
-  /** Average calls a second, each for a measurement of latency on a new cluster. */
+  /** Average calls a second, each for a measurement of latency on a new cluster and a warm one. */
   readonly rates: readonly number[];
+  /** How many draws make a cluster warm. */
+  readonly warmAfter: number;
   /** How many sequences to draw from at random, each a measurement. */
   readonly sequences: readonly number[];
   /** "document" sends a new `document_ref` with each draw. */
@@ -68,7 +70,8 @@ Options:
   --at leader|follower which node gets the requests (default leader)
   --built-in           use the JavaScript load generators, even where wrk and h2load are installed
   --against LIST       systems to compare with: etcd,redis,postgresql (default: all that are installed), or none
-  --rates LIST         average calls a second, at random times on a new cluster (default 20,1000), or none
+  --rates LIST         average calls a second, at random times on a new and a warm cluster (default 20,1000), or none
+  --warm-after N       how many draws make a cluster warm (default 30000)
   --sequences LIST     numbers of sequences to draw from at random (default 1,1000,10000), or none
   --no-documents       draw without a document_ref; by default each draw has a new, random one
   --no-stock           skip the stock benchmark
@@ -131,6 +134,7 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     builtIn: values["built-in"] === true,
     against: listOf(values.against, (text) => oneOf("against", text, systemNames)),
     rates: listOf(values.rates ?? "20,1000", (text) => wholeNumber("rates", text, 100_000)),
+    warmAfter: wholeNumber("warm-after", values["warm-after"], 10_000_000),
     sequences: listOf(values.sequences ?? long("1,1000,10000"), (text) => wholeNumber("sequences", text, 999_999)),
     guard: values["no-documents"] === true ? "none" : "document",
     stock: values["no-stock"] !== true,
@@ -159,6 +163,7 @@ function readParameters(parameters: readonly string[]) {
         "built-in": { type: "boolean" },
         against: { type: "string", default: systemNames.join(",") },
         rates: { type: "string" },
+        "warm-after": { type: "string", default: "30000" },
         sequences: { type: "string" },
         json: { type: "string" },
         page: { type: "string", default: "dist/bench.html" },

@@ -23,11 +23,15 @@ function plot(words: Pick<TitledPlot, "title" | "x" | "y">, points: readonly Poi
 }
 
 /** The plots that have data. */
-export function buildPlots({ compared, steady, spread }: Results): TitledPlot[] {
+export function buildPlots({ compared, steady, warm, spread }: Results): TitledPlot[] {
   const load = compared.map((row) => ({ label: row.system, x: row.inFlight, row }));
-  const latency = steady.flatMap(({ system, ratePerSecond: x, latencyMs }) =>
-    (["p50", "p99", "p999"] as const).map((name) => ({ label: `${system} ${name}`, x, y: latencyMs[name] })),
-  );
+  const latency = (cluster: string, arrivals: Results["steady"]) =>
+    plot(
+      { title: `Latency of calls at random times, on a ${cluster} cluster`, x: "calls a second", y: "ms" },
+      arrivals.flatMap(({ system, ratePerSecond: x, latencyMs }) =>
+        (["p50", "p99", "p999"] as const).map((name) => ({ label: `${system} ${name}`, x, y: latencyMs[name] })),
+      ),
+    );
   const cost = spread.map((row) => ({ label: "Folio gRPC", x: row.sequences, y: row.processorUsPerNumber }));
   const plots = [
     plot(
@@ -38,7 +42,8 @@ export function buildPlots({ compared, steady, spread }: Results): TitledPlot[] 
       { title: "Processor time for a number, all nodes together", x: "requests in flight", y: "µs" },
       load.map(({ row, ...point }) => ({ ...point, y: row.processorUsPerNumber })),
     ),
-    plot({ title: "Latency of calls at random times, on a new cluster", x: "calls a second", y: "ms" }, latency),
+    latency("new", steady),
+    latency("warm", warm),
     plot({ title: "Processor time for a number, drawn at random", x: "sequences", y: "µs" }, cost),
   ];
   return plots.filter(({ xs }) => xs.length > 0);

@@ -1,8 +1,8 @@
 import type { ClientHttp2Session } from "node:http2";
 import { setTimeout as pause } from "node:timers/promises";
-import type { GoClient, GoSystem } from "./go-load.js";
+import type { Draws, GoClient, GoSystem } from "./go-load.js";
 import { spread } from "./grpc-frame.js";
-import { callOn, sessionsTo } from "./http2-load.js";
+import { callOn, http2Load, sessionsTo } from "./http2-load.js";
 import {
   type ArrivalOutcome,
   type ArrivalPlan,
@@ -15,8 +15,8 @@ import {
 import type { RunningSystem } from "./systems/other-system.js";
 
 const COUNTER = "BENCH-RANDOM";
-/** The load uses as many connections as this many callers would. */
-const CONNECTIONS_FOR = 64;
+/** The load uses as many connections as this many callers would, and they warm a cluster up. */
+const CALLERS = 64;
 /** The load gives up with this many calls pending, since more would only use up memory. */
 const PENDING_MAX = 20_000;
 
@@ -44,24 +44,29 @@ interface Options {
   readonly runs: number;
   readonly seconds: number;
   readonly guard: Guard;
+  /** How many draws make a cluster warm. */
+  readonly warmAfter: number;
   /** Without them, every system gets unary calls from `node:http2`. */
   readonly goClients: ReadonlyMap<GoSystem, GoClient>;
   readonly say: (text: string) => void;
 }
 
-/** The systems take turns at each rate, run by run. */
-export async function measureArrivals(systems: readonly FreshSystem[], options: Options): Promise<Arrivals[]> {
-  const results: Arrivals[] = [];
+/** The systems take turns at each rate, run by run. Each run measures one cluster twice: new, and warm. */
+export async function measureArrivals(systems: readonly FreshSystem[], options: Options) {
+  const results = { steady: [] as Arrivals[], warm: [] as Arrivals[] };
   for (const ratePerSecond of options.rates) {
-    const runs: Run[] = [];
+    const runs: { readonly steady: Run; readonly warm: Run }[] = [];
     for (let run = 1; run <= options.runs; run++) {
       for (const system of systems) {
-        options.say(`${system.name}, ${ratePerSecond} calls a second on a new cluster, run ${run} ...`);
+        options.say(`${system.name}, ${ratePerSecond} calls a second on a new cluster and a warm one, run ${run} ...`);
         runs.push(await runOnce(system, { ratePerSecond, seconds: options.seconds }, options));
       }
     }
-    for (const system of new Set(runs.map((run) => run.system))) {
-      results.push({ system, ratePerSecond, ...summarize(runs.filter((run) => run.system === system)) });
+    for (const phase of ["steady", "warm"] as const) {
+      const all = runs.map((run) => run[phase]);
+      for (const system of new Set(all.map((run) => run.system))) {
+        results[phase].push({ system, ratePerSecond, ...summarize(all.filter((run) => run.system === system)) });
+      }
     }
   }
   return results;
@@ -73,18 +78,32 @@ interface Run {
   readonly disagreement: string;
 }
 
-async function runOnce(system: FreshSystem, plan: ArrivalPlan, { goClients, guard }: Options): Promise<Run> {
+async function runOnce(system: FreshSystem, plan: ArrivalPlan, { goClients, guard, warmAfter }: Options) {
   const cluster = await system.start();
-  try {
-    const client = goClients.get(cluster.goClient.program);
+  const { grpc, goClient } = cluster;
+  const client = goClients.get(goClient.program);
+  const measure = async (counter: string): Promise<Run> => {
     const outcome = await (client === undefined
-      ? callAtRandom(cluster.grpc, cluster.grpc.call(COUNTER, guard), plan)
-      : client.atRandom(cluster.goClient.addresses, COUNTER, plan));
+      ? callAtRandom(grpc, grpc.call(counter, guard), plan)
+      : client.atRandom(goClient.addresses, counter, plan));
     return {
       system: `${system.name}, ${client === undefined ? "node:http2" : "Go client"}`,
       outcome,
-      disagreement: disagreement(await cluster.count(COUNTER), outcome),
+      disagreement: disagreement(await cluster.count(counter), outcome),
     };
+  };
+  const inLoop: Draws =
+    client?.inLoop(goClient.addresses) ??
+    ((prefix, inFlight, seconds) =>
+      http2Load.run({ ...grpc, call: grpc.call(prefix, guard), prefix, inFlight, seconds, guard }));
+  try {
+    const steady = await measure(COUNTER);
+    for (let drawn = steady.outcome.acknowledged; drawn < warmAfter; ) {
+      const { acknowledged } = await inLoop(`${COUNTER}-WARM-UP`, CALLERS, 1);
+      if (acknowledged === 0) throw new Error(`${system.name} answered no call for a second while it was warmed up`);
+      drawn += acknowledged;
+    }
+    return { steady, warm: await measure(`${COUNTER}-WARM`) };
   } finally {
     await cluster.stop();
   }
@@ -108,7 +127,7 @@ export async function callAtRandom(
   call: GrpcCall,
   { ratePerSecond, seconds }: ArrivalPlan,
 ): Promise<ArrivalOutcome> {
-  const sessions = await sessionsTo(at.host, at.port, spread(CONNECTIONS_FOR).connections);
+  const sessions = await sessionsTo(at.host, at.port, spread(CALLERS).connections);
   const histogram = latencyHistogram();
   const pending = new Set<Promise<void>>();
   let failed = 0;

@@ -36,8 +36,10 @@ export interface Results {
   readonly rows: readonly Row[];
   /** All systems' results, including Folio's. */
   readonly compared: readonly Compared[];
-  /** Calls at random times, at a steady average rate. */
+  /** Calls at random times, at a steady average rate, on a new cluster. */
   readonly steady: readonly Arrivals[];
+  /** The same calls again, once that cluster is warm. */
+  readonly warm: readonly Arrivals[];
   readonly spread: readonly Spread[];
   readonly stock: readonly StockChanges[];
   readonly kills: readonly Kill[];
@@ -96,7 +98,7 @@ export function comparisonTable(compared: readonly Compared[]): string {
   return [plainTable(head, rows), "A number that was returned is", ...words].join("\n");
 }
 
-function arrivalsTable(arrivals: readonly Arrivals[]): string {
+function arrivalsTable(cluster: "new" | "warm", arrivals: readonly Arrivals[]): string {
   const rows = arrivals.map(({ system, ratePerSecond, failed, latencyMs: { p50, p99, p999, max }, disagreement }) => {
     const rival = system.replace("Folio", "etcd");
     const theirs = arrivals.find(
@@ -108,7 +110,7 @@ function arrivalsTable(arrivals: readonly Arrivals[]): string {
     return [system, ratePerSecond, ...figures, failed, disagreement || "agrees"];
   });
   const latencies = ["p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 ÷ etcd", "p99 ÷ etcd"];
-  return plainTable(["at random, new cluster", "calls/s", ...latencies, "failed", "count"], rows);
+  return plainTable([`at random, ${cluster} cluster`, "calls/s", ...latencies, "failed", "count"], rows);
 }
 
 function stockTable(stock: readonly StockChanges[]): string {
@@ -207,11 +209,12 @@ function killTable(kills: readonly Kill[]): string {
 }
 
 /** The tables of what was measured. */
-export function formatTables({ rows, compared, steady, spread, stock, kills }: Results): string[] {
+export function formatTables({ rows, compared, steady, warm, spread, stock, kills }: Results): string[] {
   const shown = <One>(list: readonly One[], write: (list: readonly One[]) => string) =>
     list.length > 0 ? [write(list)] : [];
   return [
-    shown(steady, arrivalsTable),
+    shown(steady, (list) => arrivalsTable("new", list)),
+    shown(warm, (list) => arrivalsTable("warm", list)),
     shown(rows, table),
     shown(rows, timeLineTable),
     shown(compared, comparisonTable),

@@ -45,6 +45,7 @@ const results: Results = {
   rows: [],
   compared: [compared("Folio", 64, 2000), compared("Folio", 1, 200), compared("</script><b>", 64, 1000)],
   steady: [],
+  warm: [],
   spread: [],
   stock: [],
   kills: [],
