@@ -46,7 +46,7 @@ export function endAt(clusterId: string, { index, entryHash }: Position): Histor
   return { clusterId, index, entryHash };
 }
 
-function endsAt({ id, end }: ArchivedCluster, seen: HistoryEnd): boolean {
+export function endsAt({ id, end }: ArchivedCluster, seen: HistoryEnd): boolean {
   return id === seen.clusterId && end.index === seen.index && end.entryHash === seen.entryHash;
 }
 
@@ -105,13 +105,18 @@ export async function markLineage(
 ): Promise<void> {
   const own = clusters.find(({ id }) => id === clusterId);
   const written = new Set(own?.ends.map(endId));
+  // Below level 9, only the journal shows a restore.
+  const inJournal = clusters.filter(
+    ({ id, end }) => id !== clusterId && markAt(state, end.index)?.journalHash === end.journalHash,
+  );
+  const recorded = restore?.ends ?? [];
+  // A survivor or a backup file may have had entries that never reached the archive.
+  const earlier = recorded.length === 0 ? [] : inJournal.map(({ id, end }) => endAt(id, end));
   // Positions go first, since times would be compared without them.
-  for (const end of restore?.ends ?? []) {
+  for (const end of [...recorded, ...earlier]) {
     if (!written.has(endId(end))) await markCovered(target, clusterId, end);
     written.add(endId(end));
   }
-  // Below level 9, only the journal shows a restore.
-  const inJournal = clusters.filter(({ end }) => markAt(state, end.index)?.journalHash === end.journalHash);
   // A predecessor in another location gets a marker too, which tells a restore from there that both are related.
   for (const id of new Set([...(restore?.predecessors ?? []), ...inJournal.map((cluster) => cluster.id)])) {
     if (id !== clusterId && own?.predecessors.includes(id) !== true) await markContinued(target, clusterId, id);

@@ -10,6 +10,7 @@ import {
   describeCluster,
   endAt,
   endId,
+  endsAt,
   type History,
   hasApplied,
   hasRecorded,
@@ -75,16 +76,18 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     const { cluster, catalog } = one;
     const end = endAt(cluster.id, cluster.end);
     if (ends.has(endId(end))) continue;
+    const isKnownEnd = restore?.ends.some((seen) => endsAt(cluster, seen)) === true;
+    if (!isKnownEnd) ends.set(endId(end), end);
     const marks = await recentMarks(one.target, cluster);
     if (hasRecorded(history, cluster)) {
       // If the recorded end is a copy's, the old nodes may have drawn since then without passing it.
-      const newer = marks.filter(({ time }) => time > cluster.end.time);
-      const read = await replayBranches(one, newer, { ...point, history }, { ...options, isRequired: false });
+      const unseen = marks.filter(({ time }) => !isKnownEnd || time > cluster.end.time);
+      const read = await replayBranches(one, unseen, { ...point, history }, { ...options, isRequired: false });
       replays.push(...read.replays.map((replay) => ({ ...replay, isCurrent: false, isContinued: false })));
-      hasHole ||= read.hasHole;
+      // Objects from before the last restore may have expired since.
+      hasHole ||= read.hasHole && unseen.some(({ time }) => time > (restore?.time ?? 0));
       continue;
     }
-    ends.set(endId(end), end);
     // A restore below level 10 may have missed numbers of the history that it replaced, so that is read once more.
     // Its old holes and pending skips are no longer of interest.
     const own = catalog.clusters.find(({ id }) => id === history.clusterId);

@@ -1,4 +1,4 @@
-import { markLineage } from "../../../src/node/archive/histories.js";
+import { type Archive, markLineage } from "../../../src/node/archive/histories.js";
 import { markUpTo, nameFull, readCatalog } from "../../../src/node/archive/layout.js";
 import { recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
 import {
@@ -109,11 +109,8 @@ function pointOf({ time, position }: Backup): { readonly time: number; readonly 
   return { time, index: position.index };
 }
 
-/**
- * What BACKUP_TO knows after a backup.
- * @param ends where each of the archive's clusters ends, oldest first
- */
-export async function readArchive(ends: readonly Backup[], backup: Backup): Promise<LaterHistory | undefined> {
+/** @param ends where each of the archive's clusters ends, oldest first */
+export async function archiveOf(ends: readonly Backup[]): Promise<Archive> {
   const target = memoryTarget(new Map(), async (call) => call());
   for (const end of ends) {
     const { state } = await load(end);
@@ -125,9 +122,14 @@ export async function readArchive(ends: readonly Backup[], backup: Backup): Prom
     await markLineage(target, { clusterId: cluster.id, restore, appliedIndex: position.index, state }, clusters);
     await target.write(nameFull(cluster.id, 1, { index: position.index, takenAt: time, mark }).key, fileOf(end));
   }
+  return { target, catalog: await readCatalog(target) };
+}
+
+/** Reads what an archive with these ends knows after a backup. */
+export async function readArchive(ends: readonly Backup[], backup: Backup): Promise<LaterHistory | undefined> {
   const loaded = { ...(await load(backup)), clusterIds: [backup.cluster.id], point: pointOf(backup) };
   return readLater(loaded, {
-    backupTo: { target, catalog: await readCatalog(target) },
+    backupTo: await archiveOf(ends),
     inScratch: (run) => run(new Directory().open().state),
     notice: () => undefined,
   });
