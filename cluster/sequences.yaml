@@ -1,6 +1,6 @@
 # The initial sequences of a new cluster, used by `npm start`, `folio cluster` and docker compose.
 # To define your own, copy this file and point SEQUENCES_FILE at it. `folio apply FILE` updates a running cluster.
-# docs/numbering.md describes the settings. Quote text values, because { } % : and # are special in YAML.
+# docs/reference/sequences.md lists the settings. Quote text values, because { } % : and # are special in YAML.
 sequences:
   SG:
     format_template: "%s%06d"

@@ -7,7 +7,7 @@ import { localName, tenantPart } from "./formats.js";
 
 export type Settings = DefinitionSettings;
 
-/** The defaults in docs/numbering.md. */
+/** The defaults in docs/reference/sequences.md. */
 const DEFAULTS: Settings = {
   template: "",
   padding: 6,

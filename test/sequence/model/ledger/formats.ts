@@ -1,4 +1,4 @@
-/** Formats and profiles as docs/numbering.md describes them, for the tokens that the generator uses. */
+/** Formats and profiles as docs/reference describes them, for the tokens that the generator uses. */
 import type { ScopeValues } from "../../../../src/sequence/command.js";
 import type { DefinitionSettings as Settings } from "../../../../src/sequence/definition/definition.js";
 import { addDays, dateTokens, fiscalStart, pad } from "./calendar.js";
@@ -140,7 +140,7 @@ interface Profile {
 const matching = (pattern: RegExp) => (text: string) => pattern.test(text);
 const neverRestarts = ({ resetRule }: Settings) => resetRule === "never";
 
-/** The table in docs/numbering.md. */
+/** The table in docs/reference/profiles.md. */
 export const PROFILES: Readonly<Record<string, Profile>> = {
   free: {},
   mexico: { allowsText: matching(/^([a-z\d]{1,25}-)?[a-z\d]{1,40}$/i) },
