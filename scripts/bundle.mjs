@@ -38,6 +38,11 @@ import { fileURLToPath as pathOfUrl } from "node:url";
 const require = requireFor(import.meta.url);
 const folderIn = (library, folder) => joinPath(pathOfUrl(new URL("libraries", import.meta.url)), library, folder);`;
 
+const scriptBanner = `(function (module, require, importMeta) {
+"use strict";
+const folderIn = (library, folder) =>
+  require("node:path").join(require("node:url").fileURLToPath(new URL("libraries", importMeta.url)), library, folder);`;
+
 const [entry, folder = "dist/bin/folio"] = process.argv.slice(2);
 /** The command line, and the thread of an embedded node. Earlier versions only have the command line. */
 const entryPoints =
@@ -77,24 +82,47 @@ const lazyHttp = {
   },
 };
 
-// Chunk names contain a content hash, so stale chunks would pile up.
-rmSync(outdir, { recursive: true, force: true });
-const { metafile } = await build({
-  entryPoints: Object.fromEntries(Object.entries(entryPoints).map(([name, path]) => [name, join(root, path)])),
+const options = {
   absWorkingDir: root,
-  outdir,
   external: [...external, ...(entry === undefined ? [] : removedDependencies)],
-  plugins: [folders, lazyHttp],
-  banner: { js: banner },
   bundle: true,
-  splitting: true,
   platform: "node",
-  format: "esm",
   target: "node20",
   // Only clashing names are changed, by appending a digit. Keeping those too would redefine `name` on every closure that is
   // created, which adds a tenth to the cost of a REST draw. Folio's errors set their names explicitly.
   keepNames: false,
   logLevel: "warning",
+};
+
+/** Bundles `folio node` again as one function, because src/cli/serve/code-cache.ts can't cache the code of ES modules. */
+async function bundleNodeScript() {
+  const { outputFiles } = await build({
+    ...options,
+    entryPoints: [join(root, "src/cli/serve/node.ts")],
+    plugins: [folders],
+    format: "cjs",
+    define: { "import.meta": "importMeta" },
+    supported: { "dynamic-import": false },
+    banner: { js: scriptBanner },
+    footer: { js: "})" },
+    write: false,
+  });
+  // esbuild leaves other characters in comments and regular expressions. V8 stores an ASCII source in half the memory.
+  const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  writeFileSync(join(outdir, "node-script.js"), outputFiles[0].text.replace(/[\u0080-\uffff]/g, escaped));
+}
+
+// Chunk names contain a content hash, so stale chunks would pile up.
+rmSync(outdir, { recursive: true, force: true });
+const { metafile } = await build({
+  ...options,
+  entryPoints: Object.fromEntries(Object.entries(entryPoints).map(([name, path]) => [name, join(root, path)])),
+  outdir,
+  plugins: [folders, lazyHttp],
+  banner: { js: banner },
+  splitting: true,
+  format: "esm",
   metafile: true,
 });
+if (entry === undefined) await bundleNodeScript();
 writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));

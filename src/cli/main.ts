@@ -19,9 +19,15 @@ if (args.length === 1 && args[0] === "--version") {
 } else {
   if (process.env["FOLIO_CONTAINER"] === "true")
     (await import("./serve/container-env.js")).adaptToContainer(process.env);
-  // A node loads no other command, because callers wait while it restarts.
-  const { runFolio } = await (args[0] === "node" ? import("./serve/node.js") : import("./commands.js"));
-  const code = await runFolio(version, args);
+  const code = await (args[0] === "node" ? runNode() : (await import("./commands.js")).runFolio(version, args));
   // A successful command may have set its own exit code.
   if (code !== exitCode.ok) process.exitCode = code;
+}
+
+/** A node loads no other command and reuses compiled code, because callers wait while it restarts. */
+async function runNode(): Promise<number> {
+  const { runCached } = await import("./serve/code-cache.js");
+  const script = new URL("node-script.js", import.meta.resolve("#folio"));
+  const { exports, saveCode } = runCached<typeof import("./serve/node.js")>(script, import.meta);
+  return exports.runFolio(version, args, saveCode);
 }

@@ -42,13 +42,17 @@ const UNHANDLED_SIGNALS: closeWithGrace.Signals[] = [
   ...(["SIGQUIT", "SIGUSR2"] as const),
 ];
 
-/** Runs a command line that starts with `node`. @returns the exit code */
-export function runFolio(version: string, args: readonly string[]): Promise<number> {
-  return runProgram(buildProgram(version, [nodeCommand(version)]), args);
+/**
+ * Runs a command line that starts with `node`.
+ * @param saveCode called once the node listens, when the code of a start has been compiled
+ * @returns the exit code
+ */
+export function runFolio(version: string, args: readonly string[], saveCode: () => void): Promise<number> {
+  return runProgram(buildProgram(version, [nodeCommand(version, saveCode)]), args);
 }
 
 /** `folio node`: one node, configured by environment only, until SIGTERM or SIGINT. */
-export function nodeCommand(version: string): Command {
+export function nodeCommand(version: string, saveCode?: () => void): Command {
   return (
     new Command("node")
       .description("run one node, configured by environment variables")
@@ -57,7 +61,7 @@ export function nodeCommand(version: string): Command {
       .addHelpText("after", HELP)
       .action(({ env }: { readonly env?: string }, command: Command) => {
         if (env !== undefined) readVariables(env, command);
-        return runNode(version);
+        return runNode(version, saveCode);
       })
   );
 }
@@ -134,12 +138,11 @@ function endBySignal(code: number): void {
   process.kill(process.pid, code === exitCode.ok ? "SIGTERM" : "SIGKILL");
 }
 
-async function runNode(version: string): Promise<void> {
+async function runNode(version: string, saveCode?: () => void): Promise<void> {
   silenceGrpc();
-  collectLessOften();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => resolveConfig(env));
-  if (process.env[WORKER_MARKER] !== undefined) return (await import("../../node/workers/worker.js")).runWorker(config);
+  if (process.env[WORKER_MARKER] !== undefined) return runWorker(config);
   const level = config.logLevel;
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
   process.once("exit", (code) => {
@@ -197,12 +200,21 @@ async function runNode(version: string): Promise<void> {
   try {
     const node = await started;
     if (node === undefined) return;
+    // In this order, because the next start would reject code that was cached with other V8 flags.
+    saveCode?.();
+    collectLessOften();
     systemd.watchStart(() => node.backend.cluster());
     const notice = (level: "info" | "warn", message: string) => logger[level](message);
     new KeyFiles(nodeEnvironment(process.env), { onKeys: (keys) => node.replaceKeys(keys), notice }).watch();
   } catch (error) {
     fatal(error instanceof Error ? error : new Error(String(error)));
   }
+}
+
+async function runWorker(config: Config): Promise<void> {
+  const worker = await import("../../node/workers/worker.js");
+  collectLessOften();
+  return worker.runWorker(config);
 }
 
 /** Only loads the pool if there are workers. */
