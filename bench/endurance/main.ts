@@ -20,6 +20,7 @@ import { restart } from "./restart.js";
 import { portsFrom, runScenario } from "./run-scenario.js";
 import { scale } from "./scale.js";
 import type { Findings, Scenario } from "./scenario.js";
+import { sequences } from "./sequences.js";
 import { stores } from "./stores.js";
 import { tenantImport } from "./tenant-import.js";
 import { tenants } from "./tenants.js";
@@ -28,7 +29,7 @@ import { twoFailures } from "./two-failures.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[archive, scale, tenants, tenantImport, cutOff],
+  ...[archive, scale, sequences, tenants, tenantImport, cutOff],
 ];
 
 function write(text: string): void {

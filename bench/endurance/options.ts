@@ -30,11 +30,11 @@ Options:
   --clients N        callers drawing at once (default 16)
   --think MS         how long a caller waits between an answer and its next call (default 0)
   --draws N          numbers that the cluster holds before it begins; scale: documents to fill it with;
-                     tenant-import: old numbers of each tenant
+                     sequences: draws in each round; tenant-import: old numbers of each tenant
   --rounds N         how often
   --minutes N        how long; fractions are fine
   --count N          flips: flips of a bit, beside other damages; two-failures: pairs of nodes; bounded: LOG_ENTRIES_MAX;
-                     stores: how many; scale: sequences; tenants, tenant-import: how many
+                     stores, sequences, tenants, tenant-import: how many
   --seed N           which damages (default 1)
   --tls              nodes speak TLS with each other and their callers, with certificates made for the run
   --port-offset N    nodes listen on 8079, 9089 and 7069 + id + N (default ${PORT_OFFSET}, below the ports that the

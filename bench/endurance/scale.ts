@@ -1,10 +1,10 @@
 import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { drawFromMany } from "../many-sequences.js";
 import { pidsOf } from "../measured-cluster.js";
 import { readMetrics } from "../metrics.js";
 import { processorSeconds } from "../processor-time.js";
+import { streamLoad } from "../stream-load.js";
 import { fillWithDocuments } from "./documents.js";
 import { measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
@@ -153,22 +153,20 @@ async function memoryHeldByReaders(cluster: LocalCluster, dataDir: string, prefi
 
 export const scale: Scenario = {
   name: "scale",
-  about: "millions of documents, large calls, many sequences, an idle cluster, and readers that stopped reading",
-  defaults: { draws: 3_000_000, count: 200_000, seconds: 10 },
+  about: "millions of documents, large calls, an idle cluster, and readers that stopped reading",
+  defaults: { draws: 3_000_000, seconds: 10 },
   tls: "never",
   async run({ parameters, say, folder, ports, cluster: startCluster }): Promise<Findings> {
-    const { count, seconds } = parameters;
+    const { seconds } = parameters;
     const stockPort = (await ports(1))(1).rest;
     const env = (id: number) => (id === 1 ? { INVENTORY_PORT: String(stockPort) } : {});
     const cluster = await startCluster({ nodes: 3, env, dataDir: folder });
     const idle = await idleMs(cluster, seconds);
     say("large calls ...");
     const calls = await largeCalls(cluster, `http://127.0.0.1:${stockPort}`);
-    const load = { seconds, warmUpSeconds: 2, guard: "document" } as const;
-    const one = await drawFromMany(cluster, 1, load);
-    say(`${count} sequences ...`);
-    const many = await drawFromMany(cluster, count, load);
-    const held = await memoryHeldByReaders(cluster, folder, "OF1-0");
+    const [host = "", port] = cluster.grpc(await agreedLeader(cluster)).split(":");
+    await streamLoad.run({ host, port: Number(port), prefix: "EXPORTED", inFlight: 64, seconds });
+    const held = await memoryHeldByReaders(cluster, folder, "EXPORTED");
     const states = await compareStates(cluster);
     await cluster.stop();
     const documents = await fillWithDocuments(await startCluster({ nodes: 3 }), parameters.draws, say);
@@ -188,13 +186,10 @@ export const scale: Scenario = {
           rows: calls,
         },
         {
-          title: `processor time of all nodes, ${seconds} s each`,
+          title: "idle nodes and stalled readers",
           head: ["", "figure"],
           rows: [
-            ["a draw from one sequence, µs", Math.round(one.processorUsPerNumber)],
-            [`a draw from one of ${count} at random, µs`, Math.round(many.processorUsPerNumber)],
-            ["ratio", (many.processorUsPerNumber / one.processorUsPerNumber).toFixed(2)],
-            ["an idle node, ms a second", idle.map((ms) => ms.toFixed(0)).join(", ")],
+            ["processor time of an idle node, ms a second", idle.map((ms) => ms.toFixed(0)).join(", ")],
             [`memory that ${READERS} exports take which nobody reads, MB`, (held / 1e6).toFixed(0)],
           ],
         },

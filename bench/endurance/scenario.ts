@@ -13,8 +13,8 @@ export interface Parameters {
   /** How long the load lasts. */
   readonly seconds: number;
   /**
-   * flips: flips of a bit, beside other damages; two-failures: pairs of nodes; bounded: entries that a log may hold; stores: how
-   * many; scale: sequences; tenants, tenant-import: how many.
+   * flips: flips of a bit, beside other damages; two-failures: pairs of nodes; bounded: entries that a log may hold; stores,
+   * sequences, tenants, tenant-import: how many.
    */
   readonly count: number;
   readonly seed: number;

@@ -1,6 +1,7 @@
 import t from "tap";
 import { backup } from "../../../bench/endurance/backup.js";
 import { bounded } from "../../../bench/endurance/bounded.js";
+import { sequences } from "../../../bench/endurance/sequences.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
@@ -10,4 +11,8 @@ t.test("log size and memory usage stay bounded while numbers are drawn", (t) =>
 
 t.test("a backup taken under load is restored elsewhere without issuing duplicate numbers", (t) =>
   endures(t, backup, { clients: 3, draws: 30 }, { run: InProcessNode.start }),
+);
+
+t.test("each of many sequences counts without a gap while their cost is measured", (t) =>
+  endures(t, sequences, { count: 50, draws: 200, rounds: 1 }, { run: InProcessNode.start }),
 );
