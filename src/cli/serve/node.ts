@@ -1,7 +1,6 @@
 import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import type { Writable } from "node:stream";
-import { setFlagsFromString } from "node:v8";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import closeWithGrace from "close-with-grace";
 import { Command } from "commander";
@@ -27,6 +26,7 @@ import { WORKER_MARKER } from "../../node/workers/messages.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { stopSignals } from "../base/signals.js";
 import { buildProgram, runProgram } from "../program.js";
+import { collectLessOften } from "./heap-growth.js";
 
 /** After a signal, calls in progress get this long to finish. */
 const GRACE_MS = 10_000;
@@ -121,15 +121,6 @@ function describeFatal(failure: Error): { readonly sentence: string; readonly de
 /** grpc-js writes to stderr what its callers get as errors anyway. GRPC_VERBOSITY turns that back on. */
 function silenceGrpc(): void {
   if (process.env["GRPC_VERBOSITY"] === undefined) setLogVerbosity(logVerbosity.NONE);
-}
-
-/**
- * A node's heap is small, so under load V8 would run a full collection every few seconds. This affects the whole
- * process, so an embedded node leaves it to its host. Don't also lower the priority of V8's threads: on a busy machine,
- * a collection then waits for them for so long that followers start elections.
- */
-function collectLessOften(): void {
-  setFlagsFromString("--heap-growing-percent=300");
 }
 
 /** The only way out while a thread is blocked. Supervisors count SIGTERM as a clean stop, and SIGKILL as a failure. */
