@@ -15,7 +15,7 @@ import type { GrpcTransport } from "../raft/transport/grpc/transport.js";
 import type { PeerAddress } from "../raft/transport/transport.js";
 import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
-import { SEQUENCES_KEPT } from "../sequence/machine/tables/tables.js";
+import { SEQUENCES_KEPT } from "../sequence/machine/tables/sequence-cache.js";
 import { NodeAdministration, noteMemberChange } from "./administration.js";
 import { Archiver } from "./archive/archiver.js";
 import { openTarget } from "./archive/target.js";

@@ -32,15 +32,27 @@ export class Table<Row extends object> {
     const young = this.#young.get(key);
     if (young !== undefined) return young;
     const row = this.#dirty.get(key) ?? this.#old.get(key) ?? this.#load(key);
-    if (row !== undefined) this.#keep(key, row);
+    if (row !== undefined) this.keep(key, row);
     return row;
+  }
+
+  /** Like `get`, but loads nothing, and doesn't count as a use. */
+  cached(key: string): Row | undefined {
+    return this.#young.get(key) ?? this.#dirty.get(key) ?? this.#old.get(key);
+  }
+
+  /** Caches a row without marking it as dirty. */
+  keep(key: string, row: Row): void {
+    this.#old.delete(key);
+    this.#young.set(key, row);
+    if (this.#young.size + this.#old.size > this.#capacity) this.#dropOne();
   }
 
   /** Marks a new or changed row as dirty. */
   put(key: string, row: Row): void {
     if (this.#dirty.get(key) === row) return;
     this.#dirty.set(key, row);
-    if (this.#young.get(key) !== row) this.#keep(key, row);
+    if (this.#young.get(key) !== row) this.keep(key, row);
   }
 
   /** Drops a row from the cache. The caller must delete the stored one. */
@@ -58,15 +70,10 @@ export class Table<Row extends object> {
 
   /** Drops all rows, including dirty ones. */
   clear(): void {
-    this.#young.clear();
-    this.#old.clear();
-    this.#dirty.clear();
-  }
-
-  #keep(key: string, row: Row): void {
-    this.#old.delete(key);
-    this.#young.set(key, row);
-    if (this.#young.size + this.#old.size > this.#capacity) this.#dropOne();
+    this.#young = new Map();
+    this.#old = new Map();
+    this.#leaving = this.#old.keys();
+    this.#dirty = new Map();
   }
 
   #dropOne(): void {

@@ -18,7 +18,7 @@ import type { Template } from "../definition/template/template.js";
 import { transitionsProblem } from "../definition/time-zone.js";
 import { NEWEST_RULES, type Rules, supports } from "../levels.js";
 import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
-import { emptyLedger, type Sequence } from "../state/ledger.js";
+import { emptyLedger, NO_CLOSINGS, type Sequence } from "../state/ledger.js";
 import { seriesProblem } from "../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
@@ -73,7 +73,7 @@ export function buildSequence(
     definition: created,
     template,
     ledger: { ...ledger, hasEqualTexts, createdIndex },
-    closings: [],
+    closings: NO_CLOSINGS,
     series: undefined,
   };
 }

@@ -315,12 +315,15 @@ const WORDS = SETTING_NAMES.flatMap((name) => {
   return rule.kind === "word" ? [[name, rule.words as readonly unknown[]] as const] : [];
 });
 
+const INITIAL_SETTINGS = Object.fromEntries(
+  SETTING_NAMES.map((name) => [name, DEFINITION_SETTINGS[name].initial]),
+) as DefinitionSettings;
+
 /** The definition of a sequence created by a draw: PREFIX000001, PREFIX000002 and so on. */
 export function defaultDefinition(prefix: string, time: number): Definition {
-  const initial = Object.fromEntries(SETTING_NAMES.map((name) => [name, DEFINITION_SETTINGS[name].initial]));
   return {
     prefix,
-    ...(initial as DefinitionSettings),
+    ...INITIAL_SETTINGS,
     zoneTransitions: [],
     version: 1,
     explicit: false,

@@ -28,7 +28,8 @@ import { allKeyedDraws } from "./codec/row-keys.js";
 import { scratchOver } from "./dry-run.js";
 import { KeySweep, type Swept } from "./tables/idempotency-sweep.js";
 import { KnownNumbers } from "./tables/overlap-cache.js";
-import { SEQUENCES_KEPT, SequenceTables } from "./tables/tables.js";
+import { SEQUENCES_KEPT } from "./tables/sequence-cache.js";
+import { SequenceTables } from "./tables/tables.js";
 
 /** Tags sequence commands in the log. It must never change. */
 export const SEQUENCE_MACHINE_ID = 1;

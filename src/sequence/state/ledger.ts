@@ -81,6 +81,16 @@ export const NOTHING_ISSUED = -1;
 /** Earlier than the first day of the year 1, in days since 1970-01-01. */
 export const BEFORE_ALL_DAYS = -1_000_000;
 
+/** Most sequences have no closings, past forms or floor. They share these values, which saves memory. */
+export const NO_CLOSINGS: readonly Closing[] = [];
+export const NO_PAST_FORMS: readonly FormUse[] = [];
+const UNSET_FLOOR: Floor = { counter: NO_FLOOR, latestDay: BEFORE_ALL_DAYS, generation: 0 };
+
+export function sharedFloor(floor: Floor): Floor {
+  const isUnset = floor.generation === 0 && floor.counter === NO_FLOOR && floor.latestDay === BEFORE_ALL_DAYS;
+  return isUnset ? UNSET_FLOOR : floor;
+}
+
 /** @param former a deleted sequence of that name */
 export function emptyLedger(prefix: string, width: number, former?: FormerSequence): Ledger {
   const version = (former?.version ?? 0) + 1;
@@ -92,8 +102,8 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
     highest: NOTHING_ISSUED,
     latestDay: BEFORE_ALL_DAYS,
     form: unusedForm(version, width),
-    pastForms: [],
-    floor: { counter: NO_FLOOR, latestDay: BEFORE_ALL_DAYS, generation },
+    pastForms: NO_PAST_FORMS,
+    floor: sharedFloor({ ...UNSET_FLOOR, generation }),
     auditedIndex: 0,
     firstGeneration: generation,
     hasEqualTexts: false,

@@ -21,7 +21,7 @@ import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { IdempotencyRecord, KeyUsage, LaneTurn } from "../../state/idempotency-record.js";
-import type { FormUse, Ledger } from "../../state/ledger.js";
+import { type FormUse, type Ledger, NO_CLOSINGS, NO_PAST_FORMS, sharedFloor } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import type { DayCount, Series } from "../../state/series.js";
 import { NO_DAYS } from "../../state/series.js";
@@ -87,8 +87,8 @@ export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
     highest: stored.highest,
     latestDay: stored.latestDay,
     form,
-    pastForms: stored.pastForms,
-    floor,
+    pastForms: stored.pastForms.length === 0 ? NO_PAST_FORMS : stored.pastForms,
+    floor: sharedFloor(floor),
     auditedIndex: stored.auditedIndex,
     firstGeneration: stored.firstGeneration,
     hasEqualTexts: stored.hasEqualTexts,
@@ -103,7 +103,7 @@ export function encodeClosings(closings: readonly Closing[], writer?: BinaryWrit
 }
 
 export function decodeClosings(bytes: Uint8Array | undefined): readonly Closing[] {
-  if (bytes === undefined) return [];
+  if (bytes === undefined) return NO_CLOSINGS;
   const { closings } = StoredClosings.decode(bytes);
   return closings.map(({ first, last, hard }) => ({ first, last, mode: hard ? "hard" : "soft" }));
 }

@@ -85,6 +85,7 @@ import {
   encodeReservation,
   encodeSeries,
 } from "../codec/rows.js";
+import { SEQUENCES_KEPT, SequenceCache, type StoredSequence } from "./sequence-cache.js";
 import { DateTable, FillTable, SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";
 
@@ -98,8 +99,8 @@ const NOTHING = new Uint8Array(0);
 
 type Rows = Pick<StateStore, "get" | "put" | "delete">;
 
-/** The default: about 30 MB. */
-export const SEQUENCES_KEPT = 30_000;
+/** All tenants share these two rows. */
+const [SUSPENDED, NOT_SUSPENDED] = [{ isSuspended: true }, { isSuspended: false }] as const;
 
 /**
  * The domain's state on top of a state store. Ledgers, series and the key count change often, so they stay decoded in
@@ -111,7 +112,7 @@ export class SequenceTables implements SequenceState {
   readonly dates: DateTable;
   readonly #state: Rows;
   readonly #listener: DefinitionListener | undefined;
-  readonly #sequences: Table<Sequence>;
+  readonly #sequences: SequenceCache;
   readonly #series: SeriesTable;
   readonly #versions: Table<Definition>;
   readonly #marks: Table<SlotMark[]>;
@@ -136,11 +137,10 @@ export class SequenceTables implements SequenceState {
     this.#listener = listener;
     this.dates = new DateTable(state);
     this.fills = new FillTable(state, this.#writer);
-    this.#sequences = new Table({
-      capacity: sequencesKept,
+    this.#sequences = new SequenceCache(sequencesKept, {
       load: (prefix) => this.#loadSequence(prefix),
-      store: (prefix, { ledger, series }) => {
-        state.put(ledgerKey(prefix), encodeLedger(ledger, this.#writer));
+      store: ({ ledger, series }) => {
+        state.put(ledgerKey(ledger.prefix), encodeLedger(ledger, this.#writer));
         if (series !== undefined) this.#series.store(series);
       },
     });
@@ -150,7 +150,7 @@ export class SequenceTables implements SequenceState {
     this.#pools = storedUnderKey(state, POOLS_KEPT, decodePool, (pool) => encodePool(pool, this.#writer));
     this.#tenants = new Table({
       capacity: sequencesKept,
-      load: (tenant) => ({ isSuspended: state.get(suspensionKey(tenant)) !== undefined }),
+      load: (tenant) => (state.get(suspensionKey(tenant)) === undefined ? NOT_SUSPENDED : SUSPENDED),
       store: (tenant, { isSuspended }) =>
         isSuspended ? state.put(suspensionKey(tenant), NOTHING) : state.delete(suspensionKey(tenant)),
     });
@@ -228,7 +228,7 @@ export class SequenceTables implements SequenceState {
   }
 
   putSuspended(tenant: string, isSuspended: boolean): void {
-    this.#tenants.put(tenant, { isSuspended });
+    this.#tenants.put(tenant, isSuspended ? SUSPENDED : NOT_SUSPENDED);
   }
 
   sequence(prefix: string): Sequence | undefined {
@@ -255,6 +255,7 @@ export class SequenceTables implements SequenceState {
     const earlier = this.#state.get(definitionKey(prefix));
     if (earlier !== undefined) this.#state.put(versionKey(prefix, version - 1), earlier);
     this.#state.put(definitionKey(prefix), encodeDefinition(definition, this.#writer));
+    this.#sequences.remove(prefix);
     this.#sequences.put(prefix, sequence);
     this.#listener?.defined(definition);
   }
@@ -263,7 +264,9 @@ export class SequenceTables implements SequenceState {
     this.#sequences.put(sequence.definition.prefix, sequence);
   }
 
-  putClosings({ definition, closings }: Sequence): void {
+  putClosings(sequence: Sequence): void {
+    const { definition, closings } = sequence;
+    this.#sequences.put(definition.prefix, sequence);
     const key = closingsKey(definition.prefix);
     if (closings.length === 0) this.#state.delete(key);
     else this.#state.put(key, encodeClosings(closings, this.#writer));
@@ -473,7 +476,7 @@ export class SequenceTables implements SequenceState {
     this.#state.put(resetKey(series, (series.segment?.last ?? -1) + 1, index, ordinal), new Uint8Array(0));
   }
 
-  #loadSequence(prefix: string): Sequence | undefined {
+  #loadSequence(prefix: string): StoredSequence | undefined {
     const definitionBytes = this.#state.get(definitionKey(prefix));
     const ledgerBytes = this.#state.get(ledgerKey(prefix));
     invariant(
@@ -484,7 +487,7 @@ export class SequenceTables implements SequenceState {
     const definition = this.#zones.decode(definitionBytes);
     const closings = decodeClosings(this.#state.get(closingsKey(prefix)));
     const ledger = decodeLedger(prefix, ledgerBytes);
-    return { definition, template: templateOf(definition), ledger, closings, series: undefined };
+    return { definition, ledger, closings, series: undefined };
   }
 }
 
