@@ -18,6 +18,9 @@ export function growthPercent(oldBytes: number): number {
  * long that followers start elections.
  */
 export function collectLessOften(): void {
+  // After many sequences are created, V8 would allocate each draw's short-lived objects in the old generation: 4 kB of
+  // garbage that only a full collection frees.
+  setFlagsFromString("--no-allocation-site-pretenuring");
   let percent = 0;
   const adjust = () => {
     const wanted = growthPercent(oldSpaceBytes());
