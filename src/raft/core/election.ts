@@ -215,6 +215,8 @@ export function receivePreVote(state: CoreState, request: VoteRequest): void {
 function deferToCandidate(state: CoreState, { from, term }: VoteRequest): void {
   if (term <= state.deferredInTerm) return;
   state.deferredInTerm = term;
+  // A restarted node hasn't timed a write yet, so it can't tell how long the candidate needs.
+  if (state.hasJustRestarted) restartElectionTimer(state);
   state.hasJustRestarted = false;
   // Two simultaneous PreVotes would both succeed and split the vote, so the node with the higher id withdraws.
   if (state.role.name === "preCandidate" && from < state.options.id)

@@ -239,7 +239,8 @@ export class RaftCore {
     if (isPreVoteRequest || (isPreVoteReply && (message.granted || message.term <= state.term))) return true;
     if (message.term > state.term) {
       if (message.type === "voteRequest" && !message.leadershipTransfer && hasLiveLeader(state)) return false;
-      const wasPreVoting = preVotesOf(state.role) !== undefined;
+      // An early PreVote isn't retried, since it would interrupt the election that began while this node was down.
+      const wasPreVoting = preVotesOf(state.role) !== undefined && !state.hasJustRestarted;
       adoptTerm(state, message.term, `received ${message.type} with a higher term`);
       // Only the term was wrong, so retry as soon as the new one is durable. Otherwise a peer that keeps starting terms
       // it can't win would delay every PreVote by an election timeout.

@@ -37,3 +37,31 @@ t.test("once the connection to the leader has broken, an event loop stall doesn'
   t.equal(cluster.leader?.id, 3);
   t.end();
 });
+
+/** Node 3 has just restarted, and its early PreVote is due. */
+function restartedFollower() {
+  const cluster = led();
+  const node = cluster.node(3);
+  cluster.crash(node, "durable");
+  cluster.start(node);
+  node.core.peerReachable(cluster.now);
+  return { cluster, node };
+}
+
+t.test("a restarted node that finds an election in progress doesn't interrupt it", (t) => {
+  const { cluster, node } = restartedFollower();
+  cluster.timeOut(node);
+  cluster.deliver({ type: "voteReply", from: 2, to: 3, term: 2, preVote: true, granted: false });
+  cluster.completeWrite(node);
+  cluster.tick(node);
+  t.match(node.core, { roleName: "follower", term: 2 });
+  t.end();
+});
+
+t.test("a restarted node that grants a PreVote gives the candidate a whole election timeout", (t) => {
+  const { cluster, node } = restartedFollower();
+  const log = { lastLogIndex: node.core.lastIndex, lastLogTerm: 1 };
+  cluster.deliver({ type: "voteRequest", from: 2, to: 3, term: 2, preVote: true, leadershipTransfer: false, ...log });
+  t.ok(node.core.nextDeadline - cluster.now >= node.core.state.options.electionTimeoutMs);
+  t.end();
+});
