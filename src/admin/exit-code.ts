@@ -20,9 +20,11 @@ Exit codes:
   1  unexpected error
   2  invalid command, value, file or folder, or not confirmed
   3  no such prefix or member
-  4  conflict: version changed, maximum reached, idempotency key reused, or file or folder in use
-  5  the API key is missing, invalid, or not an admin key
-  6  not executed: no node reachable, no leader, or too many requests; safe to retry
+  4  conflict: version changed, maximum reached, idempotency key reused,
+     or file or folder in use
+  5  the API key is missing, invalid, or doesn't have the required role
+  6  not executed: no node reachable, no leader, or too many requests;
+     safe to retry
   7  outcome unknown: retry with the same --idempotency-key, or check first`;
 
 export function exitCodeOf(code: FolioErrorCode): ExitCode {

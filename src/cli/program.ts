@@ -1,19 +1,17 @@
 import { Command, CommanderError } from "commander";
 import { CommandFailure } from "../admin/errors.js";
-import { exitCode, exitCodeHelp, exitCodeOf } from "../admin/exit-code.js";
+import { exitCode, exitCodeOf } from "../admin/exit-code.js";
 import { FolioError } from "../client/error.js";
 import { escapeInvisible } from "../lib/escape-invisible.js";
-import { PROGRAM_NAME } from "./base/program-name.js";
 import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
+import { overview } from "./help.js";
 
 /** The `folio` command around the given subcommands. */
 export function buildProgram(version: string, subcommands: readonly Command[]): Command {
   const program = new Command("folio")
-    .description("sequential document numbers from a replicated cluster")
     .version(version)
     .showHelpAfterError("(run folio --help for more)")
-    .addHelpText("after", `\nWithout a global install, type ${PROGRAM_NAME} instead of folio.`)
-    .addHelpText("after", exitCodeHelp);
+    .configureHelp({ formatHelp: () => overview });
   for (const subcommand of subcommands) program.addCommand(subcommand);
   overrideExits(program);
   program.configureOutput({ outputError: (text, write) => write(withoutUnsafeSuggestions(withHint(text))) });

@@ -79,7 +79,7 @@ export const END_SKIPPING = defineEndpoint({
   route: "POST /cluster/end-skipping",
   access: "administrator",
   tag: "administration",
-  summary: "Turn off the safety margin that makes new counters skip ahead after a restore",
+  summary: "Turn off the safety distance that makes new counters skip ahead after a restore",
   request: { reason: reasonField, ...authorProperties },
   response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
   example: {

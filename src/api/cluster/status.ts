@@ -69,7 +69,7 @@ const response = Type.Object({
       { restored_at: instant, distance: Type.Integer() },
       {
         description:
-          "The safety margin in effect after a restore: new counters skip ahead to avoid duplicates. Absent if there is none",
+          "The safety distance in effect after a restore: new counters skip ahead to avoid duplicates. Absent if there is none",
       },
     ),
   ),

@@ -18,7 +18,7 @@ interface ApplyOptions extends ConnectionOptions {
 /** `folio apply FILE`: updates a running cluster's definitions to match the file. */
 export function applyCommand(): Command {
   const command = new Command("apply")
-    .description("update a cluster's sequences from a file (administrators); sequences not in the file are unchanged")
+    .description("update a cluster's sequences from a file (operators); sequences not in the file are unchanged")
     .argument("<file>", "a YAML or JSON file in the format of SEQUENCES_FILE")
     .option("--dry-run", "only show what would change")
     .option("--client-id <text>", "the client id to record in the audit trail");

@@ -86,7 +86,7 @@ function getCommand(): Command {
 
 function setCommand(): Command {
   const command = new Command("set")
-    .description("create or change a definition (administrators); settings you omit stay unchanged")
+    .description("create or change a definition (operators); settings you omit stay unchanged")
     .argument("<prefix>", PATTERN_HELP);
   for (const option of Object.values(settingOptions).flat()) command.addOption(option);
   addDryRun(command)
@@ -269,7 +269,7 @@ interface DeleteOptions extends ConnectionOptions {
 
 function deleteCommand(): Command {
   const command = new Command("delete")
-    .description("delete a sequence created by mistake (administrators); its history stays readable")
+    .description("delete a sequence created by mistake (operators); its history stays readable")
     .argument("<prefix>", "the sequence")
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option(
@@ -308,7 +308,7 @@ interface RefreshOptions extends ConnectionOptions {
 /** `folio config refresh-zones`: sets each definition's time zone again, which stores that zone's current rules. */
 function refreshZonesCommand(): Command {
   const command = new Command("refresh-zones")
-    .description("update the time zone rules of all sequences after upgrading Node.js on every node (administrators)")
+    .description("update the time zone rules of all sequences after upgrading Node.js on every node (operators)")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
     async (options: RefreshOptions) => {

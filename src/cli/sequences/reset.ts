@@ -18,7 +18,7 @@ interface ResetOptions extends ConnectionOptions, ScopeOptions {
 
 export function resetCommand(): Command {
   const command = new Command("reset")
-    .description("set a counter (administrators); the next number is NEW_VALUE + step")
+    .description("set a counter (operators); the next number is NEW_VALUE + step")
     .argument("<prefix>", "the sequence")
     .argument("<new-value>", "the counter's new value", counter)
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")

@@ -54,7 +54,7 @@ export function describeAction(record: AuditEntry): string {
     case "restoreNoted":
       return "cluster restored";
     case "skippingEnded":
-      return "new series no longer skip numbers as a safety margin after the restore";
+      return "new series no longer skip the restore's safety distance";
     case "clockSetBack":
       return "clock set back";
     default:

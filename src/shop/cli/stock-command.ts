@@ -119,7 +119,7 @@ const columns: readonly Column[] = [
 
 function allotmentsCommand(): Command {
   const command = new Command("allotments")
-    .description("show the stock reserved for stores (administrators only)")
+    .description("show the stock reserved for stores (operators)")
     .option("--store <id>", "only this store");
   return withInventoryPort(addOutputOption(command), ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
     async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
@@ -131,7 +131,7 @@ function allotmentsCommand(): Command {
 
 function allotCommand(): Command {
   const command = new Command("allot")
-    .description("reserve stock that a store can sell even while offline (administrators only)")
+    .description("reserve stock that a store can sell even while offline (operators)")
     .argument("<store>", "its STORE_ID")
     .argument("<product>", "the product's id")
     .argument("<quantity>", "the store's new allotment", counter)
@@ -183,7 +183,7 @@ interface ImportOptions extends ConnectionOptions {
 
 function importCommand(): Command {
   const command = new Command("import")
-    .description("create products from a file (administrators)")
+    .description("create products from a file (operators)")
     .argument("[file]", "CSV, xlsx or JSON with a product_id or sku column, or the output of `folio stock export`")
     .option("--samples", "import 100 sample products instead of a file")
     .option("--update", "also update existing products")

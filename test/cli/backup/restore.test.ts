@@ -39,7 +39,7 @@ t.test("restore creates the first node of a new cluster, which continues from wh
   t.same(readdirSync(dataDir), ["state-1"], "a node that has lost its log keeps its state");
 });
 
-t.test("restore advances every counter by a safety margin, and prints that margin and the next steps", async (t) => {
+t.test("restore advances every counter by a safety distance, and prints it and the next steps", async (t) => {
   const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
   const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   const { code, stdout, stderr } = await folio(["restore", file, ...place, "--safety-distance", "100", "-o", "table"]);

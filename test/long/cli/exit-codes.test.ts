@@ -217,7 +217,7 @@ t.test("every command's help has examples and exit codes", async (t) => {
   const all = await folio(["--help"]);
   t.equal(all.code, 0);
   for (const name of ["next", "batch", "status", "config", "reset", "audit", "members", "node", "cluster", "backup"]) {
-    t.match(all.stdout, new RegExp(`^ {2}${name}\\b`, "m"));
+    t.match(all.stdout, new RegExp(`(?: {2}|, )${name}\\b`));
   }
   t.match((await folio(["--version"])).stdout, /^\d+\.\d+\.\d+\n$/);
 });

@@ -1,0 +1,35 @@
+import t from "tap";
+import { folioProgram } from "../../src/cli/commands.js";
+import { folio } from "./harness/command-line.js";
+
+t.test("folio --help fits in 40 lines of 80 columns", async (t) => {
+  const { code, stdout } = await folio("--help");
+  const lines = stdout.trimEnd().split("\n");
+  t.equal(code, 0);
+  t.same(lines.slice(40), []);
+  t.same(
+    lines.filter((line) => line.length > 80),
+    [],
+  );
+  t.match(stdout, "Exit codes:");
+});
+
+t.test("folio --help names every command once, starting with next", async (t) => {
+  const { stdout } = await folio("--help");
+  const everyday = stdout.match(/(?<=^ {2})[a-z][\w-]*/gm) ?? [];
+  const groups = stdout.match(/(?<=^ {2}[A-Z]\w+ +)\S.*/gm) ?? [];
+  const named = [...everyday, ...groups.flatMap((group) => group.split(", "))];
+  const { commands } = await folioProgram("0.0.0", []);
+  t.equal(named[0], "next");
+  t.same(named.sort(), commands.map((command) => command.name()).sort());
+});
+
+t.test("folio help shows a command's own description, even if the command is loaded on demand", async (t) => {
+  t.match((await folio("help restore")).stdout, /^Usage: folio restore .*\n\ncreate a new single-node cluster/);
+});
+
+t.test("the help of commands that an operator may run names that role", async (t) => {
+  for (const name of ["reset", "apply", "config set", "config delete", "config refresh-zones", "stock import"]) {
+    t.match((await folio(`${name} --help`)).stdout, "(operators)", name);
+  }
+});
