@@ -1,4 +1,5 @@
 import t from "tap";
+import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { loadRelease } from "../released/logs/release.js";
 import { Replayer, readRecording, THIS_VERSION, type Version } from "../released/logs/replay.js";
@@ -12,10 +13,10 @@ const PERIODS = ["2020", "2020-12", "2021", "2021-01", "2021-02"];
 const NOW = Date.UTC(2020, 11, 31, 12);
 
 /** Replays a log, and returns the report of each sequence and period as JSON. */
-async function writeReports(version: Version, entries: readonly string[]): Promise<string[]> {
+async function writeReports(version: Version, Queries: typeof SequenceQueries, entries: readonly string[]): Promise<string[]> {
   const replayer = new Replayer(version);
   for (const entry of entries) replayer.apply(entry);
-  const queries = replayer.queries();
+  const queries = replayer.queries(Queries);
   const reports: string[] = [];
   for (const prefix of ["A", "B", "A1"]) {
     for (const period of PERIODS) {
@@ -41,8 +42,8 @@ await t.test(`reports of the recorded logs are byte for byte those of release ${
   const release = await loadRelease(commit);
   const all: string[] = [];
   for (const { name, entries } of RELEASED_LEVELS.flatMap((released) => readRecording(released.level).logs)) {
-    const reports = await writeReports(THIS_VERSION, entries);
-    t.same(reports, await writeReports(release, entries), name);
+    const reports = await writeReports(THIS_VERSION, SequenceQueries, entries);
+    t.same(reports, await writeReports(release, release.SequenceQueries, entries), name);
     all.push(...reports);
   }
   const lists = ["series", "gaps", "open", "changes", "after_close", "other_periods", "jumps"];

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { buildSync } from "esbuild";
+import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { Version } from "./replay.js";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
@@ -12,6 +13,7 @@ const PACKAGES = ["sequence", "inventory", "orders"];
 
 export interface Release extends Version {
   readonly commit: string;
+  readonly SequenceQueries: typeof SequenceQueries;
   /** The codec of each machine's commands, by machine id. */
   readonly codecs: readonly ({ decode(bytes: Uint8Array): Message; encode(message: Message): Writer } | undefined)[];
 }

@@ -10,7 +10,7 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
-import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import { within } from "../../cluster/harness/wait.js";
 
@@ -19,17 +19,10 @@ export interface Version {
   readonly MemoryDisk: typeof MemoryDisk;
   readonly openMemoryStateStore: typeof openMemoryStateStore;
   readonly ReplicatedState: typeof ReplicatedState;
-  readonly SequenceQueries: typeof SequenceQueries;
   mountMachines(state: StateStore): Readonly<Record<string, Machine>>;
 }
 
-export const THIS_VERSION: Version = {
-  MemoryDisk,
-  openMemoryStateStore,
-  ReplicatedState,
-  SequenceQueries,
-  mountMachines,
-};
+export const THIS_VERSION: Version = { MemoryDisk, openMemoryStateStore, ReplicatedState, mountMachines };
 
 /** What applying a log produced. Bytes are latin1 strings, which compress well. */
 export interface Outcome {
@@ -79,19 +72,18 @@ export class Replayer {
   readonly #state: StateStore;
   readonly #replicated: ReplicatedState;
   readonly #records: string[][] = [];
-  readonly #version: Version;
   readonly #machines: Readonly<Record<string, Machine>>;
 
   constructor(version: Version) {
     this.#state = version.openMemoryStateStore({ disk: new version.MemoryDisk(), nodeId: 1, storeId: "0".repeat(32) });
-    this.#version = version;
     this.#machines = version.mountMachines(this.#state);
     this.#replicated = new version.ReplicatedState(this.#state, Object.values(this.#machines));
   }
 
-  queries(): SequenceQueries {
+  /** The caller brings the class, because coverage.ts probes everything that this file imports. */
+  queries(Queries: typeof SequenceQueries): SequenceQueries {
     const node = { pause: () => Promise.resolve(), appliedIndex: () => this.#records.length, setBackMs: () => 0 };
-    return new this.#version.SequenceQueries(this.#state, this.#machines["sequence"] as SequenceMachine, node);
+    return new Queries(this.#state, this.#machines["sequence"] as SequenceMachine, node);
   }
 
   /** Applies the next entry, and returns its results by request. */
