@@ -251,6 +251,8 @@ export interface StatusAnswer {
 export interface DefinitionAnswer {
   readonly kind: "definition";
   readonly definition: Definition;
+  /** The definition is an unused copy, and the tenant's earlier sequence was deleted. */
+  readonly wasDeleted?: true;
 }
 
 export interface ClosingsAnswer {

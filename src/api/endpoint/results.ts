@@ -1,6 +1,8 @@
 import { invariant } from "../../lib/assert.js";
+import type { Definition } from "../../sequence/definition/definition.js";
 import type { Absent, QueryAnswer } from "../../sequence/query.js";
 import type { CommandResult, Refused } from "../../sequence/result.js";
+import type { Backend, Consistency } from "../backend.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];
@@ -28,4 +30,20 @@ export function expectAnswer<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
   if (answer.kind === "absent") throw noSequence(prefix, answer);
   invariant(answer.kind === kind, () => `expected a query result of kind ${kind}, not ${answer.kind}`);
   return answer as Extract<QueryAnswer, { readonly kind: Kind }>;
+}
+
+const PAGE_LIMIT = 100;
+
+/** Yields all definitions, or those that a pattern selects. */
+export async function* definitionsOf(
+  backend: Pick<Backend, "query">,
+  pattern?: string,
+  consistency: Consistency = "local",
+): AsyncGenerator<Definition> {
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const { answer } = await backend.query({ kind: "definitions", after, limit: PAGE_LIMIT, pattern }, consistency);
+    if (answer.kind !== "definitions") return;
+    yield* answer.definitions;
+    after = answer.next;
+  }
 }

@@ -1,8 +1,12 @@
 import { Type } from "typebox";
+import { invalid, refused } from "../../sequence/rejection.js";
+import { localName, tenantOf } from "../../sequence/tenants.js";
+import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { prefixField, previewCountField } from "../schema/fields.js";
+import { refusalProblem } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
 
 const COUNT_DEFAULT = 10;
@@ -28,7 +32,20 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   handler: async ({ prefix, count = COUNT_DEFAULT, ...scope }, { backend }) => {
     const query = { kind: "preview", prefix, scope: requestScope(scope), count } as const;
     const { answer } = await backend.query(query, "linearizable");
+    await checkTenant(backend, prefix);
     const { fullNumbers, period } = expectAnswer(answer, "preview", prefix);
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers] };
   },
 });
+
+/** @throws Problem that a draw would get because of `tenant_required` */
+async function checkTenant(backend: Backend, prefix: string): Promise<void> {
+  const read = async (name: string) => (await backend.query({ kind: "definition", prefix: name }, "local")).answer;
+  const [shared, tenant] = [await read(localName(prefix)), tenantOf(prefix)];
+  if (shared.kind !== "definition" || !shared.definition.tenantRequired) return;
+  if (tenant === "") throw refusalProblem(invalid("prefix", "tenantMissing", { prefix }), String);
+  const own = await read(prefix);
+  if (own.kind !== "absent") return;
+  const id = own.wasDeleted ? "tenantDeleted" : "tenantNotAdded";
+  throw refusalProblem(refused("NOT_FOUND", "prefix", id, { prefix, tenant }), String);
+}

@@ -1,7 +1,9 @@
 import { OperatingFailure } from "../../lib/errors.js";
-import type { Command, Draw } from "../../sequence/command.js";
+import type { Command, Draw, Reset } from "../../sequence/command.js";
+import type { Definition } from "../../sequence/definition/definition.js";
 import type { Query } from "../../sequence/query.js";
 import type { CommandResult, Drawn } from "../../sequence/result.js";
+import { tenantOf } from "../../sequence/tenants.js";
 import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../backend.js";
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
@@ -11,6 +13,8 @@ export interface DrawListeners {
   readonly onDrawn?: readonly ((drawn: Drawn) => void)[];
   /** Called for each draw that gets a number, including retries. */
   readonly onAnswered?: (draw: Draw) => void;
+  /** Called when an import or a reset has created a tenant's sequence. */
+  readonly onCopied?: (definition: Definition) => void;
 }
 
 /** A Backend that counts and times the draws that pass through it, for REST and gRPC alike. */
@@ -29,7 +33,13 @@ export class MeasuredBackend implements Backend {
 
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
     if (command.kind === "reserve") return this.#reserve(command, options);
-    return command.kind === "draw" ? this.#draw(command, options) : this.#inner.propose(command, options);
+    if (command.kind === "draw") return this.#draw(command, options);
+    if (command.kind === "reset" && tenantOf(command.prefix) !== "") return this.#reset(command, options);
+    const result = this.#inner.propose(command, options);
+    const mayCopy = command.kind === "takeOver" && command.sharedVersion !== undefined && command.behind === undefined;
+    const report = (done: CommandResult) => done.kind === "takenOver" && this.#listeners.onCopied?.(done.definition);
+    if (mayCopy) result.then(report, () => undefined);
+    return result;
   }
 
   query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
@@ -51,6 +61,15 @@ export class MeasuredBackend implements Backend {
   async #reserve(command: Command, options: ProposeOptions | undefined): Promise<CommandResult> {
     const result = await this.#inner.propose(command, options);
     if (result.kind === "reserved" && !result.replayed) this.#drawn({ ...result, kind: "drawn" });
+    return result;
+  }
+
+  /** A reset's result doesn't say whether it created the sequence. A failed lookup only costs a warning. */
+  async #reset(command: Reset, options: ProposeOptions | undefined): Promise<CommandResult> {
+    const before = await this.query({ kind: "definition", prefix: command.prefix }, "local").catch(() => undefined);
+    const copy = before?.answer.kind === "absent" ? before.answer.copy : undefined;
+    const result = await this.#inner.propose(command, options);
+    if (result.kind === "reset" && copy !== undefined) this.#listeners.onCopied?.(copy);
     return result;
   }
 

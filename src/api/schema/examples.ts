@@ -54,6 +54,7 @@ export const foundNumberExample = {
       counter: 1,
       prefix: "INV",
       period: "2026",
+      scope_key: "",
       epoch: 0,
       generated_at: TIME,
       message_id: "12-0",

@@ -45,7 +45,12 @@ const read = {
   summary: "Get the definition of a sequence, or an earlier version of it",
   request: readRequest,
   headers: readingHeaders,
-  response: definitionResponse,
+  response: Type.Object({
+    ...definitionResponse.properties,
+    was_deleted: Type.Optional(
+      Type.Boolean({ description: "With or_shared: true if the tenant had this sequence before, and it was deleted" }),
+    ),
+  }),
   otherResponses: { 304: Type.Null({ description: "The version matches If-None-Match" }) },
   example: { response: definitionExample },
   handler: async (request: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
@@ -54,11 +59,11 @@ const read = {
     const { answer } = await backend.query(query, consistency);
     if (answer.kind === "absent" && version !== undefined)
       throw new Problem("NOT_FOUND", `${prefix} has no version ${version}`);
-    const { definition } = expectAnswer(answer, "definition", prefix);
+    const { definition, wasDeleted } = expectAnswer(answer, "definition", prefix);
     const { headers } = reply.request;
     requireIfMatch(definition.version, headers);
     if (isUnchanged(definition.version, headers)) reply.code(304);
-    return withEtag(definition, reply);
+    return { ...withEtag(definition, reply), ...(wasDeleted && { was_deleted: true }) };
   },
 } as const;
 

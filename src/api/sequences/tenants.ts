@@ -1,17 +1,9 @@
 import { Type } from "typebox";
-import type { DefinitionsQuery } from "../../sequence/query.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
-import {
-  PAGE_LIMIT_DEFAULT,
-  PAGE_LIMIT_MAX,
-  pageLimitField,
-  reasonField,
-  tenantField,
-  textField,
-} from "../schema/fields.js";
+import { definitionsOf, expectAnswer } from "../endpoint/results.js";
+import { PAGE_LIMIT_DEFAULT, pageLimitField, reasonField, tenantField, textField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
@@ -67,7 +59,8 @@ const ADD_TENANT = defineEndpoint({
   example: { request: {}, response: { tenant: "acme", created: ["acme:INV"], existing: [], restarted: [] } },
   handler: async ({ tenant }, context) => {
     const [created, existing, restarted]: [string[], string[], string[]] = [[], [], []];
-    for await (const name of sharedNames(context)) {
+    for await (const { prefix: name, perTenant } of definitionsOf(context.backend, ANY, "linearizable")) {
+      if (!perTenant) continue;
       const prefix = withTenant(tenant, name);
       // As in a first draw, there is no overlap check: the per-tenant format was checked when it was defined.
       const command = { kind: "configure", prefix, change: {}, ifAbsent: true, onlyCopy: true } as const;
@@ -79,15 +72,6 @@ const ADD_TENANT = defineEndpoint({
     throw new Problem("NOT_FOUND", "there is no per-tenant definition to copy: set per_tenant on a sequence first");
   },
 });
-
-async function* sharedNames({ backend, readOptions }: EndpointContext): AsyncGenerator<string> {
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const query: DefinitionsQuery = { kind: "definitions", after, limit: PAGE_LIMIT_MAX, pattern: ANY };
-    const page = expectAnswer((await backend.query(query, "linearizable", readOptions)).answer, "definitions", "");
-    yield* page.definitions.filter(({ perTenant }) => perTenant).map(({ prefix }) => prefix);
-    after = page.next;
-  }
-}
 
 const changeRequest = { tenant: tenantField, reason: reasonField, ...authorProperties };
 

@@ -1,10 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
 import type { Backend } from "../../api/backend.js";
+import { definitionsOf } from "../../api/endpoint/results.js";
 import { type ExpandedZone, expandZone } from "../../api/sequences/zone-transitions.js";
-import type { Definition } from "../../sequence/definition/definition.js";
 
-const PAGE_LIMIT = 100;
 /** A warning names at most this many sequences, to stay readable. */
 const NAMED_MAX = 20;
 
@@ -37,15 +36,6 @@ export async function compareZones(
     );
   }
   return differing;
-}
-
-export async function* definitionsOf(backend: Pick<Backend, "query">, pattern?: string): AsyncGenerator<Definition> {
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const { answer } = await backend.query({ kind: "definitions", after, limit: PAGE_LIMIT, pattern }, "local");
-    if (answer.kind !== "definitions") return;
-    yield* answer.definitions;
-    after = answer.next;
-  }
 }
 
 /** This Node's transitions for a zone; undefined if it doesn't know the zone. */

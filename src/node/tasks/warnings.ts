@@ -2,7 +2,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
-import { expectAnswer } from "../../api/endpoint/results.js";
+import { definitionsOf, expectAnswer } from "../../api/endpoint/results.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { placeholderIn } from "../../client/arguments.js";
@@ -19,7 +19,6 @@ import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { ANY, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
-import { definitionsOf } from "./time-zone-check.js";
 
 /** All warnings that draws can cause. */
 export function watchDraws(
@@ -27,8 +26,9 @@ export function watchDraws(
   backend: Pick<Backend, "query">,
   logger: Logger,
 ): DrawListeners {
-  const onDrawn = [watchRanges(ranges, logger), watchTypos(backend, logger), watchTenants(backend, logger)];
-  return { onDrawn, onAnswered: watchDocumentIds(registry, logger) };
+  const tenants = watchTenants(backend, logger);
+  const onDrawn = [watchRanges(ranges, logger), watchTypos(backend, logger), tenants.onDrawn];
+  return { onDrawn, onCopied: tenants.onCopied, onAnswered: watchDocumentIds(registry, logger) };
 }
 
 /** After this many counters the set is cleared, so a warning may repeat. */
@@ -181,18 +181,12 @@ export function watchTypos(backend: Pick<Backend, "query">, logger: Logger): (dr
   };
 }
 
-/**
- * Logs a warning when a draw creates a sequence for a doubtful tenant, or one that was deleted.
- * @returns the listener for draws
- */
-export function watchTenants(backend: Pick<Backend, "query">, logger: Logger): (drawn: Drawn) => void {
+/** Logs a warning when a draw, an import or a reset creates a sequence for a doubtful tenant, or one that was deleted. */
+export function watchTenants(backend: Pick<Backend, "query">, logger: Logger) {
   const suspect = inBatches(async (suspects) => {
-    for (const { prefix } of suspects.filter(({ version }) => version > 1)) {
-      const remedy = "suspend tenants that have left, or set tenant_required";
-      logger.warn(
-        { prefix },
-        `a draw created the deleted sequence ${prefix} again, so its numbers may repeat: ${remedy}`,
-      );
+    for (const prefix of new Set(suspects.filter(({ version }) => version > 1).map((one) => one.prefix))) {
+      const what = `a request created the deleted sequence ${prefix} again, so its numbers may repeat`;
+      logger.warn({ prefix }, `${what}: import its old numbers, or suspend the tenant if it has left`);
     }
     const ids = suspects.map(({ prefix }) => tenantOf(prefix));
     const spellings = new Set(ids.map((id) => id.toLowerCase()));
@@ -212,9 +206,10 @@ export function watchTenants(backend: Pick<Backend, "query">, logger: Logger): (
     for (const { message, ...finding } of tenantFindings(alike, ids)) logger.warn(finding, message);
     return read;
   }, logger);
-  return ({ created, definition }) => {
+  const onDrawn = ({ created, definition }: Drawn): void => {
     if (created && tenantOf(definition.prefix) !== "") suspect(definition);
   };
+  return { onDrawn, onCopied: suspect };
 }
 
 /** A warning names at most this many sequences, to stay readable. */

@@ -1,7 +1,10 @@
 import { pino } from "pino";
+import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
+import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
+import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
 import { watchTenants } from "../../../src/node/tasks/warnings.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { tenantFindings } from "../../../src/sequence/tenant-typos.js";
@@ -168,6 +171,30 @@ t.test("with tenant_required, only tenants that were added can draw", async (t) 
   t.match(await post("/sequences/acme:INV", { tenant_required: true }), { errors: [{ field: "tenant_required" }] });
 });
 
+t.test("with tenant_required, a preview gets the same rejection as a draw", async (t) => {
+  const { post, next, asked, get } = await withShared(t, { tenantRequired: true });
+  for (const tenant of ["acme", "gone"]) await post(`/tenants/${tenant}`);
+  await asked("DELETE", "/sequences/gone:INV?reason=left");
+  for (const prefix of ["INV", "new:INV", "gone:INV"]) {
+    const { code, detail, errors } = await next(prefix);
+    t.has(await get(`/preview/${prefix}`), { code, detail, errors }, prefix);
+  }
+  t.match(await get("/preview/acme:INV?count=1"), { full_numbers: ["INV2026-0001"] });
+  t.has(await get("/status/INV"), { next_full_number: null });
+  const list = { numbers: [{ full_number: "INV2026-0001" }], dry_run: true, ...WHY };
+  t.match(await post("/import/new:INV", list), { taken_over: 1 });
+});
+
+t.test("the unused copy of a shared definition says whether the tenant's sequence was deleted", async (t) => {
+  const { post, asked, get } = await withShared(t);
+  const wasDeleted = async (prefix: string) => (await get(`/config/${prefix}?or_shared=true`))["was_deleted"];
+  await post("/tenants/gone");
+  await asked("DELETE", "/sequences/gone:INV?reason=left");
+  t.same([await wasDeleted("gone:INV"), await wasDeleted("new:INV")], [true, undefined]);
+  await post("/tenants/gone");
+  t.equal(await wasDeleted("gone:INV"), undefined);
+});
+
 t.test("the new rules for tenants need level 10", async (t) => {
   const { world, post, get } = await withShared(t);
   const commands = [
@@ -258,16 +285,35 @@ t.test("ids that differ only in case and placeholders are reported once each", a
   t.match(tenantFindings(ids, ["ORG_AB"]), [{ tenant: "ORG_AB", other: "org_ab" }]);
 });
 
-t.test("a warning is logged when a draw creates a sequence for a suspicious or deleted tenant", async (t) => {
+t.test("the log warns when a draw, an import or a reset creates a doubtful or deleted tenant's sequence", async (t) => {
   const { world, backend, asked } = await withShared(t);
   const lines: string[] = [];
-  const onDrawn = watchTenants(backend, pino({}, { write: (line) => void lines.push(JSON.parse(line).msg) }));
-  for (const prefix of ["org_ab:INV", "gone:INV"]) world.apply(draw(prefix));
-  await asked("DELETE", "/sequences/gone:INV?force=true&reason=left");
+  const logger = pino({}, { write: (line) => void lines.push(JSON.parse(line).msg) });
+  const { onDrawn, onCopied } = watchTenants(backend, logger);
+  const watched = new MeasuredBackend(backend, new DrawMetrics(new Registry()), undefined, {
+    onDrawn: [onDrawn],
+    onCopied,
+  });
+  for (const prefix of ["org_ab:INV", "gone:INV", "left:INV"]) world.apply(draw(prefix));
+  for (const prefix of ["gone:INV", "left:INV"]) await asked("DELETE", `/sequences/${prefix}?force=true&reason=left`);
   for (const prefix of ["fine:INV", "org_ab:CN", "gone:INV", "gone:INV", "undefined:INV", "FINE:INV"]) {
-    const drawn = world.apply(draw(prefix));
-    if (drawn.kind === "drawn") onDrawn(drawn);
+    await watched.propose(draw(prefix));
   }
   await until(() => lines.length >= 3);
-  t.match(lines, [/deleted sequence gone:INV again/, /undefined looks like a missing id/, /fine and FINE differ/]);
+  t.match(lines.splice(0), [
+    /deleted sequence gone:INV again/,
+    /undefined looks like a missing/,
+    /fine and FINE differ/,
+  ]);
+
+  for (const command of [
+    reset("FINE:INV", 5),
+    reset("null:INV", 5, { expectedVersion: 7 }),
+    reset("left:INV", 5),
+    takeOver("Org_ab:INV", 1, { expectedVersion: 1, sharedVersion: 1 }),
+  ]) {
+    await watched.propose(command);
+  }
+  await until(() => lines.length >= 2);
+  t.match(lines, [/deleted sequence left:INV again/, /org_ab and Org_ab differ/]);
 });

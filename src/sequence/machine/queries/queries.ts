@@ -214,7 +214,8 @@ export class SequenceQueries {
 
   #definition({ definition }: Sequence, version = definition.version): QueryAnswer {
     if (version > definition.version) return { kind: "absent" };
-    if (version === definition.version) return { kind: "definition", definition };
+    const wasDeleted = version === 0 && this.#wasUsed(definition.prefix);
+    if (version === definition.version) return { kind: "definition", definition, ...(wasDeleted && { wasDeleted }) };
     return { kind: "definition", definition: this.#tables.definitionVersion(definition.prefix, version) };
   }
 
@@ -383,7 +384,7 @@ export class SequenceQueries {
       epoch: series?.epoch ?? 0,
       currentCounter: currentCounter(definition, series, floor),
       nextCounter: releasedNumbers(this.#tables, standing, 1, steadyTime)[0] ?? next,
-      nextFullNumber: this.#write(standing, 1, steadyTime)[0],
+      nextFullNumber: definition.tenantRequired ? undefined : this.#write(standing, 1, steadyTime)[0],
       totalGenerated: ledger.issued,
       lastGenerated: ledger.lastGenerated,
       ...(series === undefined ? { released: 0, reserved: 0 } : poolCounts(this.#tables, series, steadyTime)),

@@ -142,7 +142,7 @@ async function judgeStatus(books: Books, folio: Folio, sequence: Sequence): Prom
     ...((series !== undefined || counters.length > 0) && {
       currentCounter: series?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step,
     }),
-    ...(isKnown && { nextCounter: counters[0], nextFullNumber: texts[0] }),
+    ...(isKnown && { nextCounter: counters[0], nextFullNumber: settings.tenantRequired ? undefined : texts[0] }),
   };
   for (const [name, value] of Object.entries(expected)) same(`${name} of ${prefix}`, Reflect.get(status, name), value);
 }
