@@ -1,7 +1,7 @@
 import { segment } from "../client/rest/path-segment.js";
 import { isPattern, tenantOf } from "../sequence/tenants.js";
 import { errorCode } from "./errors.js";
-import type { AuditEntry, Body, EndpointName, Gap } from "./responses.js";
+import type { AuditEntry, Body, Definition, EndpointName, Gap } from "./responses.js";
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -34,7 +34,18 @@ export function getOrShared<Name extends EndpointName>(
   );
 }
 
-const PAGE = 1000;
+export const PAGE = 1000;
+
+/** Yields the pages of a list. @param read gets the previous page's cursor */
+export async function* pages<Page extends { readonly next?: string | null }>(
+  read: (after: string | undefined) => Promise<Page>,
+): AsyncGenerator<Page> {
+  for (let after: string | null | undefined; after !== null; ) {
+    const page: Page = await read(after);
+    yield page;
+    after = page.next ?? null;
+  }
+}
 
 /** Reads one page of the audit trail of a sequence or pattern. */
 export function auditPage(client: Reader, prefix: string, query: Query): Promise<Body<"listRecords">> {
@@ -44,36 +55,30 @@ export function auditPage(client: Reader, prefix: string, query: Query): Promise
 
 /** Yields the audit records of a sequence or pattern that pass the filters, oldest first. */
 export async function* auditRecords(client: Reader, prefix: string, filters: Query): AsyncGenerator<AuditEntry> {
-  for (let after: string | null | undefined; after !== null; ) {
-    const page: Body<"listRecords"> = await auditPage(client, prefix, { limit: PAGE, ...filters, after });
-    yield* page.records;
-    after = page.next ?? null;
-  }
+  const read = (after?: string) => auditPage(client, prefix, { limit: PAGE, ...filters, after });
+  for await (const page of pages(read)) yield* page.records;
 }
 
 /** Yields all definitions, or those that a pattern selects, ordered by prefix. */
-export async function* allSequences(
-  client: Reader,
-  prefix?: string,
-): AsyncGenerator<Body<"listSequences">["sequences"][number]> {
-  for (let after: string | null | undefined; after !== null; ) {
-    const page: Body<"listSequences"> = await get<"listSequences">(client, "/sequences", {
-      prefix,
-      limit: PAGE,
-      after,
-    });
-    yield* page.sequences;
-    after = page.next ?? null;
-  }
+export async function* allSequences(client: Reader, prefix?: string): AsyncGenerator<Definition> {
+  const read = (after?: string) => get<"listSequences">(client, "/sequences", { prefix, limit: PAGE, after });
+  for await (const page of pages(read)) yield* page.sequences;
 }
 
-/** Yields the ids of all tenants. */
-export async function* allTenants(client: Reader): AsyncGenerator<string> {
-  for (let after: string | null | undefined; after !== null; ) {
-    const page: Body<"listTenants"> = await get<"listTenants">(client, "/tenants", { limit: PAGE, after });
-    yield* page.tenants.map(({ tenant }) => tenant);
-    after = page.next ?? null;
+export type Tenant = Body<"listTenants">["tenants"][number];
+
+/** Lists the tenants, or those whose id contains `search` in any letter case, until there are enough. */
+export async function findTenants(
+  client: Reader,
+  query: { readonly search?: string | undefined; readonly limit?: number } = {},
+  isEnough: (found: readonly Tenant[]) => boolean = () => false,
+): Promise<readonly Tenant[]> {
+  const found: Tenant[] = [];
+  for await (const page of pages((after) => get<"listTenants">(client, "/tenants", { limit: PAGE, ...query, after }))) {
+    found.push(...page.tenants);
+    if (isEnough(found)) break;
   }
+  return found;
 }
 
 /** A node looks each gap up in the log, and the cost varies widely, so the page size adapts to the response time. */

@@ -15,3 +15,11 @@ export class CommandFailure extends Error {
 export function errorCode(error: unknown): string {
   return error instanceof Error && "code" in error ? String(error.code) : "";
 }
+
+/** The call's result, or undefined if it fails with one of these error codes. */
+export function unless<Result>(codes: readonly string[], call: Promise<Result>): Promise<Result | undefined> {
+  return call.catch((error: unknown) => (codes.includes(errorCode(error)) ? undefined : Promise.reject(error)));
+}
+
+/** The error codes of a call that needs a key, or another one. */
+export const FORBIDDEN = ["UNAUTHENTICATED", "FORBIDDEN"];

@@ -21,10 +21,9 @@ export interface SequenceFormats {
   readonly mayHaveReused?: boolean;
 }
 
-/** The format that an import uses. A tenant's sequence that doesn't exist yet has the shared definition's. */
-export async function readCurrentFormat(client: Reader, prefix: string): Promise<SequenceFormats> {
-  const config = await getOrShared<"getDefinition">(client, prefix, `/config/${segment(prefix)}`);
-  return { formats: [parseDefinition(prefix, config)], timeZone: config.time_zone };
+/** The definition that an import or a reset uses. A tenant's sequence that doesn't exist yet has the shared one. */
+export function readConfig(client: Reader, prefix: string): Promise<Body<"getDefinition">> {
+  return getOrShared<"getDefinition">(client, prefix, `/config/${segment(prefix)}`);
 }
 
 export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {

@@ -1,9 +1,6 @@
 import type { Cluster } from "../admin/responses.js";
+import { mayActAs, type Role } from "../api/auth/roles.js";
 import { ANY, intersect, tenantOf, withTenant } from "../sequence/tenants.js";
-
-/** Each role includes those before it. */
-const ROLES = ["reader", "drawer", "operator", "administrator"] as const;
-type Role = (typeof ROLES)[number];
 
 /** What the pages show and offer, given the user's key and the chosen tenant. */
 export interface Access {
@@ -32,12 +29,16 @@ export function accessOf(cluster: Cluster | undefined, chosenTenant: string): Ac
   const whole = tenant === "" ? "" : withTenant(tenant, ANY);
   const [first = whole, ...others] = new Set(prefixes.flatMap((one) => intersect(one, whole || one) ?? []));
   const restrictions = { allSites: sites, everything: [...prefixes, ...sites] };
-  const may: Access["may"] = (role, reach) =>
-    ROLES.indexOf(own as Role) >= ROLES.indexOf(role) && !(reach && restrictions[reach].length > 0);
+  const may: Access["may"] = (role, reach) => mayActAs(own as Role, role) && !(reach && restrictions[reach].length > 0);
   return { tenant, isFixed, isTenantKey, patterns: [first, ...others], sites, may };
 }
 
 /** Completes a name that the user typed: within acme, INV means acme:INV. */
 export function inTenant({ tenant }: Access, name: string): string {
   return name === "" || name.includes(":") ? name : withTenant(tenant, name);
+}
+
+/** Whether the key covers the numbers of this counter. A number only belongs to a site that has its own counter. */
+export function coversScope({ sites }: Access, scopeKey: string): boolean {
+  return sites.length === 0 || sites.some((site) => scopeKey === `site=${site}`);
 }

@@ -16,8 +16,7 @@ import { ReportPage } from "./sequences/report-page.js";
 import { SequencePage } from "./sequences/sequence-page.js";
 import { SequencesPage } from "./sequences/sequences-page.js";
 import { type Shared, SharedContext, useLoaded, useShared } from "./state.js";
-import { TenantSwitcher } from "./tenants/switcher.js";
-import { useTenant } from "./tenants/tenants.js";
+import { TenantSwitcher, useTenant } from "./tenants/switcher.js";
 
 const CLUSTER_EVERY_MS = 1000;
 const TOAST_MS = 6000;

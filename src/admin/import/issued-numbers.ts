@@ -1,5 +1,5 @@
-import { auditPage, auditRecords, eventsWithNumbers, type Reader, readGaps } from "../audit-reader.js";
-import { errorCode } from "../errors.js";
+import { auditPage, auditRecords, eventsWithNumbers, PAGE, type Reader, readGaps } from "../audit-reader.js";
+import { errorCode, FORBIDDEN, unless } from "../errors.js";
 import { localDayReader } from "../number-lists/date-column.js";
 import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";
@@ -9,14 +9,8 @@ import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./
 /** Whether any of the latest draws of a sequence or pattern names a document. false if the caller may not read them. */
 export async function usesDocuments(client: Reader, prefix: string): Promise<boolean> {
   const query = { kind: "drawn", order: "desc", limit: 100 };
-  const page = await auditPage(client, prefix, query).catch((error: unknown) =>
-    isForbidden(error) || errorCode(error) === "NOT_FOUND" ? undefined : Promise.reject(error),
-  );
+  const page = await unless([...FORBIDDEN, "NOT_FOUND"], auditPage(client, prefix, query));
   return page?.records.some((record) => record.document_ref) ?? false;
-}
-
-export function isForbidden(error: unknown): boolean {
-  return ["UNAUTHENTICATED", "FORBIDDEN"].includes(errorCode(error));
 }
 
 /**
@@ -37,15 +31,16 @@ export async function addIssuedNumbers(
     const isUndated = date === "" && record.kind === "takenOver";
     return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
   };
-  const readEnded = (await hasForgottenNumbers(client, prefix)) ? replayEnded : listEnded;
-  for await (const ended of readEnded(client, prefix)) {
+  const trail = await openTrail(client, prefix, asOf);
+  const allEnded = (await hasForgottenNumbers(trail)) ? replayEnded(client, prefix) : listEnded(client, prefix);
+  for await (const ended of allEnded) {
     const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
     if (!isLater) reconciliation.end(ended);
   }
-  if (reconciliation.needsDates) await addCorrections(client, prefix, reconciliation, asOf);
-  if (mayHaveReused) await addReuses(client, prefix, reconciliation, asOf);
+  if (reconciliation.needsDates) await addCorrections(trail, reconciliation);
+  if (mayHaveReused) await addReuses(trail, reconciliation);
   // A reservation's audit record doesn't name its numbers, but its event does.
-  for (const kind of ["reserved", "confirmed"]) {
+  for (const kind of ["reserved", "confirmed"].filter(trail.mayHave)) {
     for await (const event of eventsWithNumbers(client, { prefix, kind, to: asOf })) {
       for (const { counter, full_number: fullNumber } of event.numbers ?? []) {
         const single = {
@@ -58,15 +53,32 @@ export async function addIssuedNumbers(
     }
   }
   for (const kind of ["drawn", "takenOver"]) {
-    for await (const record of auditRecords(client, prefix, { kind, to: asOf })) reconciliation.issue(toIssue(record));
+    for await (const record of trail.records(kind)) reconciliation.issue(toIssue(record));
   }
   reconciliation.settleDates();
 }
 
-/** Whether a forced reset or a deletion may have removed numbers from the list of gaps. */
-async function hasForgottenNumbers(client: Reader, prefix: string): Promise<boolean> {
+type Trail = Awaited<ReturnType<typeof openTrail>>;
+
+/**
+ * Reads a sequence's audit records by kind. A node scans the whole trail for each kind, so a trail that fits on one
+ * page, as most tenants' do, is only requested once.
+ */
+async function openTrail(client: Reader, prefix: string, asOf: string | undefined) {
+  // Only the node validates and applies a time limit.
+  const page = asOf === undefined ? await auditPage(client, prefix, { limit: PAGE }) : undefined;
+  const ofKind = (kind: string) => (page?.next === null ? page.records.filter((one) => one.kind === kind) : undefined);
+  return {
+    mayHave: (kind: string) => ofKind(kind)?.length !== 0,
+    records: (kind: string, limit: { readonly to?: string | undefined } = { to: asOf }) =>
+      ofKind(kind) ?? auditRecords(client, prefix, { kind, ...limit }),
+  };
+}
+
+/** Whether a forced reset or a deletion, at any time, may have removed numbers from the list of gaps. */
+async function hasForgottenNumbers(trail: Trail): Promise<boolean> {
   for (const kind of ["reset", "deleted"]) {
-    for await (const { force } of auditRecords(client, prefix, { kind })) if (force) return true;
+    for await (const { force } of trail.records(kind, {})) if (force) return true;
   }
   return false;
 }
@@ -111,9 +123,9 @@ function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
 }
 
 /** The list of gaps no longer has a released number once its counter was drawn again. */
-async function addReuses(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {
+async function addReuses(trail: Trail, reconciliation: Reconciliation) {
   for (const kind of ["drawn", "reserved"]) {
-    for await (const record of auditRecords(client, prefix, { kind, to: asOf })) {
+    for await (const record of trail.records(kind)) {
       if (record.reused) reconciliation.reuse(parseIssue(withReusedOnly(record)), record.step ?? 1);
     }
   }
@@ -126,9 +138,9 @@ function withReusedOnly(record: AuditEntry): AuditEntry {
   return { ...record, ranges: ranges.map((range) => ({ ...range, last_counter: Math.min(end, range.last_counter) })) };
 }
 
-async function addCorrections(client: Reader, prefix: string, reconciliation: Reconciliation, asOf?: string) {
+async function addCorrections(trail: Trail, reconciliation: Reconciliation) {
   try {
-    for await (const record of auditRecords(client, prefix, { kind: "dateCorrected", to: asOf })) {
+    for await (const record of trail.records("dateCorrected")) {
       reconciliation.correct(record.first_full_number ?? "", { date: record.document_date ?? "", time: record.time });
     }
   } catch (error) {

@@ -1,7 +1,13 @@
-import { errorCode } from "../errors.js";
+import { segment } from "../../client/rest/path-segment.js";
+import type { Reader } from "../audit-reader.js";
+import { CommandFailure, errorCode, FORBIDDEN, unless } from "../errors.js";
+import { exitCode } from "../exit-code.js";
 import type { Body } from "../responses.js";
-import type { ImportRun } from "./plan.js";
+import { findCorrections } from "./issued-numbers.js";
+import type { ImportPlan, ImportRun } from "./plan.js";
+import type { JoinedList } from "./read-files.js";
 import type { Finding } from "./reconcile.js";
+import type { Target } from "./target.js";
 
 /** The limit of POST /import. */
 const RUNS_PER_CALL = 1000;
@@ -15,24 +21,43 @@ export interface Counts {
 }
 
 /**
- * Imports numbers in as many calls as they need. Nothing is imported twice, so each call can be repeated.
- * @param isDryRun makes the same calls and gets the same errors, but writes nothing
- * @param send posts these fields to /import, and returns the response
+ * Posts the fields, with the import's reason, and returns the response. Every call is safe to repeat.
+ * @param path below /api/v1, with a leading slash
+ * @param batch the numbers that the call imports
  */
-export async function sendRuns(
-  runs: readonly ImportRun[],
-  isDryRun: boolean,
-  send: (fields: object, batch: readonly ImportRun[]) => Promise<unknown>,
-): Promise<Counts> {
+export type Post = (path: string, fields: object, batch?: readonly ImportRun[]) => Promise<unknown>;
+
+/**
+ * Rejects a list that would fail halfway, before anything is written.
+ * @returns what the import would do; `counts` is undefined without an operator's key
+ */
+export async function dryRunImport(client: Reader, target: Target, list: JoinedList, plan: ImportPlan, post: Post) {
+  const { prefix } = target.config;
+  // The numbers of a plan take far more memory than its runs, and there may be thousands of plans.
+  const { runs, voids } = plan;
+  const counts = await unless(FORBIDDEN, sendRuns(prefix, runs, true, post));
+  const corrections = counts?.repeated ? await findCorrections(client, target, list, plan) : [];
+  const write = async (send: Post): Promise<Counts> => {
+    const written = await sendRuns(prefix, runs, false, send);
+    await inGroups(voids, (fullNumber) => send("/void", { prefix, full_number: fullNumber }));
+    await sendCorrections(prefix, corrections, send);
+    return written;
+  };
+  return { counts, corrections, write };
+}
+
+/**
+ * Imports numbers in as many calls as they need.
+ * @param isDryRun makes the same calls and gets the same errors, but writes nothing
+ */
+async function sendRuns(prefix: string, runs: readonly ImportRun[], isDryRun: boolean, post: Post): Promise<Counts> {
   const done = { takenOver: 0, repeated: 0, missing: new Map<string, number>() };
   // A dry run leaves nothing behind, so each call is told where the previous one ended.
   let behind: readonly string[] = [];
   for (let from = 0; from < runs.length; from += RUNS_PER_CALL) {
     const batch = runs.slice(from, from + RUNS_PER_CALL);
-    const response = (await send(
-      { numbers: batch.map(toJson), ...(isDryRun ? { dry_run: true, behind } : {}) },
-      batch,
-    )) as Body<"takeNumbersOver">;
+    const fields = { numbers: batch.map(toJson), ...(isDryRun ? { dry_run: true, behind } : {}) };
+    const response = (await post(`/import/${segment(prefix)}`, fields, batch)) as Body<"takeNumbersOver">;
     done.takenOver += response.taken_over;
     done.repeated += response.repeated;
     for (const series of response.series) {
@@ -53,30 +78,23 @@ function toJson({ fullNumber, count, documentRef, documentDate }: ImportRun): ob
   };
 }
 
-type Send = (fields: object) => Promise<unknown>;
-
-/** Voiding a number again changes nothing. @param send posts these fields to /void */
-export function sendVoids(fullNumbers: readonly string[], send: Send): Promise<void> {
-  return inGroups(fullNumbers, (fullNumber) => send({ full_number: fullNumber }));
-}
-
 /**
  * Gives each number the list's date. A rejected correction, as in a closed period, doesn't stop the others.
- * @param send posts these fields to /dates
- * @returns a sentence about the rejected corrections; undefined if there are none
+ * @throws CommandFailure if any was rejected
  */
-export async function sendCorrections(corrections: readonly Finding[], send: Send): Promise<string | undefined> {
+async function sendCorrections(prefix: string, corrections: readonly Finding[], post: Post): Promise<void> {
   const rejected: string[] = [];
   await inGroups(corrections, async ({ firstFullNumber, listedDates: [date] }) => {
     try {
-      await send({ full_number: firstFullNumber, document_date: date });
+      await post(`/dates/${segment(prefix)}`, { full_number: firstFullNumber, document_date: date });
     } catch (error) {
       if (errorCode(error) !== "CONFLICT") throw error;
       rejected.push(`${firstFullNumber}: ${(error as Error).message}`);
     }
   });
-  if (rejected.length === 0) return undefined;
-  return `the numbers are imported, but ${rejected.length} of ${corrections.length} dates couldn't be corrected. ${rejected[0]}`;
+  if (rejected.length === 0) return;
+  const message = `the numbers are imported, but ${rejected.length} of ${corrections.length} dates couldn't be corrected`;
+  throw new CommandFailure(exitCode.conflict, `${message}. ${rejected[0]}`);
 }
 
 async function inGroups<Item>(items: readonly Item[], send: (item: Item) => Promise<unknown>): Promise<void> {

@@ -38,6 +38,7 @@ interface Column extends Candidate {
 }
 
 const SAMPLE_CELLS = 200;
+const REMEMBERED_MAX = 50_000;
 const FRACTION = /\d[.,](?:[1-9]\d?|0[1-9])$/;
 /** Digits with a short text before or after them, such as RE-71. */
 const DECORATED = /^\D{1,12}\d+\D{0,4}$|^\d+[-/ ]?\p{L}{1,3}$/u;
@@ -90,7 +91,14 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   const { fits } = criteria;
   const repair = numberRepairer(fits, ["1"]);
   const mayBeFigure = isDigitsOnly(criteria);
-  const isNumber = (text: string) => fits(text) || ((mayBeFigure || !FIGURE.test(text)) && fits(repair(text)));
+  // Tenants and dates repeat in many rows, and rejecting a text is slow.
+  const others = new Set<string>();
+  const isNumber = (text: string) => {
+    if (others.has(text)) return false;
+    const isFit = fits(text) || ((mayBeFigure || !FIGURE.test(text)) && fits(repair(text)));
+    if (!isFit && others.size < REMEMBERED_MAX) others.add(text);
+    return isFit;
+  };
   const columns = table.names.map((name, index): Column => {
     const kind = numberName(name) ?? (index === rangeStart ? "document" : undefined);
     return { index, name, kind, sample: [], hasNumbers: false, hasFractions: false };

@@ -30,6 +30,8 @@ interface Task<Sequence> {
   readonly atOnce?: number;
   /** The prefix of the list's last sequence, if it may only run once all others have succeeded. */
   readonly last?: string;
+  /** Called once all sequences have been previewed. */
+  readonly onPreviewed?: () => void;
   /** More fields for the JSON output. */
   readonly report?: () => object;
   /** Prints the outcome instead of the usual table. */
@@ -106,6 +108,7 @@ export async function forEach<Sequence extends Named>(
     const { detail, isDone } = await task.preview(sequence);
     Object.assign(row, { detail, outcome: isDone ? "skipped" : "planned" });
   });
+  task.onPreviewed?.();
   const writeOutcomes = (all: readonly Row[]) =>
     writeListing(options.output, { sequences: all, ...task.report?.() }, OUTCOMES);
   const print = () => (task.print ?? writeOutcomes)([...rows.values()]);

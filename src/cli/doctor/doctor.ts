@@ -1,13 +1,12 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
-import { allTenants, auditPage, get, type Reader } from "../../admin/audit-reader.js";
+import { auditPage, findTenants, get, pages, type Reader } from "../../admin/audit-reader.js";
 import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
-import { CommandFailure } from "../../admin/errors.js";
+import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { isForbidden } from "../../admin/import/issued-numbers.js";
-import type { AuditEntry, Body } from "../../admin/responses.js";
+import type { AuditEntry } from "../../admin/responses.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { readClaim } from "../../node/data-dir/identity.js";
 import { onMirror } from "../../node/data-dir/mirror.js";
@@ -73,7 +72,7 @@ export function doctorCommand(): Command {
 function overlaps(options: ProbeOptions): Promise<readonly Finding[]> {
   return readOverlaps(connect(options)).catch((error: Error) => {
     // The check for numbers issued twice already reports a key that can't read all sequences.
-    if (isUnknownCall(error) || isForbidden(error)) return [];
+    if (isUnknownCall(error) || FORBIDDEN.includes(errorCode(error))) return [];
     return [
       {
         about: "the cluster",
@@ -97,15 +96,12 @@ async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding
 const NOTES_MAX = 100;
 
 async function tenantNotes(options: ProbeOptions): Promise<string[]> {
-  const tenants: string[] = [];
   try {
-    for await (const tenant of allTenants(connect(options))) tenants.push(tenant);
+    const findings = tenantFindings((await findTenants(connect(options))).map(({ tenant }) => tenant));
+    return findings.slice(0, NOTES_MAX).map(({ message }) => message);
   } catch (error) {
     return isUnknownCall(error) ? [] : [`couldn't check the tenants' ids: ${(error as Error).message}`];
   }
-  return tenantFindings(tenants)
-    .slice(0, NOTES_MAX)
-    .map(({ message }) => message);
 }
 
 function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {
@@ -131,9 +127,8 @@ async function numbersIssuedTwice(options: ConnectionOptions, notes: string[]): 
   const findings: Finding[] = [];
   try {
     // Explained repeats stay in this list for ever, and must not hide a later page.
-    for (let after: string | null | undefined; after !== null && findings.length < NOTES_MAX; ) {
-      const query = { issued_twice: true, limit: NOTES_MAX, after };
-      const page: Body<"validateNumbers"> = await get<"validateNumbers">(client, "/validate", query);
+    const query = { issued_twice: true, limit: NOTES_MAX };
+    for await (const page of pages((after) => get<"validateNumbers">(client, "/validate", { ...query, after }))) {
       for (const { prefix, problems } of page.series) {
         const [about, problem] = [`sequence ${prefix}`, problems.join("; ")];
         const explanation = await findExplanation(client, prefix);
@@ -141,7 +136,7 @@ async function numbersIssuedTwice(options: ConnectionOptions, notes: string[]): 
         if (explanation === undefined) findings.push({ about, problem, remedy });
         else notes.push(`${about}: ${problem}. Explained as: ${explanation}`);
       }
-      after = page.next;
+      if (findings.length >= NOTES_MAX) break;
     }
     return findings;
   } catch (error) {

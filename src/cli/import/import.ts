@@ -1,9 +1,8 @@
 import { Command, Option } from "commander";
-import { CommandFailure } from "../../admin/errors.js";
+import { CommandFailure, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
-import { readCurrentFormat } from "../../admin/format-history.js";
 import type { SeriesList } from "../../admin/import/group-by-series.js";
-import { findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
+import { usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, type ImportPlan, type ImportRun, planImport } from "../../admin/import/plan.js";
 import {
   correctionLines,
@@ -14,16 +13,10 @@ import {
   sourceLines,
   undatedLines,
 } from "../../admin/import/preview.js";
-import {
-  fileNames,
-  hasDocumentIds,
-  type JoinedList,
-  type ListedSequence,
-  type ReadOptions,
-} from "../../admin/import/read-files.js";
+import { fileNames, hasDocumentIds, type JoinedList, type ReadOptions } from "../../admin/import/read-files.js";
 import type { Finding } from "../../admin/import/reconcile.js";
-import { type Counts, sendCorrections, sendRuns, sendVoids } from "../../admin/import/send.js";
-import { localDayReader } from "../../admin/number-lists/date-column.js";
+import { type Counts, dryRunImport, type Post } from "../../admin/import/send.js";
+import { readSingleTarget, readTarget, type Target } from "../../admin/import/target.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { FolioError } from "../../client/error.js";
@@ -33,11 +26,10 @@ import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../se
 import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { forEach } from "../base/many-sequences.js";
-import { checkNewSequence } from "../base/new-tenant.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
-import { isForTenants, readTenantLists, TENANTS_AT_ONCE, type TenantList } from "./tenant-lists.js";
+import { isForTenants, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 interface ImportOptions extends ConnectionOptions, ReadOptions {
   readonly write?: true;
@@ -77,15 +69,9 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   }
   if (isForTenants(prefix, given)) return importTenants(prefix, [path, ...more], given);
   const client = connect(given);
-  const isNew = await checkNewSequence(client, prefix);
-  const creation = isNew ? [`This import creates ${prefix} from the shared definition.`] : [];
-  const target = await readTarget(client, prefix);
-  const {
-    formats: [definition],
-    today,
-  } = target;
-  const hasDocuments = definition.documentRequired || (await usesDocuments(client, prefix));
-  const { list, options } = await readList([path, ...more], { ...target, usesDocuments: hasDocuments }, given);
+  const { notes: creation, ...target } = await readSingleTarget(client, prefix);
+  const { today } = target;
+  const { list, options } = await readList([path, ...more], target, given);
   const plan = await planList(target, list, options);
   const report = (outcome: Outcome, remarks: readonly string[]) => {
     const notes = [...creation, ...list.notes, ...undatedLines(plan, today), ...documentLines(plan, list), ...remarks];
@@ -103,7 +89,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   const { expected, write } = await prepare(client, target, list, plan, options);
   show(correctionLines(expected.corrections));
   const outcome = isWritten ? await write() : expected;
-  const skipped = isWritten ? [] : skippedLines(plan, definition, outcome.counts?.missing);
+  const skipped = isWritten ? [] : skippedLines(plan, target.formats[0], outcome.counts?.missing);
   report(outcome, skipped);
   show([...skipped, summarize(outcome, plan.voids.length)]);
 }
@@ -113,17 +99,27 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
   const client = connect(given);
   const purpose = (await usesDocuments(client, pattern)) ? { usesDocuments: true } : {};
   const { list, options, tenants } = await readTenantLists(client, pattern, paths, purpose, given);
-  const added = tenants.filter(({ isNew, problem }) => isNew && problem === undefined).map(({ tenant }) => tenant);
   const show = (line: string) => options.output === "table" && writeLine(line);
-  for (const line of [...sourceLines(list), `new tenants (${added.length}): ${abridge(added) || "none"}`]) show(line);
+  for (const line of sourceLines(list)) show(line);
+  const unused = new Set<string>();
+  const added = () => tenants.map(({ tenant }) => tenant).filter((tenant) => unused.has(tenant));
   const writers = new Map<string, () => Promise<string>>();
   const { columns, examples, alternatives, notes } = list;
   await forEach(tenants, options.write ? options : { ...options, dryRun: true }, {
     atOnce: TENANTS_AT_ONCE,
-    report: () => ({ written: options.write === true, new_tenants: added, columns, examples, alternatives, notes }),
-    preview: async (tenant) => {
-      const { detail, isDone, write } = await prepareTenant(client, tenant, options);
-      if (options.write && !isDone) writers.set(tenant.prefix, write);
+    report: () => ({ written: options.write === true, new_tenants: added(), columns, examples, alternatives, notes }),
+    onPreviewed: () => show(`new tenants (${unused.size}): ${abridge(added()) || "none"}`),
+    preview: async ({ tenant, prefix, list: own, problem }) => {
+      if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
+      const target = await readTarget(client, prefix);
+      if (target.config.was_deleted) {
+        const remedy = `remove its rows, or import it by name with folio import ${prefix} and a list of all its numbers`;
+        const message = `${prefix} was deleted, and may have issued numbers that the list lacks: ${remedy}`;
+        throw new CommandFailure(exitCode.usage, message);
+      }
+      if (target.config.version === 0) unused.add(tenant);
+      const { detail, isDone, write } = await prepareTenant(client, target, own, options);
+      if (options.write && !isDone) writers.set(prefix, write);
       return { detail, isDone };
     },
     run: ({ prefix }) => (writers.get(prefix) as () => Promise<string>)(),
@@ -131,10 +127,7 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
   if (!options.write) show("Nothing was written. Add --write to import the numbers.");
 }
 
-async function prepareTenant(client: FolioRestClient, tenant: TenantList, options: ImportOptions) {
-  const { prefix, list, isNew } = tenant;
-  if (tenant.problem !== undefined) throw new CommandFailure(exitCode.usage, tenant.problem);
-  const target = await readTarget(client, prefix);
+async function prepareTenant(client: FolioRestClient, target: Target, list: JoinedList, options: ImportOptions) {
   const plan = await planList(target, list, options);
   const [misfit] = plan.misfits;
   const example = misfit === undefined ? "" : ` (line ${misfit.line}: ${misfit.text}: ${misfit.reason})`;
@@ -144,7 +137,7 @@ async function prepareTenant(client: FolioRestClient, tenant: TenantList, option
   const { counts, corrections, closed } = expected;
   const voids = plan.voids.length;
   const remarks = [
-    isNew ? "new tenant" : "",
+    target.config.version === 0 ? "new tenant" : "",
     ...plan.series.map(describeSeries),
     counts?.repeated ? `${counts.repeated} already exist` : "",
     voids === 0 ? "" : `${voids} void`,
@@ -160,23 +153,12 @@ async function prepareTenant(client: FolioRestClient, tenant: TenantList, option
   };
 }
 
-/** The sequence to import into. */
-interface Target extends ListedSequence {
-  /** YYYY-MM-DD, in its time zone. */
-  readonly today: string;
-}
-
-async function readTarget(client: FolioRestClient, prefix: string): Promise<Target> {
-  const sequence = await readCurrentFormat(client, prefix);
-  return { ...sequence, today: localDayReader(sequence.timeZone)(Date.now()) };
-}
-
 function planList({ formats: [definition] }: Target, list: JoinedList, options: ImportOptions): Promise<ImportPlan> {
   const linking = { hasDocumentIds: hasDocumentIds(list, options) };
   return withFileName(fileNames(list), () => planImport(definition, list, linking));
 }
 
-/** The dry run rejects a list that would fail halfway before anything is written. It needs an operator's key. */
+/** Dry-runs the import. @returns what it would do, and a function that does it */
 async function prepare(
   client: FolioRestClient,
   target: Target,
@@ -184,21 +166,24 @@ async function prepare(
   plan: ImportPlan,
   options: ImportOptions,
 ) {
-  const { reason, clientId, close } = options;
-  const [definition] = target.formats;
-  const author = { prefix: definition.prefix, reason: reason || "dry run", clientId };
-  // The numbers of a plan take far more memory than its runs, and there may be thousands of plans.
-  const { runs, voids } = plan;
+  const { close } = options;
+  const { prefix } = target.config;
+  const numbersTotal = countNumbers(plan.runs);
   // An import for many tenants counts tenants instead.
-  const showsProgress = !options.tenantColumn;
-  const send = (isDryRun: boolean) => sendImport(client, { runs, voids }, { ...author, isDryRun }, showsProgress);
-  const counts = await send(true).catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
-  const corrections = counts?.repeated ? await findCorrections(client, target, list, plan) : [];
-  const closed = close === undefined ? [] : pastPeriods(definition, plan, target.today);
+  const track = (title: string) => (options.tenantColumn ? undefined : new Progress({ title, numbersTotal }));
+  const checking = track("checking");
+  const dryRun = await dryRunImport(client, target, list, plan, poster(client, prefix, options, checking));
+  checking?.done({ isResult: false });
+  const { counts, corrections } = dryRun;
+  const closed = close === undefined ? [] : pastPeriods(target.formats[0], plan, target.today);
   const write = async (): Promise<Outcome> => {
-    const written = await send(false);
-    await correctDates(client, corrections, author);
-    if (close !== undefined) await closePeriods(client, closed, { ...author, mode: close });
+    const importing = track("importing");
+    const written = await dryRun.write(poster(client, prefix, options, importing));
+    importing?.done({ isResult: false });
+    for (const period of closed) {
+      const body = { period, mode: close, reason: options.reason, client_id: options.clientId };
+      await client.call({ method: "POST", path: `/periods/${segment(prefix)}/close`, body, repeatability: "once" });
+    }
     return { isWritten: true, counts: written, corrections, closed };
   };
   return { expected: { isWritten: false, counts, corrections, closed }, write };
@@ -308,66 +293,29 @@ function repeatedToJson({ fullNumber, lines }: SeriesList["twice"][number]): obj
   return { full_number: fullNumber, lines };
 }
 
-/** The sequence, and who changes it and why. */
-interface Author {
-  readonly prefix: string;
-  readonly reason: string;
-  readonly clientId?: string | undefined;
+function countNumbers(runs: readonly ImportRun[]): number {
+  return runs.reduce((sum, { count }) => sum + count, 0);
 }
 
-/** @param isDryRun makes the same calls and gets the same errors, but writes nothing */
-async function sendImport(
-  client: FolioRestClient,
-  { runs, voids }: Pick<ImportPlan, "runs" | "voids">,
-  { prefix, reason, clientId, isDryRun }: Author & { readonly isDryRun: boolean },
-  showsProgress: boolean,
-): Promise<Counts> {
-  const numbersTotal = runs.reduce((sum, { count }) => sum + count, 0);
-  const progress = showsProgress
-    ? new Progress({ title: isDryRun ? "checking" : "importing", numbersTotal })
-    : undefined;
+/** Sends the calls of a dry run or an import, and says in each error how far it got. */
+function poster(client: FolioRestClient, prefix: string, options: ImportOptions, progress: Progress | undefined): Post {
   let isBegun = false;
-  const counts = await sendRuns(runs, isDryRun, async (fields, batch) => {
-    const body = { ...fields, reason, client_id: clientId };
-    try {
-      const path = `/import/${segment(prefix)}`;
-      const response = await client.call({ method: "POST", path, body, repeatability: "read" });
-      progress?.numbers(batch.reduce((sum, { count }) => sum + count, 0));
-      isBegun = true;
-      return response;
-    } catch (error) {
-      if (!(error instanceof FolioError) || (isDryRun && isForbidden(error))) throw error;
-      throw new CommandFailure(exitCodeOf(error.code), explainFailure(error, batch, prefix, isBegun && !isDryRun));
-    }
-  });
-  await sendVoids(isDryRun ? [] : voids, (fields) => {
-    const body = { ...fields, prefix, reason, client_id: clientId };
-    return client.call({ method: "POST", path: "/void", body, repeatability: "read" });
-  }).catch((error: unknown) => {
-    if (!(error instanceof FolioError)) throw error;
-    throw new CommandFailure(
-      exitCodeOf(error.code),
-      `the numbers were imported, but some could not be voided: ${error.message}`,
-    );
-  });
-  progress?.done({ isResult: false });
-  return counts;
-}
-
-async function correctDates(
-  client: FolioRestClient,
-  corrections: readonly Finding[],
-  { prefix, reason, clientId }: Author,
-): Promise<void> {
-  const rejected = await sendCorrections(corrections, (fields) => {
-    const body = { ...fields, reason, client_id: clientId };
-    return client.call({ method: "POST", path: `/dates/${segment(prefix)}`, body, repeatability: "read" });
-  }).catch((error: unknown) => {
-    if (!(error instanceof FolioError)) throw error;
-    const message = `the numbers were imported, but some dates could not be corrected: ${error.message}`;
-    throw new CommandFailure(exitCodeOf(error.code), message);
-  });
-  if (rejected !== undefined) throw new CommandFailure(exitCode.conflict, rejected);
+  return async (path, fields, batch = []) => {
+    const isDryRun = "dry_run" in fields;
+    const body = { ...fields, reason: options.reason || "dry run", client_id: options.clientId };
+    const response = await client.call({ method: "POST", path, body, repeatability: "read" }).catch((error) => {
+      // dryRunImport handles these errors itself.
+      const handled = isDryRun ? FORBIDDEN : path.startsWith("/dates/") ? ["CONFLICT"] : [];
+      if (!(error instanceof FolioError) || handled.includes(error.code)) throw error;
+      const code = exitCodeOf(error.code);
+      if (batch.length > 0) throw new CommandFailure(code, explainFailure(error, batch, prefix, isBegun));
+      const undone = path === "/void" ? "could not be voided" : "dates could not be corrected";
+      throw new CommandFailure(code, `the numbers were imported, but some ${undone}: ${error.message}`);
+    });
+    progress?.numbers(countNumbers(batch));
+    isBegun = !isDryRun;
+    return response;
+  };
 }
 
 function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: string, isPart: boolean): string {
@@ -388,15 +336,4 @@ function pastPeriods(definition: Definition, { series }: ImportPlan, today: stri
     const days = daysOfPeriod(definition, period);
     return days !== undefined && dayText(days.last) < today;
   });
-}
-
-async function closePeriods(
-  client: FolioRestClient,
-  periods: readonly string[],
-  { prefix, mode, reason, clientId }: Author & { readonly mode: ClosingMode },
-): Promise<void> {
-  for (const period of periods) {
-    const body = { period, mode, reason, client_id: clientId };
-    await client.call({ method: "POST", path: `/periods/${segment(prefix)}/close`, body, repeatability: "once" });
-  }
 }

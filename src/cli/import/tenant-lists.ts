@@ -1,28 +1,17 @@
 import { allSequences, get, type Reader } from "../../admin/audit-reader.js";
-import { CommandFailure, errorCode } from "../../admin/errors.js";
+import { CommandFailure, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { formatKey, parseDefinition } from "../../admin/format-history.js";
 import { hasNumber } from "../../admin/import/match-numbers.js";
 import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } from "../../admin/import/read-files.js";
+import { findMisspeltTenants } from "../../admin/import/target.js";
 import type { ListedNumber } from "../../admin/number-lists/number-list.js";
 import { answerFlags } from "../../admin/number-lists/question.js";
 import type { Definition } from "../../admin/responses.js";
 import { abridge, type Line } from "../../admin/spreadsheet/rows.js";
 import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
-import { isPrefix } from "../../sequence/text.js";
-import { findMisspeltTenants } from "../base/new-tenant.js";
+import { isTenant } from "../../sequence/text.js";
 import { readList } from "./list-options.js";
-
-/** One tenant's rows of a list. */
-export interface TenantList {
-  readonly tenant: string;
-  readonly prefix: string;
-  readonly list: JoinedList;
-  /** Whether the sequence doesn't exist yet. */
-  readonly isNew: boolean;
-  /** Why the tenant's rows can't be used. */
-  readonly problem: string | undefined;
-}
 
 /** Columns are searched for this many formats. Each tenant's rows are then matched to its own. */
 const FORMATS_MAX = 20;
@@ -37,7 +26,8 @@ export function isForTenants(prefix: string, { tenantColumn }: ReadOptions): boo
 }
 
 /**
- * Reads a list for a pattern such as `*:INV`, and splits it by its tenant column.
+ * Reads a list for a pattern such as `*:INV`, and splits it by its tenant column. A tenant has a `problem` if its rows
+ * can't be used.
  * @throws CommandFailure if the list can't be read, or a number has no tenant
  */
 export async function readTenantLists<Options extends ReadOptions>(
@@ -54,15 +44,9 @@ export async function readTenantLists<Options extends ReadOptions>(
   const { byTenant, emptyLines } = splitRows(list);
   const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
   const problems = await findIdProblems(client, byTenant, added);
-  const toCreate = purpose.isComparison ? [] : added.filter((tenant) => !problems.has(tenant));
-  for await (const prefix of deletedSequences(client, name, toCreate)) {
-    const remedy = `remove its rows, or import it by name with folio import ${prefix} and a list of all its numbers`;
-    problems.set(tenantOf(prefix), `${prefix} was deleted, and may have issued numbers that the list lacks: ${remedy}`);
-  }
-  const tenants = [...byTenant].map(([tenant, rows]): TenantList => {
+  const tenants = [...byTenant].map(([tenant, rows]) => {
     const own = { ...list, each: (visit: (row: ListedNumber) => void) => rows.forEach(visit) };
-    const prefix = withTenant(tenant, name);
-    return { tenant, prefix, list: own, isNew: !copies.has(tenant), problem: problems.get(tenant) };
+    return { tenant, prefix: withTenant(tenant, name), list: own, problem: problems.get(tenant) };
   });
   const unlisted = [...copies.keys()].filter((tenant) => !byTenant.has(tenant));
   const remarks = [
@@ -79,9 +63,8 @@ async function readShared(
   copies: ReadonlyMap<string, Definition>,
 ): Promise<ListedSequence> {
   // Tenants may have a sequence that isn't shared, and a key may be restricted to the tenants' sequences.
-  const shared = await get<"getDefinition">(client, `/config/${encodeURIComponent(name)}`).catch((error: unknown) =>
-    copies.size > 0 && ["NOT_FOUND", "FORBIDDEN"].includes(errorCode(error)) ? undefined : Promise.reject(error),
-  );
+  const read = get<"getDefinition">(client, `/config/${encodeURIComponent(name)}`);
+  const shared = await unless(copies.size > 0 ? ["NOT_FOUND", "FORBIDDEN"] : [], read);
   const [first, ...others] = [...(shared?.per_tenant ? [shared] : []), ...copies.values()];
   if (first === undefined) {
     const message = `${name} isn't shared with tenants: run folio config set ${name} --per-tenant first`;
@@ -119,23 +102,6 @@ function splitRows(list: JoinedList) {
   );
 }
 
-/** Yields the tenants' sequences of this name that were deleted. Only the error for reading one tells. */
-async function* deletedSequences(client: Reader, name: string, tenants: readonly string[]): AsyncGenerator<string> {
-  const ifDeleted = (prefix: string) =>
-    get<"getDefinition">(client, `/config/${encodeURIComponent(prefix)}`).then(
-      () => [],
-      (error: Error) => {
-        // A key that can't read the sequence can't import into it either.
-        if (!["NOT_FOUND", "FORBIDDEN"].includes(errorCode(error))) throw error;
-        return error.message.includes(`${prefix} was deleted`) ? [prefix] : [];
-      },
-    );
-  for (let start = 0; start < tenants.length; start += TENANTS_AT_ONCE) {
-    const some = tenants.slice(start, start + TENANTS_AT_ONCE);
-    yield* (await Promise.all(some.map((tenant) => ifDeleted(withTenant(tenant, name))))).flat();
-  }
-}
-
 /** A misspelt id would become a new tenant, and leave the real one without these numbers. */
 async function findIdProblems(
   client: Reader,
@@ -153,7 +119,7 @@ async function findIdProblems(
     const problem = `tenant ${located(tenant)} ${what}: correct the list, or create each real tenant first with folio tenants add`;
     for (const id of [tenant, other ?? tenant]) problems.set(id, problem);
   }
-  for (const tenant of added.filter((id) => !isPrefix(`${id}:INV`))) {
+  for (const tenant of added.filter((id) => !isTenant(id))) {
     problems.set(
       tenant,
       `${located(tenant)} is not a tenant id; expected 1 to 64 of A-Z a-z 0-9 . _ -, with no leading dot`,

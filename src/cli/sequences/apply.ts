@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
-import type { Body, Planned } from "../../admin/responses.js";
+import type { Planned } from "../../admin/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { SequencesFileError } from "../../node/bootstrap/read-text.js";
@@ -9,6 +9,7 @@ import { type FileSequence, readSequencesFile } from "../../node/bootstrap/seque
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeCsv, writeJson, writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
+import { planFor } from "./config.js";
 
 interface ApplyOptions extends ConnectionOptions {
   readonly dryRun?: true;
@@ -53,12 +54,6 @@ async function readSequences(path: string): Promise<readonly FileSequence[]> {
     if (!(error instanceof SequencesFileError)) throw error;
     throw new CommandFailure(exitCode.usage, `${path}: ${error.message}`);
   }
-}
-
-async function planFor(client: FolioRestClient, sequences: readonly FileSequence[]): Promise<readonly Planned[]> {
-  const body = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
-  const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
-  return (response as Body<"planSequences">).sequences;
 }
 
 /** Applies each change only to the version that was previewed. */

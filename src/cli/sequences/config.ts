@@ -3,9 +3,11 @@ import { allSequences, get } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
-import type { Definition, Planned } from "../../admin/responses.js";
+import type { Body, Definition, Planned } from "../../admin/responses.js";
+import { abridge } from "../../admin/spreadsheet/rows.js";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
+import type { FolioRestClient } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import {
@@ -74,11 +76,7 @@ function getCommand(): Command {
   const command = new Command("get").description("show a definition").argument("<prefix>", "the sequence");
   return addServerOptions(command, ["folio config get INV", "folio config get INV -o json"]).action(
     async (prefix: string, options: ConnectionOptions) => {
-      const body = await connect(options).call({
-        method: "GET",
-        path: `/config/${segment(prefix)}`,
-        repeatability: "read",
-      });
+      const body = await get<"getDefinition">(connect(options), `/config/${segment(prefix)}`);
       writeRecord(options.output, body, CSV_COLUMNS.definition);
     },
   );
@@ -116,14 +114,14 @@ function setCommand(): Command {
   });
 }
 
-function set(prefix: string, settings: object, options: SetOptions): Promise<unknown> {
+function set(prefix: string, settings: object, options: SetOptions): Promise<Definition> {
   return connect(options).call({
     method: "POST",
     path: `/config/${segment(prefix)}`,
     body: { ...settings, client_id: options.clientId },
     headers: options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` },
     repeatability: "once",
-  });
+  }) as Promise<Definition>;
 }
 
 function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
@@ -148,15 +146,15 @@ function patternHint(pattern: string, settings: object): string | undefined {
   return `${tenant} can still draw from shared sequences that it hasn't used yet. To stop all of its draws: folio tenants suspend ${tenant} --reason TEXT`;
 }
 
+/** What setting these definitions would change. */
+export async function planFor(client: FolioRestClient, sequences: readonly { prefix: string; settings: object }[]) {
+  const body = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
+  const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
+  return (response as Body<"planSequences">).sequences;
+}
+
 async function previewChange(prefix: string, settings: object, options: SetOptions) {
-  const body = { sequences: [{ prefix, ...settings }] };
-  const response = await connect(options).call({
-    method: "POST",
-    path: "/sequences/plan",
-    body,
-    repeatability: "read",
-  });
-  const [{ outcome, changes, code, detail }] = (response as { sequences: [Planned] }).sequences;
+  const [{ outcome, changes, code, detail }] = (await planFor(connect(options), [{ prefix, settings }])) as [Planned];
   if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
   const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);
   return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", changes };
@@ -164,8 +162,7 @@ async function previewChange(prefix: string, settings: object, options: SetOptio
 
 /** With the listed version, a sequence that was changed or deleted after the preview fails. */
 async function setListed({ prefix, version: ifVersion }: Definition, settings: object, options: SetOptions) {
-  const changed = (await set(prefix, settings, { ...options, ifVersion })) as Definition;
-  return `version ${changed.version}`;
+  return `version ${(await set(prefix, settings, { ...options, ifVersion })).version}`;
 }
 
 /** Changes a shared definition and the copies that still follow it. It goes last, so that a rerun finds its old values. */
@@ -190,7 +187,27 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
   const listCopies = async () => (names.length === 0 ? [] : listSequences(withTenant(ANY, prefix), options));
   const copies = await listCopies();
   const leftAlone = copies.filter((copy) => ownSettings(copy).length > 0).map((copy) => tenantOf(copy.prefix));
-  return forEach([...copies, shared], options, {
+  const known = new Set(copies.map((copy) => copy.prefix));
+  // Tenants that arrive meanwhile copy the old values, up to the moment of the change.
+  const updateNewCopies = async (outcome: string, remedy: string) => {
+    const failures = new Map<string, FolioError>();
+    const fail = (name: string, error: unknown) => {
+      if (!(error instanceof FolioError)) throw error;
+      process.stderr.write(`${escapeInvisible(`${name}: ${error.message}`)}\n`);
+      failures.set(name, error);
+    };
+    for (const copy of (await listCopies().catch((error) => fail(withTenant(ANY, prefix), error))) ?? []) {
+      if (known.has(copy.prefix) || ownSettings(copy).length > 0) continue;
+      known.add(copy.prefix);
+      await setListed(copy, inherited, options).catch((error) => fail(copy.prefix, error));
+    }
+    const [first] = failures.values();
+    if (first === undefined) return;
+    const failed = `new copies may still have the old values (${abridge([...failures.keys()])})`;
+    throw new CommandFailure(exitCodeOf(first.code), `${prefix} ${outcome} ${failed}: ${remedy}`);
+  };
+  let isChanged = false;
+  await forEach([...copies, shared], options, {
     question: (count) => `Change ${count} sequences?`,
     last: prefix,
     report: () => ({ left_alone: leftAlone }),
@@ -201,20 +218,14 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
     },
     run: async (sequence) => {
       if (sequence !== shared) return setListed(sequence, inherited, options);
-      const known = new Set(copies.map((copy) => copy.prefix));
-      const updateNewCopies = async () => {
-        for (const copy of await listCopies()) {
-          if (!known.has(copy.prefix) && ownSettings(copy).length === 0) await setListed(copy, inherited, options);
-          known.add(copy.prefix);
-        }
-      };
-      // Tenants that arrive meanwhile copy the old values, up to the moment of the change.
-      await updateNewCopies();
+      await updateNewCopies("wasn't changed, because", "run this again");
       const detail = await setListed(shared, settings, options);
-      await updateNewCopies();
+      isChanged = true;
       return detail;
     },
   });
+  // A rerun no longer knows the old values, so it would leave these copies alone.
+  if (isChanged) await updateNewCopies("was changed, but", "change each one with folio config set");
 }
 
 /** Collects the given settings under their REST names. */
@@ -238,9 +249,7 @@ function listCommand(): Command {
       options: ConnectionOptions & { readonly after?: string; readonly limit?: number },
     ) => {
       const client = connect(options);
-      await writePages(options, DEFINITIONS, ({ limit, after }) =>
-        client.call({ method: "GET", path: "/sequences", query: { prefix, limit, after }, repeatability: "read" }),
-      );
+      await writePages(options, DEFINITIONS, (page) => get(client, "/sequences", { prefix, ...page }));
     },
   );
 }
@@ -301,30 +310,19 @@ const RENEWED: Listing = {
   ],
 };
 
-interface RefreshOptions extends ConnectionOptions {
-  readonly clientId?: string;
-}
-
 /** `folio config refresh-zones`: sets each definition's time zone again, which stores that zone's current rules. */
 function refreshZonesCommand(): Command {
   const command = new Command("refresh-zones")
     .description("update the time zone rules of all sequences after upgrading Node.js on every node (operators)")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
-    async (options: RefreshOptions) => {
-      const client = connect(options);
+    async (options: SetOptions) => {
       const renewed: Definition[] = [];
-      for await (const definition of allSequences(client)) {
+      for await (const definition of allSequences(connect(options))) {
         if (definition.time_zone === "UTC") continue;
-        const { version } = definition;
-        const body = (await client.call({
-          method: "POST",
-          path: `/config/${segment(definition.prefix)}`,
-          body: { time_zone: definition.time_zone, client_id: options.clientId },
-          // Don't overwrite a zone that another operator has just changed.
-          headers: { "if-match": `"${version}"` },
-          repeatability: "once",
-        })) as Definition;
+        const { prefix, version, time_zone } = definition;
+        // Don't overwrite a zone that another operator has just changed.
+        const body = await set(prefix, { time_zone }, { ...options, ifVersion: version });
         if (body.version !== version) renewed.push(body);
       }
       writeListing(options.output, { renewed }, RENEWED, (rows) => {

@@ -1,8 +1,10 @@
 import { Command } from "commander";
+import { unless } from "../../admin/errors.js";
+import { readConfig } from "../../admin/format-history.js";
+import { checkNewSequence } from "../../admin/import/target.js";
 import type { Body } from "../../admin/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
-import { checkNewSequence } from "../base/new-tenant.js";
 import { counter, version } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -31,7 +33,9 @@ export function resetCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
   ]).action(async (prefix: string, newValue: number, options: ResetOptions) => {
     const client = connect(options);
-    await checkNewSequence(client, prefix);
+    // The reset itself reports these errors.
+    const config = await unless(["NOT_FOUND", "VALIDATION_ERROR"], readConfig(client, prefix));
+    const warnings = config === undefined ? [] : await checkNewSequence(client, config);
     const body = await client.call({
       method: "POST",
       path: "/reset",
@@ -47,6 +51,7 @@ export function resetCommand(): Command {
       },
       repeatability: "once",
     });
+    for (const warning of warnings) process.stderr.write(`${warning}\n`);
     writeRecord(options.output, body, CSV_COLUMNS.reset);
   });
 }

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { allSequences } from "../../admin/audit-reader.js";
+import { allSequences, get } from "../../admin/audit-reader.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body } from "../../admin/responses.js";
 import { segment } from "../../client/rest/path-segment.js";
@@ -46,14 +46,7 @@ function listCommand(): Command {
       options: ConnectionOptions & { readonly search?: string; readonly after?: string; readonly limit?: number },
     ) => {
       const client = connect(options);
-      await writePages(options, TENANTS, (page) =>
-        client.call({
-          method: "GET",
-          path: "/tenants",
-          query: { ...page, search: options.search },
-          repeatability: "read",
-        }),
-      );
+      await writePages(options, TENANTS, (page) => get(client, "/tenants", { ...page, search: options.search }));
     },
   );
 }

@@ -1,3 +1,4 @@
+import type { Reader } from "../../admin/audit-reader.js";
 import type { Cluster } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import {
@@ -59,12 +60,6 @@ export class Connection {
   #bases: readonly string[];
   #apiKey = "";
 
-  /** The connection as `src/admin` reads from it. */
-  readonly reader = {
-    call: ({ path, query = {} }: { readonly path: string } & Pick<CallOptions, "query">) =>
-      this.get(`api/v1${path}`, { query }),
-  };
-
   constructor(home: string) {
     this.#home = home;
     this.#bases = [home];
@@ -95,6 +90,11 @@ export class Connection {
 
   async get<Body>(path: string, options: CallOptions = {}): Promise<Body> {
     return (await this.#call("GET", path, options, sendJson)).body as Body;
+  }
+
+  /** The connection as `src/admin` reads from it. */
+  reader(signal?: AbortSignal): Reader {
+    return { call: ({ path, query = {} }) => this.get(`api/v1${path}`, { query, ...(signal && { signal }) }) };
   }
 
   /** Also returns the version, for a later If-Match. */

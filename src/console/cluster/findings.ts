@@ -30,7 +30,7 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
   const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
   // Without a majority, or with a restricted key, the nodes' own findings are still shown.
   const overlaps = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
-    ? await readOverlaps(connection.reader).catch(() => [])
+    ? await readOverlaps(connection.reader()).catch(() => [])
     : [];
   const findings = [...diagnose(reports, Date.now()), ...overlaps].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
@@ -49,7 +49,7 @@ const TYPOS_SHOWN_MAX = 10;
 
 /** Loads the sequences that look like typos, with how many numbers each has issued. */
 export async function loadTypos(connection: Connection) {
-  const typos = await readTypos(connection.reader);
+  const typos = await readTypos(connection.reader());
   const shown = typos.slice(0, TYPOS_SHOWN_MAX).map(async (typo) => {
     const status = await connection.get<Status>(`api/v1/status/${encodeURIComponent(typo.prefix)}`);
     return { ...typo, issued: status.total_generated, version: status.version };

@@ -1,5 +1,5 @@
-import { parseDefinition, readCurrentFormat, readFormats } from "../../admin/format-history.js";
-import { addIssuedNumbers, findCorrections, isForbidden, usesDocuments } from "../../admin/import/issued-numbers.js";
+import { parseDefinition, readFormats } from "../../admin/format-history.js";
+import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport } from "../../admin/import/plan.js";
 import {
   correctionLines,
@@ -18,8 +18,8 @@ import {
   readListFiles,
 } from "../../admin/import/read-files.js";
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
-import { type Counts, sendCorrections, sendRuns, sendVoids } from "../../admin/import/send.js";
-import { localDayReader } from "../../admin/number-lists/date-column.js";
+import { type Counts, dryRunImport, type Post } from "../../admin/import/send.js";
+import { checkNewSequence, readSingleTarget } from "../../admin/import/target.js";
 import type { Answer, Question } from "../../admin/number-lists/question.js";
 import type { Definition } from "../../admin/responses.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
@@ -29,6 +29,7 @@ import type { Connection } from "../api/connection.js";
 // Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.
 
 export type { Answer, Question };
+export { checkNewSequence };
 
 /** A browser keeps several copies of a list in memory. */
 const LIST_BYTES_MAX = 64 * 1024 ** 2;
@@ -73,41 +74,34 @@ export interface PreparedImport {
 /** @throws Error that names the file if its list can't be imported; it has a `question` if the list is ambiguous */
 export async function prepareImport(request: ListRequest): Promise<PreparedImport> {
   const { connection, prefix, options } = request;
-  const { reader } = connection;
-  const { formats, timeZone } = await readCurrentFormat(reader, prefix);
-  const [definition] = formats;
-  const hasDocuments = definition.documentRequired || (await usesDocuments(reader, prefix));
-  const sequence = { formats: [definition], timeZone, usesDocuments: hasDocuments } as const;
-  const list = await readFiles(request, sequence);
+  const reader = connection.reader();
+  const { notes, ...target } = await readSingleTarget(reader, prefix);
+  const [definition] = target.formats;
+  const list = await readFiles(request, target);
   const plan = planImport(definition, list, { hasDocumentIds: hasDocumentIds(list, options) });
   const problem = findProblem(plan);
   if (problem !== undefined) throw new Error(problem);
   const { runs, voids, misfits } = plan;
-  const post = (path: string, reason: string) => (fields: object) =>
-    connection.post(`api/v1/${path}`, { body: { ...fields, reason } });
-  const name = encodeURIComponent(prefix);
-  // The dry run rejects a list that would fail halfway before anything is written. It needs an operator's key.
-  const dryRun = async () => {
-    const { repeated, missing } = await sendRuns(runs, true, post(`import/${name}`, "dry run"));
-    return { missing, corrections: repeated === 0 ? [] : await findCorrections(reader, sequence, list, plan) };
-  };
-  const expected = await dryRun().catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
+  const posts =
+    (reason: string): Post =>
+    (path, fields) =>
+      connection.post(`api/v1${path}`, { body: { ...fields, reason } });
+  const dryRun = () => dryRunImport(reader, target, list, plan, posts("dry run"));
+  const expected = await dryRun();
   return {
     lines: [
-      ...previewLines(plan, list, localDayReader(timeZone)(Date.now())),
+      ...notes,
+      ...previewLines(plan, list, target.today),
       ...(misfits.length === 0 ? [] : [`rows ignored because they don't match the format: ${misfits.length}`]),
       ...(voids.length === 0 ? [] : [`to be voided: ${abridge(voids)}`]),
-      ...correctionLines(expected?.corrections ?? []),
-      ...skippedLines(plan, definition, expected?.missing),
+      ...correctionLines(expected.corrections),
+      ...skippedLines(plan, definition, expected.counts?.missing),
     ],
     write: async (reason) => {
       if (runs.length === 0) throw new Error(`The list has no numbers from ${prefix}.`);
-      const { corrections } = await dryRun();
-      const counts = await sendRuns(runs, false, post(`import/${name}`, reason));
-      await sendVoids(voids, (fields) => post("void", reason)({ ...fields, prefix }));
-      const rejected = await sendCorrections(corrections, post(`dates/${name}`, reason));
-      if (rejected !== undefined) throw new Error(rejected);
-      return { ...counts, corrected: corrections.length };
+      // The user may have signed in since the preview.
+      const { corrections, write } = await dryRun();
+      return { ...(await write(posts(reason))), corrected: corrections.length };
     },
   };
 }
@@ -124,7 +118,7 @@ export interface Comparison {
 
 /** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
 export async function compare(request: ListRequest): Promise<Comparison> {
-  const { reader } = request.connection;
+  const reader = request.connection.reader();
   const sequence = { ...(await readFormats(reader, request.prefix)), isComparison: true };
   const list = await readFiles(request, sequence);
   const reconciliation = new Reconciliation(sequence.formats, list, {

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Body, FoundNumbers } from "../../admin/responses.js";
-import { inTenant } from "../access.js";
+import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
@@ -118,9 +118,9 @@ export async function findNumbers(connection: Connection, { term, patterns }: Se
 
 /** Shows who drew each matching number, when, and for which document. */
 function NumberHistories({ term, patterns }: Search) {
-  const { connection } = useShared();
+  const shared = useShared();
   const { value, error, reload } = useLoaded(
-    (signal) => findNumbers(connection, { term, patterns }, signal),
+    (signal) => findNumbers(shared.connection, { term, patterns }, signal),
     `${patterns} ${term}`,
   );
   if (value === undefined) return error ? <Failure error={error} onRetry={reload} /> : <Empty>Searching …</Empty>;
@@ -145,19 +145,21 @@ function NumberHistories({ term, patterns }: Search) {
             <Records records={found.changes} />
             <div class="actions">
               <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
-              {["issued", "confirmed"].includes(found.state) && (
+              {coversScope(shared, found.scope_key) && ["issued", "confirmed"].includes(found.state) && (
                 <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
               )}
-              {ACTIONS.filter((kind) => isAllowed(found.state, kind)).map((kind) => (
-                <NumberAction
-                  key={kind}
-                  kind={kind}
-                  prefix={found.prefix}
-                  fullNumber={found.full_number}
-                  messageId={found.message_id}
-                  onDone={reload}
-                />
-              ))}
+              {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found.state, kind)).map(
+                (kind) => (
+                  <NumberAction
+                    key={kind}
+                    kind={kind}
+                    prefix={found.prefix}
+                    fullNumber={found.full_number}
+                    messageId={found.message_id}
+                    onDone={reload}
+                  />
+                ),
+              )}
             </div>
           </li>
         ))}

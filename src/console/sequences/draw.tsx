@@ -25,6 +25,8 @@ export function useCanDraw(): (definition: Definition | undefined) => boolean {
 export function Draw({ definition, onDrawn }: DrawProps) {
   const { prefix, document_required: isRequired = false } = definition;
   const { draw, isBusy, error } = useDrawing();
+  // A key for some sites can't release the numbers of a counter that all sites share.
+  const mayRelease = useShared().may("drawer", definition.scope === "site" ? undefined : "allSites");
   const [last, setLast] = useState<readonly Drawn[]>([]);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -69,7 +71,7 @@ export function Draw({ definition, onDrawn }: DrawProps) {
               {drawn.replayed ? "Already issued for this document on " : ""}
               {instant(drawn.generated_at)}
             </span>
-            {!drawn.replayed && (
+            {mayRelease && !drawn.replayed && (
               <NumberAction
                 kind="release"
                 prefix={prefix}

@@ -1,4 +1,5 @@
 import type { Body, Gap } from "../../admin/responses.js";
+import { coversScope } from "../access.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
@@ -18,7 +19,11 @@ const SHOWN = 20;
 
 /** Numbers that no document carries, and why. */
 export function Gaps({ prefix, round, onSettled }: GapsProps) {
-  const { connection, may } = useShared();
+  const shared = useShared();
+  const { connection, may } = shared;
+  // Unless each site has its own counter, a gap doesn't show which site reserved it.
+  const maySettle = ({ scope_key: key }: Gap) =>
+    may("drawer") && (!key.startsWith("site=") || coversScope(shared, key));
   const { value, error, reload } = useLoaded<Body<"listGaps">>(
     (signal) => connection.get(`api/v1/gaps/${encodeURIComponent(prefix)}`, { query: { limit: SHOWN }, signal }),
     `${prefix} ${round}`,
@@ -41,7 +46,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
     {
       title: "Actions",
       cell: (gap) =>
-        gap.state === "reserved" && may("drawer") && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
+        gap.state === "reserved" && maySettle(gap) && <Reserved prefix={prefix} gap={gap} onSettled={onSettled} />,
     },
   ];
   return (

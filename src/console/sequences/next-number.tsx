@@ -20,6 +20,7 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
   const [scopeValue, setScopeValue] = useState("");
   const set = async ({ next: wanted, repeat, ...fields }: Readonly<Record<string, string>>): Promise<void> => {
     const body = { ...fields, prefix, new_value: Number(wanted) - step, force: repeat === "on" };
+    await (await loadLists()).checkNewSequence(connection.reader(), definition);
     await connection.post("api/v1/reset", { body });
     showToast(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is no. ${wanted}`);
     onDone();
@@ -73,20 +74,23 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
     async (signal) => {
       if (where[scope] === "") return undefined;
       const path = `api/v1/status/${encodeURIComponent(prefix)}`;
-      const [status, { numberWriter }] = await Promise.all([
+      const [status, { checkNewSequence, numberWriter }] = await Promise.all([
         connection.get<Status>(path, { query: { ...where, or_shared: definition.version === 0 || undefined }, signal }),
         loadLists(),
       ]);
-      return { status, write: numberWriter({ config: definition, ...where }) };
+      // A misspelt id is reported when the form is submitted.
+      const warnings = await checkNewSequence(connection.reader(), definition).catch(() => []);
+      return { status, warnings, write: numberWriter({ config: definition, ...where }) };
     },
     `${prefix} ${JSON.stringify(where)}`,
   );
   if (value === undefined) return <Failure error={error} />;
-  const { status, write } = value;
+  const { status, warnings, write } = value;
   const wanted = Number(next);
   const now = status.current_counter + step;
   return (
     <>
+      {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
       <output class="preview" aria-live="polite">
         <span>
           Now: <b>{status.next_full_number ?? write(now)}</b>

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Body, Definition, Status } from "../../admin/responses.js";
-import { fileStem, localName, tenantOf } from "../../sequence/tenants.js";
-import type { CallFailure } from "../api/connection.js";
+import { getOrShared } from "../../admin/audit-reader.js";
+import type { Body, Definition, EndpointName, Status } from "../../admin/responses.js";
+import { fileStem, localName } from "../../sequence/tenants.js";
 import { DialogButton, Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { ChoiceField, Field, ScopeFields } from "../components/field.js";
@@ -82,17 +82,11 @@ const EVERY_MS = 1500;
 export function SequencePage({ prefix }: { readonly prefix: string }) {
   const { connection, may } = useShared();
   const [round, setRound] = useState(0);
-  // Before its first use, a tenant's sequence is shown as the copy that it will be. Older nodes reject `or_shared`.
-  const read = <Value,>(path: string, signal: AbortSignal) =>
-    connection.get<Value>(`api/v1/${path}/${encodeURIComponent(prefix)}`, { signal }).catch((failure: CallFailure) => {
-      if (failure.status !== 404 || tenantOf(prefix) === "") throw failure;
-      return connection.get<Value>(`api/v1/${path}/${encodeURIComponent(prefix)}`, {
-        query: { or_shared: true },
-        signal,
-      });
-    });
-  const status = useLoaded((signal) => read<Status>("status", signal), prefix, EVERY_MS);
-  const { value: definition, error, reload } = useLoaded((signal) => read<Definition>("config", signal), prefix);
+  // Before its first use, a tenant's sequence is shown as the copy that it will be.
+  const read = <Name extends EndpointName>(path: string, signal: AbortSignal) =>
+    getOrShared<Name>(connection.reader(signal), prefix, `/${path}/${encodeURIComponent(prefix)}`);
+  const status = useLoaded((signal) => read<"getStatus">("status", signal), prefix, EVERY_MS);
+  const { value: definition, error, reload } = useLoaded((signal) => read<"getDefinition">("config", signal), prefix);
   const exists = definition !== undefined && definition.version > 0;
   const canDraw = useCanDraw()(definition);
   const scope = definition?.scope ?? "global";
@@ -142,13 +136,16 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   );
 }
 
-function Notes({ definition }: { readonly definition: Definition }) {
+function Notes({ definition }: { readonly definition: Body<"getDefinition"> }) {
   const { prefix, version, is_active: isActive, per_tenant: isShared, tenant_required: isRequired } = definition;
   return (
     <>
       {!isActive && <p class="failure">This sequence is deactivated, so no numbers can be drawn.</p>}
       {version === 0 && (
-        <p class="locked">This copy of {localName(prefix)} is unused. Import old numbers before its first draw.</p>
+        <p class="locked">
+          This copy of {localName(prefix)} {definition.was_deleted ? "was deleted" : "is unused"}. Import old numbers
+          before its first draw.
+        </p>
       )}
       {isShared && (
         <p class="locked">

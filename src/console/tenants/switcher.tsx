@@ -1,13 +1,23 @@
 import { useState } from "preact/hooks";
+import { findTenants, type Tenant } from "../../admin/audit-reader.js";
+import type { Connection } from "../api/connection.js";
 import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { linkTo } from "../router.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 import { AddTenant } from "./tenant-actions.js";
-import { findTenants, type Tenant } from "./tenants.js";
 
 const SHOWN_MAX = 50;
+const EVERY_MS = 10_000;
+
+/** Polls the chosen tenant, or any tenant if none is chosen. The value is undefined if there is none. */
+export function useTenant(connection: Connection, id: string, principal: string | undefined) {
+  const isWanted = ({ tenant }: Tenant) => id === "" || tenant === id;
+  const query = id === "" ? { limit: 1 } : { search: id };
+  const find = (signal: AbortSignal) => findTenants(connection.reader(signal), query, (found) => found.some(isWanted));
+  return useLoaded(async (signal) => (await find(signal)).find(isWanted), `${id} ${principal}`, EVERY_MS);
+}
 
 /** Shows whose data the pages show, and switches to another tenant. @param page where a switch leads */
 export function TenantSwitcher({ page }: { readonly page: string }) {
@@ -31,7 +41,7 @@ function TenantList({ page, onClose }: { readonly page: string; readonly onClose
     const isExact = ({ tenant }: Tenant) => tenant === search;
     // The search goes on until it has the exact match, because "1" is part of many ids.
     const isEnough = (found: readonly Tenant[]) => found.length > SHOWN_MAX && (search === "" || found.some(isExact));
-    const found = await findTenants(connection, { search }, isEnough, signal);
+    const found = await findTenants(connection.reader(signal), { search }, isEnough);
     return [...found.filter(isExact), ...found.filter((one) => !isExact(one))];
   }, search);
   // The results of an earlier search must not be chosen by a quick Enter.

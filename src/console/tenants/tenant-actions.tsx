@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
+import { findTenants } from "../../admin/audit-reader.js";
 import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
 import { linkTo } from "../router.js";
 import { useShared } from "../state.js";
-import { findTenants } from "./tenants.js";
 
 /** Gives a tenant its copies of the shared sequences, and switches to it. */
 export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
@@ -12,7 +12,7 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
   /** The id whose warning the user has seen. */
   const [warned, setWarned] = useState<string>();
   const add = async ({ tenant: id = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    const found = await findTenants(connection, { search: id }, () => false);
+    const found = await findTenants(connection.reader(), { search: id });
     const twin = found.find(({ tenant }) => tenant !== id && tenant.toLowerCase() === id.toLowerCase());
     if (twin !== undefined && warned !== id) {
       setWarned(id);

@@ -98,6 +98,31 @@ t.test("--update-copies changes the copies that have the old values, and the sha
   t.match(await script(`${set} --if-version 1`), { code: 4 });
 });
 
+t.test("--update-copies reports the shared definition as changed if only a late tenant's copy fails", async (t) => {
+  const { script, json, world, backend } = await office(t, "acme");
+  const propose = backend.propose.bind(backend);
+  backend.propose = (command, options) => {
+    if (command.kind === "configure" && command.prefix === "INV") {
+      world.apply(draw("big:INV", { count: 20 }));
+      world.number("small:INV");
+    }
+    return propose(command, options);
+  };
+  const result = await script("config set INV --maximum 9 --update-copies --yes");
+  t.match(result, { code: 4, stderr: /big:INV: .*INV was changed, but .*big:INV.*folio config set/s });
+  t.match(JSON.parse(result.stdout).sequences, [{ outcome: "done" }, { prefix: "INV", outcome: "done" }]);
+  for (const prefix of ["INV", "small:INV"]) t.has(await json(`config get ${prefix}`), { maximum: 9 }, prefix);
+});
+
+t.test("a reset warns when it brings back a deleted sequence", async (t) => {
+  const { script } = await office(t, "gone");
+  await script("config delete gone:INV --force --reason left");
+  t.match(await script("reset gone:INV 0 --reason back"), { code: 0, stderr: /^Warning: gone:INV was deleted/ });
+  for (const prefix of ["gone:INV", "new:INV"]) {
+    t.match(await script(`reset ${prefix} 5 --reason old`), { code: 0, stderr: /^$/ }, prefix);
+  }
+});
+
 t.test(
   "a command that was probably meant to affect a whole tenant or all its copies suggests the right one",
   async (t) => {

@@ -118,6 +118,27 @@ t.test("an import or a reset doesn't create a sequence for a misspelt tenant", a
   t.match(await script("reset Acme:INV 500 --reason old"), { code: 0 });
 });
 
+t.test("a rerun corrects a date, whether a tenant's audit trail has one page or several", async (t) => {
+  const { script, list, read } = await office(t);
+  const sizes = { small: 3, large: 1100 };
+  const importWith = (lastDate: string) => {
+    const rows = Object.entries(sizes).flatMap(([tenant, length]) =>
+      Array.from({ length }, (_, index) => {
+        const date = index === length - 1 ? lastDate : "2026-01-05";
+        return `${tenant},INV2026-${String(index + 1).padStart(4, "0")},${date},order-${index}`;
+      }),
+    );
+    return script(["import", "*:INV", list("tenant,Invoice no.,Date,Order", ...rows), ...SPLIT, ...WRITE]);
+  };
+  await importWith("2026-01-06");
+  t.same(outcomes(await importWith("2026-01-07")), ["small:INV done", "large:INV done"]);
+  t.same(outcomes(await importWith("2026-01-07")), ["small:INV skipped", "large:INV skipped"]);
+  for (const tenant of Object.keys(sizes)) {
+    const { records } = await read(`/audit/${tenant}:INV?kind=dateCorrected&order=desc`);
+    t.match(records, [{ document_date: "2026-01-07" }], tenant);
+  }
+});
+
 t.test("a rerun doesn't bring back a deleted sequence, but an import by name does", async (t) => {
   const { script, list, asked, nextNumbers } = await office(t);
   const file = list("tenant,number", "gone,INV2026-0001", "stays,INV2026-0001");
@@ -130,7 +151,10 @@ t.test("a rerun doesn't bring back a deleted sequence, but an import by name doe
   t.same(outcomes(rerun), ["gone:INV failed", "stays:INV skipped"]);
   t.same(JSON.parse(rerun.stdout).new_tenants, []);
   t.same(await nextNumbers(), ["stays:INV INV2026-0002"]);
-  t.match(await script(["import", "gone:INV", list("number", "INV2026-0001", "INV2026-0002"), ...WRITE]), { code: 0 });
+  t.match(await script(["import", "gone:INV", list("number", "INV2026-0001", "INV2026-0002"), ...WRITE]), {
+    code: 0,
+    stdout: /gone:INV was deleted/,
+  });
   t.same(await nextNumbers(), ["gone:INV INV2026-0003", "stays:INV INV2026-0002"]);
 });
 

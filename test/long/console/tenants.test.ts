@@ -116,6 +116,36 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
   });
 
+  await t.test("an import or a reset stops at a misspelt tenant, and warns of a deleted sequence", async (t) => {
+    const dialog = page.getByRole("dialog");
+    const misspelt = dialog.getByText("ACME differs only in letter case from the existing tenant acme");
+    await go("sequences/ACME:INV");
+    await button("Import a list").click();
+    await choose("Number\nINV-0001\n");
+    await misspelt.waitFor();
+    await button("Cancel").click();
+    await button("Set the next number").click();
+    await fill("Next number", "7");
+    await fill("Reason", "from the old system");
+    await button("Set number").click();
+    await misspelt.waitFor();
+    await button("Cancel").click();
+    t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
+
+    await call("tenants/gone", {});
+    const deletion = { method: "DELETE", headers: { "x-api-key": ADMIN_KEY } };
+    await fetch(`http://${HOST}:${rest}/api/v1/sequences/gone:INV?reason=left`, deletion);
+    await go("sequences/gone:INV");
+    await see("This copy of INV was deleted");
+    await button("Import a list").click();
+    await choose("Number\nINV-0001\n");
+    await dialog.getByText("gone:INV was deleted").waitFor();
+    await button("Cancel").click();
+    await button("Set the next number").click();
+    await dialog.getByText("gone:INV was deleted").waitFor();
+    await button("Cancel").click();
+  });
+
   await t.test("an administrator can void one of two numbers with the same text", async (t) => {
     for (const prefix of ["acme:INV", "globex:INV", "acme:INV", "globex:INV"]) await call("next", { prefix });
     await go("numbers?q=INV-0001");
@@ -267,7 +297,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       ["drawer", "drawer", {}, [...reading, ...drawing, ...everywhere]],
       ["operator", "operator", {}, [...operator, ...everywhere, "New product", "Change"]],
       ["buyer", "operator", { prefixes: ["PO"] }, [...operator, "Explain"]],
-      ["lyon", "operator", { sites: ["LYON"] }, [...reading, ...drawing, "Correct the date"]],
+      ["lyon", "operator", { sites: ["LYON"] }, [...reading, ...drawing.slice(0, 3)]],
     ] as const) {
       await signIn(await makeKey(name, role, limits));
       const seen: string[] = [];
@@ -281,6 +311,41 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await go("sequences/PO");
     await button("Draw a number").click();
     await link("PO000002").waitFor();
+    t.equal(await button("Release").count(), 0);
+  });
+
+  await t.test("a key for one site only sees buttons on that site's numbers", async (t) => {
+    const key = await makeKey("paris", "operator", { sites: ["PARIS"] });
+    await call("config/DN", { format_template: "{PREFIX}-{SITE}-{SEQ:4}", scope: "site" });
+    for (const site of ["LYON", "PARIS"]) await call("reservations", { prefix: "DN", site, ttl_seconds: 600 });
+    for (const site of ["LYON", "PARIS"]) await call("next", { prefix: "DN", site });
+    const shared = (await call("next", { prefix: "PO", site: "PARIS" })).full_number;
+    await signIn(key);
+    await go("sequences/DN");
+    await link("DN-LYON-0001").waitFor();
+    t.match(
+      await page
+        .getByRole("row")
+        .filter({ has: button("Use") })
+        .allTextContents(),
+      [/DN-PARIS-0001/],
+    );
+    for (const [prefix, text, isOwn] of [
+      ["DN", "DN-LYON-0002", false],
+      ["PO", shared, false],
+      ["DN", "DN-PARIS-0002", true],
+    ] as const) {
+      await go(`numbers?q=${text}`);
+      await page.getByRole("heading", { name: `${text} of ${prefix}` }).waitFor();
+      const offered = await page.locator(".lives button").allTextContents();
+      t.same(offered, isOwn ? ["Correct the date", "Release", "Void"] : [], text);
+      const { status } = await fetch(`http://${HOST}:${rest}/api/v1/void`, {
+        method: "POST",
+        headers: { "x-api-key": key, "content-type": "application/json" },
+        body: JSON.stringify({ prefix, full_number: text, reason: "a duplicate" }),
+      });
+      t.equal(status, isOwn ? 200 : 403, text);
+    }
   });
 
   t.same(forbidden, [], "no page made a request that its key isn't allowed to make");
