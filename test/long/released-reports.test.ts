@@ -13,7 +13,11 @@ const PERIODS = ["2020", "2020-12", "2021", "2021-01", "2021-02"];
 const NOW = Date.UTC(2020, 11, 31, 12);
 
 /** Replays a log, and returns the report of each sequence and period as JSON. */
-async function writeReports(version: Version, Queries: typeof SequenceQueries, entries: readonly string[]): Promise<string[]> {
+async function writeReports(
+  version: Version,
+  Queries: typeof SequenceQueries,
+  entries: readonly string[],
+): Promise<string[]> {
   const replayer = new Replayer(version);
   for (const entry of entries) replayer.apply(entry);
   const queries = replayer.queries(Queries);
