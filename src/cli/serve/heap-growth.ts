@@ -31,6 +31,7 @@ export function collectLessOften(): void {
   setInterval(adjust, CHECK_EVERY_MS).unref();
 }
 
+/** Includes garbage, which can cost an extra collection. The size after the last one would miss a heap that grows fast. */
 function oldSpaceBytes(): number {
   return getHeapSpaceStatistics().find((space) => space.space_name === "old_space")?.space_used_size ?? 0;
 }
