@@ -3,6 +3,7 @@ import { unless } from "../../admin/errors.js";
 import { readConfig } from "../../admin/format-history.js";
 import { checkNewSequence } from "../../admin/import/target.js";
 import type { Body } from "../../admin/responses.js";
+import { tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { counter, version } from "../base/option-values.js";
@@ -33,8 +34,9 @@ export function resetCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
   ]).action(async (prefix: string, newValue: number, options: ResetOptions) => {
     const client = connect(options);
-    // The reset itself reports these errors.
-    const config = await unless(["NOT_FOUND", "VALIDATION_ERROR"], readConfig(client, prefix));
+    // A reset only creates tenants' sequences. It reports these errors itself.
+    const config =
+      tenantOf(prefix) === "" ? undefined : await unless(["NOT_FOUND", "VALIDATION_ERROR"], readConfig(client, prefix));
     const warnings = config === undefined ? [] : await checkNewSequence(client, config);
     const body = await client.call({
       method: "POST",
