@@ -281,6 +281,6 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
-    patches: [{ file: "src/admin/import/issued-numbers.js", find: "? replayEnded :", replace: "? listEnded :" }],
+    patches: [{ file: "src/admin/import/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
   },
 ];
