@@ -2,7 +2,7 @@
 // Bundles `folio` and its libraries into a few files instead of 1600. Finding and loading those files was most of a node's
 // startup time, and users don't have to install them. Tests bundle earlier versions the same way:
 // bundle.mjs [ENTRY FOLDER], with both paths relative to the repository root.
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { build } from "esbuild";
 import { collectLicences } from "./licences.mjs";
@@ -95,10 +95,10 @@ const options = {
 };
 
 /** Bundles `folio node` again as one function, because src/cli/serve/code-cache.ts can't cache the code of ES modules. */
-async function bundleNodeScript() {
+async function bundleNodeScript(nodeEntry) {
   const { outputFiles } = await build({
     ...options,
-    entryPoints: [join(root, "src/cli/serve/node.ts")],
+    entryPoints: [nodeEntry],
     plugins: [folders],
     format: "cjs",
     define: { "import.meta": "importMeta" },
@@ -124,5 +124,7 @@ const { metafile } = await build({
   format: "esm",
   metafile: true,
 });
-if (entry === undefined) await bundleNodeScript();
+// Earlier versions have no code cache.
+const serve = join(dirname(join(root, entryPoints.main)), "serve");
+if (existsSync(join(serve, "code-cache.ts"))) await bundleNodeScript(join(serve, "node.ts"));
 writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));
