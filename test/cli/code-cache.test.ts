@@ -51,6 +51,8 @@ function installation(t: Test) {
   t.teardown(() => fs.rmSync(root, { recursive: true }));
   const [script, folder] = [join(root, "script.js"), join(root, "code-cache")];
   fs.writeFileSync(script, scriptThatSays("old"));
+  // A node in an earlier test may have made this process's umask private.
+  fs.chmodSync(script, 0o644);
   const run = async ({ flags = [], user }: { flags?: string[]; user?: number } = {}) => {
     const parameters = [...flags, "--input-type=module", "-e", PROGRAM, script, ...(user ? [String(user)] : [])];
     const { stdout } = await promisify(execFile)(process.execPath, parameters, { timeout: 60_000 });

@@ -90,7 +90,10 @@ t.test("a preview doesn't consume a number", async (t) => {
   backend.answer = async () => ({ kind: "preview", fullNumbers: ["SG000001", "SG000002"], period: "" });
   const { body } = await call(app, { url: "/api/v1/preview/SG?count=2&document_type=credit" });
   t.same(body, { prefix: "SG", period: "", count: 2, full_numbers: ["SG000001", "SG000002"] });
-  t.match(backend.queries, [{ query: { kind: "preview", count: 2, scope: { documentType: "credit" } } }]);
+  t.match(backend.queries, [
+    { query: { kind: "preview", count: 2, scope: { documentType: "credit" } } },
+    { query: { kind: "definition", prefix: "SG" } },
+  ]);
   t.same(backend.commands, []);
 });
 
