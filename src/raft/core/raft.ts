@@ -239,6 +239,9 @@ export class RaftCore {
     if (isPreVoteRequest || (isPreVoteReply && (message.granted || message.term <= state.term))) return true;
     if (message.term > state.term) {
       if (message.type === "voteRequest" && !message.leadershipTransfer && hasLiveLeader(state)) return false;
+      const isTransfer = message.type === "voteRequest" && message.leadershipTransfer;
+      // The old leader was just alive, even if it has disconnected since. The node stays ready during such an election.
+      if (isTransfer && state.role.name === "follower") state.leaderHeardAt = state.now;
       // An early PreVote isn't retried, since it would interrupt the election that began while this node was down.
       const wasPreVoting = preVotesOf(state.role) !== undefined && !state.hasJustRestarted;
       adoptTerm(state, message.term, `received ${message.type} with a higher term`);

@@ -157,7 +157,7 @@ export interface CoreState {
   abstains: boolean;
   /** How long the last write took; 0 before the first. */
   writeMs: number;
-  /** Monotonic ms at which the leader of this term was last heard. */
+  /** Monotonic ms at which a leader was last heard, or known to hand over. */
   leaderHeardAt: number;
   /** Generator state of the election timeouts. */
   random: number;

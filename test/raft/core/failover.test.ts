@@ -1,4 +1,5 @@
 import t from "tap";
+import { isHandover } from "../../../src/raft/replica/health/health.js";
 import { led } from "./harness/cluster.js";
 
 /** The leader was killed, and its callers' retries kept both followers busy past their deadlines. */
@@ -63,5 +64,17 @@ t.test("a restarted node that grants a PreVote gives the candidate a whole elect
   const log = { lastLogIndex: node.core.lastIndex, lastLogTerm: 1 };
   cluster.deliver({ type: "voteRequest", from: 2, to: 3, term: 2, preVote: true, leadershipTransfer: false, ...log });
   t.ok(node.core.nextDeadline - cluster.now >= node.core.state.options.electionTimeoutMs);
+  t.end();
+});
+
+t.test("a follower recognises a handover even if the old leader disconnects before the vote request arrives", (t) => {
+  for (const leadershipTransfer of [true, false]) {
+    const cluster = led();
+    const { core } = cluster.node(3);
+    core.peerUnreachable(1, cluster.now);
+    const log = { lastLogIndex: core.lastIndex, lastLogTerm: 1 };
+    cluster.deliver({ type: "voteRequest", from: 2, to: 3, term: 2, preVote: false, leadershipTransfer, ...log });
+    t.equal(isHandover(core), leadershipTransfer);
+  }
   t.end();
 });

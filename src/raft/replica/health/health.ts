@@ -208,7 +208,7 @@ export class Health implements ApplyObserver {
  * An election that starts while the leader is still heard is a planned one, and calls just wait for it. Reporting it
  * would make all nodes unready at once, and leave a load balancer without a target.
  */
-function isHandover({ state }: RaftCore): boolean {
+export function isHandover({ state }: RaftCore): boolean {
   return state.now - state.leaderHeardAt < state.options.electionTimeoutMs;
 }
 
