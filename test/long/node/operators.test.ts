@@ -30,6 +30,7 @@ const RARE_HISTORIES = {
   "a restore skips what the old nodes drew behind a copy's recorded end": 10118,
   "a node that has waited for days serves again after start-afresh --keep": 10715,
   "a drill that was restored from a copy doesn't replace production's shorter history": 10777,
+  "a restored node waits for a history whose objects don't say whom it continues": 30703,
 };
 
 for (const [title, seed] of Object.entries(RARE_HISTORIES)) {

@@ -44,6 +44,11 @@ export class Folder {
     return stored.filter(({ clusterId }) => ids.has(clusterId));
   }
 
+  /** Whether a marker connects this cluster with another. */
+  hasMarkerWith(clusterId: string): boolean {
+    return [...this.objects.keys()].some((key) => /\/(continues|covers)-/.test(key) && key.includes(clusterId));
+  }
+
   giveUp(kept: string | undefined): void {
     for (const { clusterId, tip } of this.stored) {
       this.#givenUp.set(clusterId, Math.max(tip.index, this.#givenUp.get(clusterId) ?? 0));

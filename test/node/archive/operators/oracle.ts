@@ -132,9 +132,14 @@ function explain(earlier: Block, later: Block, ignorance: Ignorance): Exception 
 /** A restore reads every history of its source that wasn't given up, and the related ones in BACKUP_TO. */
 function atHand(base: Block, { source, shell, replaced }: Given) {
   const chosen = source?.stored.filter(({ clusterId }) => clusterId === base.clusterId) ?? [];
+  // Objects that a cluster wrote into an empty mount point may have no marker that says whom it continues.
+  const inData = lineOf(base).flatMap((block) => [block, ...(block.restored?.seen ?? [])]);
+  const isNamed = (id: string) =>
+    [...inData, ...(source?.stored ?? [])].some(({ clusterId }) => clusterId === id) ||
+    [source, shell].some((folder) => folder?.hasMarkerWith(id));
   const folders: readonly (readonly Stored[])[] = [
     [...chosen, ...(source?.inForce ?? [])],
-    shell?.inForce.filter(({ tip }) => areRelated(tip, base)) ?? [],
+    shell?.inForce.filter(({ tip, clusterId }) => areRelated(tip, base) && isNamed(clusterId)) ?? [],
   ];
   const archived = [base, ...folders.flatMap(replayable)];
   const all = replaced === undefined ? archived : [...archived, replaced];
