@@ -24,7 +24,7 @@ export async function followManual(company: Company, random: Random): Promise<vo
   await company.endOutages();
   await time.pass(5000);
   if ((await company.serving()) !== undefined) return company.count("way out: repair the store");
-  const way = random.pick(waysFor(company, location));
+  const way = random.pick(waysFor(company, location, (await company.production?.obstacle()) ?? ""));
   company.count(`way out: ${way}`);
   if (way === "start-afresh --keep") {
     company.note(`  start-afresh ${location.name} --keep ${company.production?.clusterId}`);
@@ -40,12 +40,14 @@ export async function followManual(company: Company, random: Random): Promise<vo
   throw new Violation(`production still waits after "${way}": ${await company.production?.obstacle()}`);
 }
 
-function waysFor({ disk: { tip } }: Company, { folder }: Location) {
+function waysFor({ disk: { tip } }: Company, { folder }: Location, message: string) {
   const news = folder.stored.filter((object) => !contains(tip, object.tip));
   const own = news.filter(({ clusterId }) => clusterId === tip?.clusterId);
   const isTest = news.every((object) => lineOf(object.tip).every((block) => !block.counts || contains(tip, block)));
   if (tip === undefined || !isTest) return ["restore --replace"] as const;
-  return ["restore --replace", own.length > 0 ? "a new BACKUP_TO" : "start-afresh --keep"] as const;
+  // The copy's objects may be hidden under a share that was mounted again, but the operator follows the message.
+  const isCopy = own.length > 0 || message.includes("a new, empty BACKUP_TO");
+  return ["restore --replace", isCopy ? "a new BACKUP_TO" : "start-afresh --keep"] as const;
 }
 
 async function restoreOver(company: Company, location: Location, random: Random): Promise<void> {
