@@ -38,7 +38,7 @@ export interface Results {
   readonly compared: readonly Compared[];
   /** Calls at random times, at a steady average rate, on a new cluster. */
   readonly steady: readonly Arrivals[];
-  /** The same calls again, once that cluster is warm. */
+  /** Calls at random times, at the same rates, on a warm cluster. */
   readonly warm: readonly Arrivals[];
   readonly spread: readonly Spread[];
   readonly stock: readonly StockChanges[];

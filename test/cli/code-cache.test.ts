@@ -64,7 +64,7 @@ function installation(t: Test) {
 const UNCACHED = { isCached: false, word: "old" };
 const CACHED = { isCached: true, word: "old" };
 
-t.test("the second start uses the cache, leaves it unchanged, and has the same stack traces", async (t) => {
+t.test("a second start reuses the code cache unchanged, and has the same stack traces", async (t) => {
   const { script, file, run } = installation(t);
   const frame = `at Object.speak [as run] (${script}:3:34)`;
   t.strictSame(await run(), { ...UNCACHED, frame });
@@ -112,7 +112,7 @@ t.test("a folder that other users can write to is neither read nor written", asy
   }
 });
 
-t.test("a file that other users can write to is ignored", async (t) => {
+t.test("a code cache file that other users can write to is ignored", async (t) => {
   const { file, run } = installation(t);
   await run();
   fs.chmodSync(file, 0o664);

@@ -146,7 +146,7 @@ function patternHint(pattern: string, settings: object): string | undefined {
   return `${tenant} can still draw from shared sequences that it hasn't used yet. To stop all of its draws: folio tenants suspend ${tenant} --reason TEXT`;
 }
 
-/** What setting these definitions would change. */
+/** Asks the cluster which changes these settings would make. It writes nothing. */
 export async function planFor(client: FolioRestClient, sequences: readonly { prefix: string; settings: object }[]) {
   const body = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
   const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });

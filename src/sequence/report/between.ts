@@ -2,7 +2,7 @@ import type { NumberRange } from "../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SeriesName } from "./records.js";
 
-/** What the state knows about all counters of a series, whichever period they count for. */
+/** Lookups over all counters of a series, whichever period they count for. */
 export interface CounterLookups {
   /** Lists all numbers that were drawn or imported, ascending. */
   runs(series: SeriesName): Promise<readonly Run[]>;

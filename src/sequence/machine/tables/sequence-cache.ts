@@ -13,7 +13,7 @@ const SETTINGS_KEPT = 1000;
 /** A sequence's stored parts. */
 export type StoredSequence = Omit<Sequence, "template">;
 
-/** What sequences with equal settings share. It never changes. */
+/** The definition and template that sequences with equal settings share. They never change. */
 interface SharedSettings {
   /** Its prefix and times are blank. */
   readonly definition: Definition;
