@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { type ArchiveWorld, archiveWorld, drawAndStop, instantBetween } from "../../node/archive/archived-node.js";
+import { type ArchiveWorld, archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../node/archive/archived-node.js";
 
 // Drills, copies and moved locations, with the real commands. test/node/archive/operators combines them at random.
 
@@ -121,15 +121,14 @@ t.test("keeping a history undoes its retirement", async (t) => {
 
 t.test("a drill with a shorter retention deletes none of production's objects", async (t) => {
   const world = await archiveWorld(t);
-  const now = Date.now;
   const fulls = async () => (await world.objects()).filter((name) => name.endsWith(".backup"));
   for (const [earlier, days] of [20, 10].entries()) {
-    const past = t.capture(Date, "now", () => now() - days * 86_400_000);
+    const correctClock = shiftClock(t, -days * 86_400_000);
     const production = await world.start("production", { BACKUP_KEEP_DAYS: "365" });
     await production.draw("INV");
     await until(async () => (await fulls()).length > earlier);
     await production.stop();
-    past.restore();
+    correctClock();
   }
   const before = await world.objects();
   await world.restore(world.archive, "drill", ...NO_DISTANCE);

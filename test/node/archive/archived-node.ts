@@ -115,3 +115,18 @@ export async function instantBetween(): Promise<string> {
   await until(() => Date.now() > time);
   return new Date(time).toISOString();
 }
+
+/**
+ * Moves this process's wall clock until the test ends. `t.capture` would record a stack for every call, which is slow
+ * enough to starve a node with short heartbeats.
+ * @returns a function that corrects the clock earlier
+ */
+export function shiftClock(t: Test, ms: number): () => void {
+  const { now } = Date;
+  const correct = () => {
+    Date.now = now;
+  };
+  Date.now = () => now() + ms;
+  t.teardown(correct);
+  return correct;
+}

@@ -6,7 +6,7 @@ import type { ArchiveTarget } from "../../../src/node/archive/layout.js";
 import type { Closure } from "../../../src/raft/replica/requests/gate.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop, instantBetween } from "./archived-node.js";
+import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "./archived-node.js";
 
 // A number that the archive knows is never issued again, whichever way the operator continues.
 
@@ -64,8 +64,7 @@ t.test(
     await old.stop();
 
     t.match(await world.restore(world.archive, "new", "--until", time, "--safety-distance", "0"), { code: 0 });
-    const now = Date.now;
-    t.capture(Date, "now", () => now() + 3_600_000);
+    shiftClock(t, 3_600_000);
     t.equal(await drawAndStop(world, "new", 1), 3, "the number isn't reused after the reservation expires");
   },
 );
@@ -75,10 +74,9 @@ t.test(
   async (t) => {
     const world = await archiveWorld(t);
     await drawAndStop(world, "old", 5);
-    const now = Date.now;
-    const fast = t.capture(Date, "now", () => now() + 3_600_000);
+    const correctClock = shiftClock(t, 3_600_000);
     await drawAndStop(world, "old", 5);
-    fast.restore();
+    correctClock();
     const node = await world.start("old", await withPort());
     t.match(await node.folio("clock", "set-back", "--reason", "a wrong time server"), { code: 0 });
     await node.draw("INV");
