@@ -132,7 +132,7 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
   const { distance, known = [], passed } = options;
   const report: SkippedSeries[] = [];
   const advanced = new Set<string>();
-  if (distance === 0 && known.length + passed.length === 0) return { report, advanced };
+  if (distance === 0 && known.length + passed.length + options.inherited.length === 0) return { report, advanced };
   // Series are found by scanning rows, which needs a checkpoint.
   await node.checkpoint();
   const [knownOf, passedOf] = [byPrefix(known), byPrefix(passed)];
@@ -144,7 +144,7 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
       const inherited = inheritedBy(options.inherited, candidate);
       const issued = Math.max(issuedIn(candidate), inherited.counter);
       const counters = { issued, passed: passedIn(candidate), inheritedDistance: inherited.distance };
-      if (distance === 0 && Math.max(counters.issued, counters.passed) === NO_FLOOR) continue;
+      if (distance + inherited.distance === 0 && Math.max(counters.issued, counters.passed) === NO_FLOOR) continue;
       const plan = planReset(node.machine.tables, candidate, counters, options);
       if ("reset" in plan) plans.push(plan);
       else report.push(plan);

@@ -31,6 +31,7 @@ const RARE_HISTORIES = {
   "a node that has waited for days serves again after start-afresh --keep": 10715,
   "a drill that was restored from a copy doesn't replace production's shorter history": 10777,
   "a restored node waits for a history whose objects don't say whom it continues": 30703,
+  "a restore without a distance inherits the pending skips of a competing history": 60552,
 };
 
 for (const [title, seed] of Object.entries(RARE_HISTORIES)) {

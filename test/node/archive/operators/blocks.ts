@@ -95,12 +95,12 @@ export function protects(tip: Block | undefined, draw: Block): boolean {
 }
 
 /**
- * Whether the old nodes drew after a restore, on a branch that is no longer than that of a copy under the same id. The
- * history then still ends where the restore saw it, so nothing shows that they kept running.
+ * Whether the old nodes archived a draw after a restore, on a branch that is no longer than that of a copy under the
+ * same id. The history then still ends where the restore saw it, so nothing shows that they kept running.
  * @param archived the end of the archived objects that have the draw
  */
 export function isHidden(draw: Block, archived: Block, data: Block | undefined): boolean {
   const isLonger = (end: Block) =>
     end.clusterId === archived.clusterId && end.index >= archived.index && !contains(end, draw);
-  return fateOf(data, draw) === undefined && lineOf(data).some(({ restored }) => restored?.seen.some(isLonger));
+  return !protects(data, draw) && lineOf(data).some(({ restored }) => restored?.seen.some(isLonger));
 }
