@@ -32,6 +32,7 @@ const RARE_HISTORIES = {
   "a drill that was restored from a copy doesn't replace production's shorter history": 10777,
   "a restored node waits for a history whose objects don't say whom it continues": 30703,
   "a restore without a distance inherits the pending skips of a competing history": 60552,
+  "a node whose archive is suddenly empty serves again after the restart that its message offers": 71822,
 };
 
 for (const [title, seed] of Object.entries(RARE_HISTORIES)) {

@@ -3,7 +3,13 @@ import { join } from "node:path";
 import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { type ArchiveWorld, archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../node/archive/archived-node.js";
+import {
+  type ArchiveWorld,
+  archiveWorld,
+  drawAndStop,
+  instantBetween,
+  shiftClock,
+} from "../../node/archive/archived-node.js";
 
 // Drills, copies and moved locations, with the real commands. test/node/archive/operators combines them at random.
 

@@ -33,7 +33,7 @@ export async function followManual(company: Company, random: Random): Promise<vo
   } else {
     await company.stopProduction("SIGTERM");
     if (way === "a new BACKUP_TO") company.backupTo = company.newLocation();
-    else await restoreOver(company, location, random);
+    else if (way === "restore --replace") await restoreOver(company, location, random);
     await company.startProduction(false);
   }
   if ((await company.serving()) !== undefined) return;
@@ -41,6 +41,8 @@ export async function followManual(company: Company, random: Random): Promise<vo
 }
 
 function waysFor({ disk: { tip } }: Company, { folder }: Location, message: string) {
+  // The node saw objects in the mount point, and the share that now hides them has none.
+  if (folder.stored.length === 0 && message.includes("restart this node")) return ["restart"] as const;
   const news = folder.stored.filter((object) => !contains(tip, object.tip));
   const own = news.filter(({ clusterId }) => clusterId === tip?.clusterId);
   const isTest = news.every((object) => lineOf(object.tip).every((block) => !block.counts || contains(tip, block)));
