@@ -1,7 +1,7 @@
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Absent } from "../../sequence/query.js";
 import type { Refused } from "../../sequence/result.js";
-import { tenantOf } from "../../sequence/tenants.js";
+import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { Authorisation } from "../auth/api-keys.js";
 
 /**
@@ -155,7 +155,9 @@ export function authProblem({ refusal }: Authorisation & { readonly ok: false })
 export function noSequence(prefix: string, { wasDeleted = false, copy }: Absent): Problem {
   const fact = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
   const remedy = `to create it from the per-tenant definition, import its old numbers or run folio tenants add ${tenantOf(prefix)}`;
-  const message = copy === undefined ? fact : `${fact}: ${remedy}`;
+  const isUnshared = tenantOf(prefix) !== "" && !wasDeleted;
+  const unshared = isUnshared ? `, and there is no definition of ${localName(prefix)} with per_tenant to copy` : "";
+  const message = copy === undefined ? `${fact}${unshared}` : `${fact}: ${remedy}`;
   const errors = [
     { field: "prefix", expected: wasDeleted ? "an existing sequence" : "a prefix that was used before", message },
   ];

@@ -36,6 +36,14 @@ function suspend(tenant: string) {
   return { kind: "changeTenant", provenance: NOBODY, tenant, suspended: true, reason: "unpaid" } as const;
 }
 
+t.test("an import for a new tenant names per_tenant if the definition isn't shared", async (t) => {
+  const { post } = await withShared(t, { perTenant: false });
+  t.match(await post("/import/a:INV", { numbers: [{ full_number: "INV2026-0001" }], ...WHY }), {
+    code: "NOT_FOUND",
+    detail: /no definition of INV with per_tenant/,
+  });
+});
+
 t.test("a tenant can import, reset and close before its first draw", async (t) => {
   const { post, next, make } = await withShared(t);
   const key = await make("portal", "operator", { prefixes: ["a:*"] });
