@@ -1,4 +1,4 @@
-import { readdir, rename, rm, rmdir } from "node:fs/promises";
+import { readdir, realpath, rename, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { InvariantViolation } from "../../lib/assert.js";
 import { syncDirectory } from "../../lib/atomic-file.js";
@@ -21,18 +21,28 @@ const STAGING = "restore-in-progress";
 const NOTHING = { reaches: [], issued: [] };
 
 /**
- * Reads the position of each series from a stopped node's folder. If an earlier restore has emptied the folder, it reads
+ * Reads the position of each series from stopped nodes' folders. If an earlier restore has emptied a folder, it reads
  * the data that was moved aside. Data that can't be read is reported and left out: damage is a reason to restore.
+ * @param target the folder that this restore is filling, which had no stores before
  */
-export async function readReplaced(folder: string, after: RestorePoint): Promise<ReplacedData> {
-  await requireUnused(folder);
-  const found = await readNode(folder, after);
-  const earlier = found.reaches.length === 0 ? findReplacedData(folder) : undefined;
-  return { folder, ...(earlier === undefined ? found : await readNode(earlier, after)) };
+export async function readReplaced(
+  folders: readonly string[],
+  target: string,
+  after: RestorePoint,
+): Promise<readonly ReplacedData[]> {
+  const replaced: ReplacedData[] = [];
+  for (const folder of folders) {
+    const isTarget = (await realpath(folder)) === (await realpath(target));
+    const found = isTarget ? NOTHING : await readNode(folder, after);
+    const earlier = found.reaches.length === 0 ? findReplacedData(folder) : undefined;
+    replaced.push({ folder, ...(earlier === undefined ? found : await readNode(earlier, after)) });
+  }
+  return replaced;
 }
 
 async function readNode(dataDir: string, after: RestorePoint): Promise<Omit<ReplacedData, "folder">> {
   if ((await storesIn(dataDir)).length === 0) return NOTHING;
+  await requireUnused(dataDir);
   try {
     return await onMirror(dataDir, async (mirror) => {
       const nodeId = await findOwner(mirror, await readdir(mirror));

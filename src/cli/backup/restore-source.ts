@@ -14,7 +14,7 @@ import { nodeEnvironment } from "../../node/config/config.js";
 import { ConfigError, isUrl, parseArchive } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { fillStores } from "../../node/data-dir/fill-stores.js";
-import type { LaterHistory, RestorePoint } from "../../node/recovery/issued.js";
+import type { LaterHistory } from "../../node/recovery/issued.js";
 import { readLater } from "../../node/recovery/later-history.js";
 import type { LoadedState, RestoreSource } from "../../node/recovery/restore.js";
 import {
@@ -25,7 +25,6 @@ import {
   restorableFrom,
   type SourceOptions,
 } from "../../node/recovery/sources.js";
-import { appliedTimeIn } from "../../raft/state-machine/header.js";
 import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import { explainFileError } from "../base/file-errors.js";
@@ -42,7 +41,6 @@ export interface Source {
   load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
   /** What an archive holds; undefined for a file. */
   readonly archive: ReturnType<typeof describeArchive> | undefined;
-  point(): Promise<RestorePoint>;
   /** Reads the numbers in the archive and in BACKUP_TO that the loaded state lacks. */
   later(loaded: LoadedState): Promise<LaterHistory | undefined>;
   close(): void;
@@ -103,8 +101,7 @@ function fileSource(file: string): Source {
   };
   return {
     archive: undefined,
-    verify: async () => describeBackup(file, (await verify()).header),
-    point: async () => (await verify()).point,
+    verify: async () => describeBackup(file, await verify()),
     load: (run) => run({ parts: readSnapshotFile(readWithProgress(file, "writing the new node's data")) }, file),
     later: readFromBackupTo,
     close: () => undefined,
@@ -138,23 +135,19 @@ function readArchives(loaded: LoadedState, source: ChosenHistory | undefined, ot
 
 /**
  * Reads the whole file.
- * @returns its header, and its newest entry. A node that was cut off takes its backup long after that entry.
  * @throws CommandFailure if it is missing or damaged
  */
-async function verifyFile(file: string): Promise<{ readonly header: SnapshotHeader; readonly point: RestorePoint }> {
+async function verifyFile(file: string): Promise<SnapshotHeader> {
   let header: SnapshotHeader | undefined;
-  let time = 0;
   try {
     for await (const part of readSnapshotFile(readWithProgress(file, "checking the backup"))) {
       if (part.kind === "header") header = part.header;
-      if (part.kind === "rows") time = appliedTimeIn(part.rows) ?? time;
     }
   } catch (error) {
     throw explainFileError(file, error);
   }
   invariant(header !== undefined, "a snapshot must begin with its header");
-  // If the cluster's clock was ahead, another cluster's later entries can have earlier times.
-  return { header, point: { time: Math.min(time, header.time), index: header.position.index } };
+  return header;
 }
 
 async function* readWithProgress(file: string, title: string): AsyncIterable<Uint8Array> {
@@ -171,7 +164,6 @@ function archiveSource(location: string, chosen: ChosenHistory): Source {
   return {
     archive: describeArchive(chosen),
     verify: async () => undefined,
-    point: async () => chosen.point,
     load: (run) =>
       loadHistory(chosen, notice, (source, { key }) => run(source, `${target.name}/${key}`)).catch((error: unknown) => {
         throw explainArchiveError(error);

@@ -8,7 +8,7 @@ import { instantText } from "../../lib/time.js";
 import { fillStores, isBare } from "../../node/data-dir/fill-stores.js";
 import { findReplacedData } from "../../node/data-dir/known-files.js";
 import { isBeingRestored } from "../../node/data-dir/markers.js";
-import type { ReplacedData } from "../../node/recovery/issued.js";
+import type { RestorePoint } from "../../node/recovery/issued.js";
 import { NO_PROPOSAL, type RestoreReport, restore } from "../../node/recovery/restore.js";
 import type { SourceOptions } from "../../node/recovery/sources.js";
 import { systemClock, systemRandomness } from "../../raft/system-clock.js";
@@ -187,16 +187,15 @@ async function comparedFolders(options: RestoreOptions): Promise<readonly string
   return replace !== undefined || findReplacedData(dataDir) !== undefined ? [dataDir, ...folders] : folders;
 }
 
-/** Reads what must not be repeated. @returns the restore itself */
+/** @returns the restore itself */
 async function prepare(
   source: Source,
   compared: readonly string[],
   { keepKeys }: RestoreOptions,
   safetyDistance: number | "auto" | "trial",
 ) {
-  const replaced: ReplacedData[] = [];
-  for (const folder of compared) replaced.push(await readReplaced(folder, await source.point()));
-  const knowledge = { replaced, readLater: source.later };
+  // Loading may take minutes, so a running node is reported first.
+  for (const folder of compared) await requireUnused(folder);
   return ({ dataDir, nodeId, address }: FirstNode) =>
     source.load(async ({ parts, log }, file) => {
       const cluster = {
@@ -205,9 +204,11 @@ async function prepare(
         clusterId: systemRandomness.id(),
         now: systemClock.wall(),
         holdsLevel: holdsLevel(),
+        readLater: source.later,
+        readReplaced: (after: RestorePoint) => readReplaced(compared, dataDir, after),
       };
       const report = await fillStores({ dataDir, nodeId, notice }, (stores) =>
-        restore(stores, parts, { ...cluster, ...knowledge, log, safetyDistance, keepsKeys: keepKeys === true }),
+        restore(stores, parts, { ...cluster, log, safetyDistance, keepsKeys: keepKeys === true }),
       );
       return { file, report };
     });

@@ -40,10 +40,9 @@ interface FormatReach {
 export interface RestorePoint {
   /** In ms since the epoch. */
   readonly time: number;
-  /** Unknown before a replay up to a given time. */
-  readonly index?: number;
-  /** The restored journal, once it is loaded. Only that shows where another history branched off. */
-  readonly history?: History;
+  readonly index: number;
+  /** Only the restored journal shows where another history branched off. */
+  readonly history: History;
 }
 
 /** What happened after the point that is restored. */
@@ -126,13 +125,13 @@ export async function readReaches(
   return [...reaches.values()];
 }
 
-function isRestored(state: StateStore, entry: JournalEntry, point: RestorePoint): boolean {
-  const { time, index = entry.index, history } = point;
-  if (history !== undefined && entry.index <= history.appliedIndex) {
+function isRestored(state: StateStore, entry: JournalEntry, { time, index, history }: RestorePoint): boolean {
+  if (entry.index <= history.appliedIndex) {
     const mark = markAt(state, entry.index);
     return mark !== undefined && hasApplied(history, mark);
   }
-  // Both are compared, because the clock may have been set back, and another cluster may have used the same index.
+  // A survivor hasn't applied its whole log. The clock may have been set back, and another cluster may have used the
+  // same index, so both are compared.
   return entry.time <= time && entry.index <= index;
 }
 

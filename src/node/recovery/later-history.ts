@@ -1,8 +1,6 @@
 import { InvariantViolation } from "../../lib/assert.js";
-import { readHeader } from "../../raft/state-machine/header.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import type { StateStore } from "../../raft/storage/state-store.js";
-import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import type { HistoryEnd } from "../../sequence/state/state.js";
 import {
   type Archive,
@@ -36,7 +34,7 @@ import {
   recentRate,
   type Skipping,
 } from "./issued.js";
-import { type LoadedState, loadState, type RestoreSource } from "./restore.js";
+import { type LoadedState, loadState, type RestoreSource, restorePointOf } from "./restore.js";
 import { type ChosenHistory, isBroken } from "./sources.js";
 
 // What the archives know beyond the data that is restored or recovered. None of those numbers may be issued again.
@@ -62,10 +60,10 @@ interface Found extends Archive {
  * @returns undefined if no archive has a related history
  */
 export async function readLater(loaded: LoadedState, options: LaterOptions): Promise<LaterHistory | undefined> {
-  const { state, clusterIds, point } = loaded;
-  const restore = new SequenceMachine(state).tables.restore();
-  const appliedIndex = readHeader(state).applied.index;
-  const history = { clusterId: clusterIds.at(-1) ?? "", restore, appliedIndex, state };
+  const { clusterIds } = loaded;
+  const point = restorePointOf(loaded);
+  const { history } = point;
+  const { restore } = history;
   const found = findHistories(history, clusterIds, options);
   if (found.length === 0) return undefined;
   const clusters = continuedClusters(found, clusterIds, options.source);
@@ -82,7 +80,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     if (hasRecorded(history, cluster)) {
       // If the recorded end is a copy's, the old nodes may have drawn since then without passing it.
       const unseen = marks.filter(({ time }) => !isKnownEnd || time > cluster.end.time);
-      const read = await replayBranches(one, unseen, { ...point, history }, { ...options, isRequired: false });
+      const read = await replayBranches(one, unseen, point, { ...options, isRequired: false });
       replays.push(...read.replays.map((replay) => ({ ...replay, isCurrent: false, isContinued: false })));
       // Objects from before the last restore may have expired since.
       hasHole ||= read.hasHole && unseen.some(({ time }) => time > (restore?.time ?? 0));
@@ -94,7 +92,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     const isPast = own !== undefined && replaces(own, cluster);
     const isContinued = !isPast && clusters.includes(cluster.id);
     const role = { isCurrent: !isPast && currentClusters(catalog).includes(cluster), isContinued };
-    const read = await replayBranches(one, marks, { ...point, history }, { ...options, isRequired: isContinued });
+    const read = await replayBranches(one, marks, point, { ...options, isRequired: isContinued });
     replays.push(...read.replays.map((replay) => ({ ...replay, ...role })));
     hasHole ||= read.hasHole && !isPast;
   }
@@ -186,7 +184,7 @@ const FAILURES_MAX = 3;
 async function replayBranches(
   { target, cluster }: Found,
   marks: readonly JournalMark[],
-  after: RestorePoint & { readonly history: History },
+  after: RestorePoint,
   { inScratch, notice, isRequired }: LaterOptions & { readonly isRequired: boolean },
 ): Promise<{ readonly replays: readonly Replay[]; readonly hasHole: boolean }> {
   let unread = marks.filter((mark) => !hasApplied(after.history, mark));

@@ -1,5 +1,6 @@
 import type { Position } from "../../raft/core/types.js";
 import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
+import { readHeader } from "../../raft/state-machine/header.js";
 import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
 import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
 import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
@@ -13,6 +14,7 @@ import {
   proposeDistance,
   type Reach,
   type ReplacedData,
+  type RestorePoint,
   readReaches,
   recentRate,
   seriesId,
@@ -49,8 +51,8 @@ export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pic
   readonly readLater?: (loaded: LoadedState) => Promise<LaterHistory | undefined>;
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
-  /** The data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
-  readonly replaced?: readonly ReplacedData[];
+  /** Reads the data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
+  readonly readReplaced?: (after: RestorePoint) => Promise<readonly ReplacedData[]>;
 }
 
 /** The state that a restore or recovery starts from. */
@@ -60,6 +62,12 @@ export interface LoadedState {
   readonly clusterIds: readonly string[];
   /** The position and time of its newest entry. A survivor's state may not have applied it yet. */
   readonly point: { readonly index: number; readonly time: number };
+}
+
+export function restorePointOf({ state, clusterIds, point }: LoadedState): RestorePoint {
+  const restore = mountMachines(state).sequence.tables.restore();
+  const appliedIndex = readHeader(state).applied.index;
+  return { ...point, history: { clusterId: clusterIds.at(-1) ?? "", restore, appliedIndex, state } };
 }
 
 export const NO_PROPOSAL =
@@ -88,8 +96,9 @@ export async function restore(
     throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
   }
   const { header, position, configuration, time, rows, bytes } = await loadState(state, { parts, log: cluster.log });
-  const { now, replaced = [] } = cluster;
+  const { now } = cluster;
   const loaded = { state, clusterIds: [header.clusterId], point: { index: position.index, time } };
+  const replaced = (await cluster.readReplaced?.(restorePointOf(loaded))) ?? [];
   const later = cluster.later ?? (await cluster.readLater?.(loaded));
   const knownUntil = Math.max(time, later?.time ?? 0);
   const rate = Math.max(recentRate(state, { index: position.index, time }), later?.rate ?? 0);

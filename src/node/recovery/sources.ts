@@ -2,7 +2,6 @@ import { type Archive, currentClusters, describeCluster, firstTime } from "../ar
 import type { ArchivedCluster, FullBackup } from "../archive/layout.js";
 import { DigestMismatch } from "./apply-archived.js";
 import { ArchiveBroken, loadArchived } from "./archived-log.js";
-import type { RestorePoint } from "./issued.js";
 import type { RestoreSource } from "./restore.js";
 import { ChoiceNeeded } from "./stores.js";
 
@@ -22,7 +21,6 @@ export interface ChosenHistory extends Archive {
   /** The cluster of that line whose data is restored. */
   readonly restored: ArchivedCluster;
   readonly until: number | undefined;
-  readonly point: RestorePoint;
 }
 
 const iso = (time: number) => new Date(time).toISOString();
@@ -33,9 +31,9 @@ export function chooseHistory(archive: Archive, { until, cluster: named }: Sourc
   const earlier = archive.catalog.clusters.filter(({ id }) => asked.predecessors.includes(id));
   const line = [asked, ...earlier.sort((a, b) => b.predecessors.length - a.predecessors.length)];
   const chosen = { ...archive, asked, line, until };
-  if (until === undefined || until >= asked.end.time) return { ...chosen, restored: asked, point: asked.end };
+  if (until === undefined || until >= asked.end.time) return { ...chosen, restored: asked };
   const restored = line.find(({ fulls }) => fulls.some(({ mark }) => mark.time <= until));
-  if (restored !== undefined) return { ...chosen, restored, point: { time: until } };
+  if (restored !== undefined) return { ...chosen, restored };
   const start = restorableFrom(line);
   throw new ChoiceNeeded(
     `--until ${iso(until)} is before the archive's start: ${start === undefined ? "no full backup" : iso(start)}`,

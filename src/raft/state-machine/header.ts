@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { StateHeader } from "../../generated/folio/log/v1/log.js";
 import { encodeConfiguration, fromConfigurationRecord, toConfigurationRecord } from "../configuration-codec.js";
 import type { Configuration, LogIndex, Position } from "../core/types.js";
-import type { StateRow, StateStore } from "../storage/state-store.js";
+import type { StateStore } from "../storage/state-store.js";
 import { FIRST_LEVEL } from "./feature-levels.js";
 import { Journal } from "./journal.js";
 import { SessionTable } from "./sessions.js";
@@ -47,12 +47,6 @@ export function readHeader(state: StateStore): Header {
     sessions: new SessionTable(stored?.sessions ?? []),
     journal: new Journal(state, stored?.journalHead ?? NOTHING),
   };
-}
-
-/** The time of the last applied entry, if the header is among these rows of a snapshot. */
-export function appliedTimeIn(rows: readonly StateRow[]): number | undefined {
-  const row = rows.find(({ key }) => key === HEADER_KEY);
-  return row && StateHeader.decode(row.value).time;
 }
 
 export function writeHeader(state: StateStore, header: Header): void {

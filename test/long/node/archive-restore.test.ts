@@ -191,6 +191,9 @@ t.test("restore --replace fails and keeps the existing data if replacing it woul
 
   t.match(await replace("20"), { code: 0 });
   t.match(await readdir(world.path("other")), { length: 1, 0: /^before-restore-/ });
+  const intoEmptied = await world.restore(world.archive, "other", "--safety-distance", "10");
+  t.match(intoEmptied, { code: 4, stderr: /INV has reached 25/ }, "data that was moved aside counts without --replace");
+  t.match(await readdir(world.path("other")), { length: 1 });
   t.equal(await drawAndStop(world, "node", 1, off), 26);
   t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "repeating the same restore is rejected");
   t.match(await replace("auto"), { code: 0 });

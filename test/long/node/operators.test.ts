@@ -33,6 +33,7 @@ const RARE_HISTORIES = {
   "a restored node waits for a history whose objects don't say whom it continues": 30703,
   "a restore without a distance inherits the pending skips of a competing history": 60552,
   "a node whose archive is suddenly empty serves again after the restart that its message offers": 71822,
+  "a restore of a drill skips what the replaced data drew before the drill ended": 110636,
 };
 
 for (const [title, seed] of Object.entries(RARE_HISTORIES)) {

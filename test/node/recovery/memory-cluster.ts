@@ -96,9 +96,10 @@ async function load(backup: Backup): Promise<OpenStores> {
   return stores;
 }
 
-async function readBackup(backup: Backup, after: RestorePoint) {
+async function readData(backup: Backup, after: RestorePoint): Promise<ReplacedData> {
   const { state } = await load(backup);
   return {
+    folder: "data",
     reaches: await readReaches(state),
     issued: await readReaches(state, { after, last: backup.position.index }),
     skipping: await readSkipping(state),
@@ -135,10 +136,6 @@ export async function readArchive(ends: readonly Backup[], backup: Backup): Prom
   });
 }
 
-export async function readReplaced(data: Backup, backup: Backup): Promise<ReplacedData> {
-  return { folder: "data", ...(await readBackup(data, pointOf(backup))) };
-}
-
 interface Options {
   readonly clusterId: string;
   readonly safetyDistance: number;
@@ -146,9 +143,10 @@ interface Options {
   readonly later?: LaterHistory | undefined;
 }
 
-export async function restoreBackup(backup: Backup, options: Options, replaced: readonly ReplacedData[] = []) {
+export async function restoreBackup(backup: Backup, options: Options, replaced?: Backup) {
+  const readReplaced = async (after: RestorePoint) => (replaced === undefined ? [] : [await readData(replaced, after)]);
   const stores = new Directory().open();
-  const { end } = await restore(stores, partsOf(backup), { ...options, nodeId: 1, address: ADDRESS, replaced });
+  const { end } = await restore(stores, partsOf(backup), { ...options, nodeId: 1, address: ADDRESS, readReplaced });
   return new Cluster(options.clusterId, stores, end);
 }
 

@@ -13,7 +13,7 @@ import {
   release,
 } from "../../sequence/world.js";
 import { Random } from "../../simulation/engine/random.js";
-import { type Backup, Cluster, readArchive, readReplaced, recoverSurvivor, restoreBackup } from "./memory-cluster.js";
+import { type Backup, Cluster, readArchive, recoverSurvivor, restoreBackup } from "./memory-cluster.js";
 
 // A random chain of restores, by an operator who follows the manual and never chooses a larger distance than it asks for.
 
@@ -199,7 +199,6 @@ class Chain {
     const backup = random.pick(random.chance(0.25) ? this.#backups.slice(0, 2) : this.#backups);
     const later = random.chance(0.7) ? await readArchive(this.#archive, backup) : undefined;
     const data = random.chance(0.4) ? await this.#backUp() : undefined;
-    const replaced = data === undefined ? [] : [await readReplaced(data, backup)];
     const isRecovery = data === undefined && backup.cluster === this.#cluster && random.chance(0.5);
     const archived = later === undefined ? undefined : this.#archive.at(-1);
     const newest = data ?? (archived !== undefined && archived.id > backup.id ? archived : backup);
@@ -208,7 +207,7 @@ class Chain {
       const how = `${later ? " with the archive" : ""}${data ? " --replace" : ""} --safety-distance ${safetyDistance}`;
       this.history.push(`${isRecovery ? "RECOVER" : "RESTORE"} backup ${backup.id}${how}`);
       if (isRecovery) return recoverSurvivor(backup, { ...options, safetyDistance });
-      return restoreBackup(backup, { ...options, safetyDistance }, replaced);
+      return restoreBackup(backup, { ...options, safetyDistance }, data);
     };
     this.#cluster = await run(this.#distanceAfter(newest) + random.pick([0, 0, 1, 50])).catch((error: unknown) => {
       const advice = error instanceof RecoveryRefused ? /at least (\d+)/.exec(error.message) : null;

@@ -10,7 +10,7 @@ import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
-import type { StateRow } from "../../../src/raft/storage/state-store.js";
+import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
@@ -349,7 +349,7 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
       partsOf(await backupOf(oldCluster([...backedUp, ...draws, batch("INV", 3)], 9))),
       CLUSTER,
     );
-    const reaches = await readReaches(archive.state, { after: { time: 0 }, last: end.index });
+    const reaches = await readWholeJournal(archive.state, end.index);
     await close(archive);
     const later = isArchived ? { clusters: [], reaches, time: NOVEMBER, rate: 0 } : undefined;
     const stores = new Directory().open();
@@ -359,6 +359,11 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
   });
 }
 
+function readWholeJournal(state: StateStore, last: number) {
+  const history = { clusterId: "", restore: undefined, appliedIndex: 0, state };
+  return readReaches(state, { after: { time: 0, index: 0, history }, last });
+}
+
 /** Restores a backup of the first commands, with an archive that also has the lost ones. */
 async function restoreWithArchive(backedUp: readonly Command[], lost: readonly Command[], safetyDistance: number) {
   const archive = new Directory().open();
@@ -366,7 +371,7 @@ async function restoreWithArchive(backedUp: readonly Command[], lost: readonly C
   const rejected = whole.results.find((result) => (result as CommandResult).kind === "refused");
   if (rejected !== undefined) throw new Error(`a command was rejected: ${JSON.stringify(rejected)}`);
   const { end } = await restore(archive, partsOf(await backupOf(whole)), CLUSTER);
-  const reaches = await readReaches(archive.state, { after: { time: 0 }, last: end.index });
+  const reaches = await readWholeJournal(archive.state, end.index);
   await close(archive);
   const later = { clusters: [], reaches, time: NOVEMBER, rate: 0 };
   const stores = new Directory().open();
@@ -465,10 +470,14 @@ t.test(
       CLUSTER,
     );
     const reaches = await readReaches(old.state);
-    const replaced = [{ folder: "data", reaches, issued: reaches }];
+    const readReplaced = async () => [{ folder: "data", reaches, issued: reaches }];
     await close(old);
     const stores = new Directory().open();
-    await restore(stores, partsOf(await backupOf(oldCluster([], 9))), { ...CLUSTER, safetyDistance: 100, replaced });
+    await restore(stores, partsOf(await backupOf(oldCluster([], 9))), {
+      ...CLUSTER,
+      safetyDistance: 100,
+      readReplaced,
+    });
     t.same(drawnIn(await goOn(stores, [draw("INV")])), ["INV000501"]);
     await close(stores);
   },

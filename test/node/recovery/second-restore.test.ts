@@ -4,7 +4,7 @@ import type { Drawn } from "../../../src/sequence/result.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { batch, configure, counters, DAY_MS, draw, NOBODY, NOVEMBER, NOWHERE } from "../../sequence/world.js";
 import { archiveWorld, drawAndStop, instantBetween } from "../archive/archived-node.js";
-import { Cluster, readArchive, readReplaced, restoreBackup } from "./memory-cluster.js";
+import { Cluster, readArchive, restoreBackup } from "./memory-cluster.js";
 
 const OFF = { BACKUP_TO: "" };
 const BY_SITE = configure("S", { template: "{SITE}-{SEQ}", scope: "site" });
@@ -135,7 +135,7 @@ t.test(
     t.match(await second.run(batch("NEW", 500), time), { ranges: [{ last: 500 }] });
     const third = await restoreBackup(origin, options("c", 1001));
 
-    const fourth = await restoreBackup(backup, options("d", 0), [await readReplaced(await third.backUp(), backup)]);
+    const fourth = await restoreBackup(backup, options("d", 0), await third.backUp());
     t.match(await fourth.run(draw("NEW"), time), { ranges: [{ first: 1002 }] });
   },
 );
@@ -151,10 +151,10 @@ t.test(
     const second = await restoreBackup(origin, { ...options("b", 100), later });
     t.match(await second.run(draw("LOST"), NOVEMBER), { ranges: [{ first: 151 }] });
     const backup = await second.backUp();
-    const replaced = await readReplaced(await (await restoreBackup(backup, options("c", 10))).backUp(), backup);
+    const replaced = await (await restoreBackup(backup, options("c", 10))).backUp();
 
     const archived = { ...options("d", 10), later: await readArchive([backup], backup) };
-    const fourth = await restoreBackup(backup, archived, [replaced]);
+    const fourth = await restoreBackup(backup, archived, replaced);
     t.match(await fourth.run(draw("NEW"), NOVEMBER), { ranges: [{ first: 111 }] });
   },
 );

@@ -143,7 +143,12 @@ export class LifeRun {
     const distance = archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
     const isArchived = archiveDistance !== undefined;
     await world.checkpoint();
-    const after = { time: backup.world.time, index: backup.world.index };
+    const { index, state } = backup.world;
+    const after = {
+      time: backup.world.time,
+      index,
+      history: { clusterId: "", restore: undefined, appliedIndex: index, state },
+    };
     const archived = isArchived ? await readReaches(world.state, { after, last: world.index }) : [];
     await world.install(backup.world);
     world.time = time;

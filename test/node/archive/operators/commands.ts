@@ -114,13 +114,15 @@ async function restoreFrom(site: Site, source: Exclude<Source, { kind: "survivor
   if (source.kind === "archive" && source.cluster === undefined && source.until === undefined) {
     requireDocuments(source.location.folder, base);
   }
-  const point = chosen?.point ?? { time: trial.time, index: trial.position.index };
-  const replaced = order.replace?.tip === undefined ? [] : [await readReplaced(order.replace, point)];
   const shell = order.shell === undefined || order.shell === location ? undefined : await open(order.shell);
   const given = { source: location?.folder, shell: order.shell?.folder, replaced: order.replace?.tip };
   const safetyDistance = order.distance(base, given);
   const cluster = { nodeId: 1, address: ADDRESS, clusterId: ids.id(), now: time.wall(), safetyDistance };
-  const knowledge = { replaced, readLater: laterFor(site, chosen, shell) };
+  const knowledge = {
+    readReplaced: async (after: RestorePoint) =>
+      order.replace?.tip === undefined ? [] : [await readReplaced(order.replace, after)],
+    readLater: laterFor(site, chosen, shell),
+  };
   return load(async ({ parts, log }) => {
     const disk = new Disk();
     const stores = disk.open();
