@@ -126,15 +126,18 @@ export class Archiver {
     // Once the archive has agreed, a node is only behind it for moments, and a newcomer must not stop a running cluster.
     const hasAgreed = verdict !== undefined && this.#agreedFor === this.#replica?.clusterId;
     if (hasAgreed && verdict.kind !== "forked" && !this.#isOvertakenLeader(verdict)) return undefined;
+    // A verdict outlasts a failure, but its advice only works once the archive can be read again.
+    const outage = this.#failure === "" ? "" : ` The archive can't be read now (${this.#failure}).`;
     if (verdict?.kind === "forked" || verdict?.kind === "foreign") {
-      return { scope: "writes", reason: verdict.reason, isStale: true };
+      return { scope: "writes", reason: verdict.reason + outage, isStale: true };
     }
     const mayBeBehind = this.#seen === undefined ? this.#isAwaitingResponse : this.#seen.catalog.clusters.length > 0;
     if (!mayBeBehind) return undefined;
     const isLacking = verdict?.kind === "behind" && (this.#replica?.core?.lastIndex ?? 0) < verdict.end.index;
     const unread = `The archive ${target.name} can't be read (${this.#failure}). The node retries before it serves without it.`;
     const lagging = `The node has not caught up with the archive ${target.name} yet.`;
-    const reason = isLacking ? verdict.reason : this.#seen === undefined && this.#failure !== "" ? unread : lagging;
+    const isUnread = this.#seen === undefined && this.#failure !== "";
+    const reason = isUnread ? unread : (isLacking ? verdict.reason : lagging) + outage;
     // In a normal start this takes no longer than the election, so callers wait instead of failing.
     const isStarting = clock.monotonic() - this.#startedAt < this.#limits.holdMs;
     return isStarting ? { scope: "pause", reason } : { scope: "writes", reason, isStale: true };

@@ -34,6 +34,7 @@ const RARE_HISTORIES = {
   "a restore without a distance inherits the pending skips of a competing history": 60552,
   "a node whose archive is suddenly empty serves again after the restart that its message offers": 71822,
   "a restore of a drill skips what the replaced data drew before the drill ended": 110636,
+  "a node that has waited for days offers a restart once its archive is empty": 113165,
 };
 
 for (const [title, seed] of Object.entries(RARE_HISTORIES)) {

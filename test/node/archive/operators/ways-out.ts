@@ -22,7 +22,8 @@ export async function followManual(company: Company, random: Random): Promise<vo
   await company.stopOthers();
   location.isMounted = true;
   await company.endOutages();
-  await time.pass(5000);
+  // If the share turns out to be empty, the node's message changes when it next looks.
+  await time.pass(5000 + (location.folder.stored.length === 0 ? ARCHIVE_LIMITS.waitPauseMaxMs : 0));
   if ((await company.serving()) !== undefined) return company.count("way out: repair the store");
   const way = random.pick(waysFor(company, location, (await company.production?.obstacle()) ?? ""));
   company.count(`way out: ${way}`);
