@@ -44,6 +44,13 @@ t.test("an import for a new tenant names per_tenant if the definition isn't shar
   });
 });
 
+t.test("every read of a sequence that a tenant doesn't have yet says how to create it", async (t) => {
+  const { get } = await withShared(t);
+  for (const url of ["/status/a:INV", "/audit/a:INV", "/export/a:INV", "/checkpoints?prefix=a:INV"]) {
+    t.match(await get(url), { code: "NOT_FOUND", detail: /never used: .* folio tenants add a$/ }, url);
+  }
+});
+
 t.test("a tenant can import, reset and close before its first draw", async (t) => {
   const { post, next, make } = await withShared(t);
   const key = await make("portal", "operator", { prefixes: ["a:*"] });

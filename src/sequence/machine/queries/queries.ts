@@ -152,8 +152,8 @@ export class SequenceQueries {
       return { kind: "number", numbers: await this.#survey(pause).withCounter(query, this.#steadyTime(now)) };
     }
     if (query.kind === "events") return this.#newEvents(query, rules, pause);
-    if (query.kind === "audit") return this.#auditTrail(query, pause);
-    if (query.kind === "export") return this.#exported(query, pause);
+    if (query.kind === "audit") return this.#auditTrail(query, now, pause);
+    if (query.kind === "export") return this.#exported(query, now, pause);
     if (query.kind === "checkpoints") return this.#checkpoints(query, now, rules);
     return this.#ofSequence(query, now, rules, pause);
   }
@@ -278,9 +278,9 @@ export class SequenceQueries {
   }
 
   /** Reads a page of the audit trail, even for a deleted sequence. */
-  async #auditTrail(query: AuditQuery, pause: Pause): Promise<QueryAnswer> {
+  async #auditTrail(query: AuditQuery, now: number, pause: Pause): Promise<QueryAnswer> {
     const { prefix } = query;
-    if (prefix !== undefined && !isPattern(prefix) && !this.#wasUsed(prefix)) return { kind: "absent" };
+    if (prefix !== undefined && !isPattern(prefix) && !this.#wasUsed(prefix)) return this.#absent(prefix, now);
     const { records, next } = await this.#audit.page(query, pause);
     return { kind: "audit", records, next };
   }
@@ -289,14 +289,15 @@ export class SequenceQueries {
     return this.#tables.sequence(prefix) !== undefined || this.#tables.formerSequence(prefix) !== undefined;
   }
 
-  async #exported(query: ExportQuery, pause: Pause): Promise<QueryAnswer> {
-    return this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : { kind: "absent" };
+  async #exported(query: ExportQuery, now: number, pause: Pause): Promise<QueryAnswer> {
+    return this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : this.#absent(query.prefix, now);
   }
 
   async #checkpoints(query: CheckpointsQuery, now: number, rules: Rules): Promise<QueryAnswer> {
     const { prefix, after, limit } = query;
     if (prefix !== undefined) {
-      if (!this.#wasUsed(prefix) && this.#copy(query, prefix, now, rules) === undefined) return { kind: "absent" };
+      const exists = this.#wasUsed(prefix) || this.#copy(query, prefix, now, rules) !== undefined;
+      if (!exists) return this.#absent(prefix, now);
       const head = this.#machine.chain.head(prefix);
       return this.#withEarlier(head === undefined ? [] : [chainHead(prefix, head)], { next: undefined });
     }
