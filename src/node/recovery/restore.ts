@@ -109,7 +109,7 @@ export async function restore(
   if (cluster.safetyDistance === "auto" && proposedDistance === undefined) throw new ChoiceNeeded(NO_PROPOSAL);
   const safetyDistance = typeof cluster.safetyDistance === "number" ? cluster.safetyDistance : estimate;
   if (shortfall !== undefined && shortfall.slots > safetyDistance) throw shortfallError(shortfall);
-  if (safetyDistance > 0) assertPlausible({ from: time, to: now });
+  if (safetyDistance > 0 || inheritsSkips(later, replaced)) assertPlausible({ from: time, to: now });
   const when = new Date(time).toISOString();
   const done = await continueAlone(
     stores,
@@ -130,6 +130,10 @@ export async function restore(
     },
   );
   return { backup: header, time, knownUntil, rows, bytes, rate, proposedDistance, safetyDistance, ...done };
+}
+
+function inheritsSkips(later: LaterHistory | undefined, replaced: readonly ReplacedData[]): boolean {
+  return (later?.skippings ?? []).length > 0 || replaced.some(({ skipping }) => skipping !== undefined);
 }
 
 interface Shortfall {

@@ -549,6 +549,21 @@ t.test("a restore rejects a backup whose rows don't match its header or whose ti
   await close(next);
 });
 
+t.test("a restore without a distance checks the clock if it inherits skips", async (t) => {
+  const bytes = await backupOf(oldCluster([draw("SG")]));
+  const skipping = { clusterId: "other", skips: [{ since: 1, distance: 5, lost: [] }], restoredIndexes: new Map() };
+  const sources = {
+    "from the archive": { later: { clusters: [], reaches: [], skippings: [skipping], time: 0, rate: 0 } },
+    "from replaced data": { readReplaced: async () => [{ folder: "old", reaches: [], issued: [], skipping }] },
+  };
+  for (const [name, source] of Object.entries(sources)) {
+    const stores = new Directory().open();
+    const cluster = { ...CLUSTER, ...source, safetyDistance: 0, now: Date.UTC(2060, 0) };
+    await t.rejects(restore(stores, partsOf(bytes), cluster), /Correct the clock first/, name);
+    await close(stores);
+  }
+});
+
 t.test("a restore killed at any point leaves an empty directory or a complete cluster", async (t) => {
   const bytes = await backupOf(oldCluster([draw("SG"), draw("PO"), draw("QUO")]));
   const seen = new Set<string>();
