@@ -75,7 +75,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   {
     page: "docs/operations/disasters.md",
     line: /^folio recover /,
-    test: "test/cli/backup/recover.test.ts",
+    test: "test/long/cli/recover.test.ts",
     word: "--new-cluster",
   },
   { page: "docs/operations.md", line: /^folio clock /, test: "test/api/cluster/clock.test.ts", word: "clock set-back" },

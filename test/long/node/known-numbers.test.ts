@@ -6,7 +6,7 @@ import type { ArchiveTarget } from "../../../src/node/archive/layout.js";
 import type { Closure } from "../../../src/raft/replica/requests/gate.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "./archived-node.js";
+import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../node/archive/archived-node.js";
 
 // A number that the archive knows is never issued again, whichever way the operator continues.
 

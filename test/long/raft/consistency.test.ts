@@ -3,9 +3,9 @@ import { possibleLoss, survey } from "../../../src/node/recovery/inspect.js";
 import { savedSuspicion } from "../../../src/raft/replica/health/state-check.js";
 import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import { aFollower, clusterOf, fetched, SMALL, setApart } from "./harness/lagging-node.js";
-import { Load } from "./harness/load.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+import { aFollower, clusterOf, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
+import { Load } from "../../raft/replica/harness/load.js";
+import { type Answer, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 // A node whose state may be wrong answers nothing, and a healthy cluster notices none of it.
 

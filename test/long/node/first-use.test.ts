@@ -7,8 +7,8 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { archiveWorld, drawAndStop, instantBetween } from "../../node/archive/archived-node.js";
 import { batch, configure, confirm, draw, NOBODY, NOWHERE, release, reserve, reset } from "../../sequence/world.js";
-import { archiveWorld, drawAndStop, instantBetween } from "../archive/archived-node.js";
 
 const NEXT_YEAR = `${new Date().getUTCFullYear() + 1}-01-01`;
 const OFF = { BACKUP_TO: "" };

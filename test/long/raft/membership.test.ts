@@ -1,6 +1,6 @@
 import t from "tap";
-import { Load } from "../harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { Load } from "../../raft/replica/harness/load.js";
+import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 // Members come and go while the cluster serves.
 

@@ -1,10 +1,10 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
-import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
-import { noNotice, STORE_ID, temporaryDirectory } from "../fixtures.js";
-import { stateBuildContract } from "./build-contract.js";
+import { openLevelStateStore } from "../../../src/raft/storage/leveldb/state-store.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import { noNotice, STORE_ID, temporaryDirectory } from "../../raft/storage/fixtures.js";
+import { stateBuildContract } from "../../raft/storage/state/build-contract.js";
 
 const identity = { nodeId: 1, storeId: STORE_ID };
 

@@ -1,9 +1,9 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio } from "../harness/command-line.js";
-import { backUp, draw, leave, soloNode } from "../harness/single-node.js";
-import { folioProcess } from "../harness/subprocess.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { backUp, draw, leave, soloNode } from "../../cli/harness/single-node.js";
+import { folioProcess } from "../../cli/harness/subprocess.js";
 
 /** @param caller who has an API key; "": nobody */
 async function backupOf(t: Test, draws: Readonly<Record<string, number>>, caller = "") {

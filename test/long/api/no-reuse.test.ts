@@ -1,7 +1,7 @@
 import t from "tap";
 import { POOL_RANGES_MAX } from "../../../src/sequence/slots/pool.js";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { batch, closePeriod, counters, draw, NOWHERE, release, reserve, World } from "../../sequence/world.js";
-import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const OCTOBER = { documentDate: "2026-10-30" };
 

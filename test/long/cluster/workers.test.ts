@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
-import { NodeProcess } from "../../src/cli/launcher/node-process.js";
-import { FolioClient } from "../../src/client/folio-client.js";
-import { cliEntry } from "./harness/folio-cluster.js";
-import { serves, until } from "./harness/wait.js";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { fetch, serves, until } from "../../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };

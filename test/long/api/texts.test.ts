@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
 import type { Backend } from "../../../src/api/backend.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { configure, draw, reset, World } from "../../sequence/world.js";
-import { domainBackend } from "../harness/domain-backend.js";
-import { startTestServer as startGrpcServer } from "../harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 /** Today is 2026-11-20. */
 async function start(t: Test, wrap = (backend: Backend) => backend) {

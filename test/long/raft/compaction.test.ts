@@ -1,6 +1,6 @@
 import t from "tap";
-import { aFollower, clusterOf, isFetching, LARGE_LINES, SMALL } from "./harness/lagging-node.js";
-import { Load } from "./harness/load.js";
+import { aFollower, clusterOf, isFetching, LARGE_LINES, SMALL } from "../../raft/replica/harness/lagging-node.js";
+import { Load } from "../../raft/replica/harness/load.js";
 
 // The log is cut, and stays bounded.
 

@@ -13,10 +13,10 @@ import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.j
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
 import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
+import { close, leadAlone, type OpenStores, replicatedOf } from "../../node/recovery/directory.js";
 import { FOUNDERS, LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { failureOf } from "../../raft/storage/fixtures.js";
 import { batch, draw } from "../../sequence/world.js";
-import { close, leadAlone, type OpenStores, replicatedOf } from "./directory.js";
 
 const CLUSTER: NewCluster = {
   nodeId: 1,

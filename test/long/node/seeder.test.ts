@@ -9,6 +9,7 @@ import { loadConfig, type NodeConfig } from "../../../src/node/config/config.js"
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { fetch } from "../../cluster/harness/wait.js";
 import { nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";

@@ -9,8 +9,9 @@ import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import type { NodeExit } from "../../../src/cli/launcher/node-process.js";
+import { fetch } from "../../cluster/harness/wait.js";
 
-const fakeNode = fileURLToPath(new URL("../harness/fake-node.js", import.meta.url));
+const fakeNode = fileURLToPath(new URL("../../cluster/harness/fake-node.js", import.meta.url));
 const host = "127.0.0.1";
 
 async function fakeCluster(

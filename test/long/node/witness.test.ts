@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "./archived-node.js";
+import { archiveWorld, drawAndStop } from "../../node/archive/archived-node.js";
 
 /** A node without a cluster only stops once its own requests have timed out. */
 const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };

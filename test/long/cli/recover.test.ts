@@ -5,13 +5,13 @@ import { nextSteps } from "../../../src/cli/backup/new-cluster.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
 import { survey } from "../../../src/node/recovery/inspect.js";
 import { writeLog } from "../../../src/node/recovery/stores.js";
-import { folio } from "../harness/command-line.js";
-import { draw, leave, soloNode } from "../harness/single-node.js";
-import { folioProcess } from "../harness/subprocess.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { draw, leave, soloNode } from "../../cli/harness/single-node.js";
+import { folioProcess } from "../../cli/harness/subprocess.js";
 
 /** The command dies, as by kill -9, when it has written so many batches. */
 function killedAfter(writes: number): Readonly<Record<string, string>> {
-  const preload = new URL("../harness/killed-after-writes.js", import.meta.url);
+  const preload = new URL("../../cli/harness/killed-after-writes.js", import.meta.url);
   return { NODE_OPTIONS: `--import=${preload.href}`, FOLIO_TEST_WRITES: String(writes) };
 }
 

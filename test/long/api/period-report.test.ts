@@ -5,6 +5,8 @@ import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
 import type { Days } from "../../../src/sequence/definition/closed-periods.js";
 import type { PeriodAnswer, PeriodReportAnswer } from "../../../src/sequence/query.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { call, startTestServer } from "../../api/harness/rest.js";
 import {
   batch,
   closePeriod,
@@ -18,8 +20,6 @@ import {
   voided,
   World,
 } from "../../sequence/world.js";
-import { domainBackend } from "../harness/domain-backend.js";
-import { call, startTestServer } from "../harness/rest.js";
 
 t.test("a period report is complete and consistent", async (t) => {
   const world = new World();
