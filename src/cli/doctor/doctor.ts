@@ -43,7 +43,10 @@ export function doctorCommand(): Command {
     "FOLIO_API_KEY=KEY folio doctor --server https://10.0.0.1:8080,https://10.0.0.2:8080 --ca ca.crt",
     "folio doctor --data-dir /var/lib/folio",
   ])
-    .addHelpText("after", "\nExit codes: 0 everything is fine, 1 there are problems, 6 no node responded.")
+    .addHelpText(
+      "after",
+      "\nExit codes: 0 everything is fine, 1 the cluster has problems or is not safe, 6 no node responded.",
+    )
     .action(async ({ dataDir, ...options }: DoctorOptions) => {
       const reports = await probeNodes(options);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
@@ -59,12 +62,13 @@ export function doctorCommand(): Command {
       const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
       const safety = securityReport(reports);
+      const isExposed = safety?.some((line) => line.is_exposed) === true;
       writeListing(options.output, { answered, findings, safety, notes }, FINDINGS, () => {
-        writeFindings(answered, findings);
+        writeFindings(answered, findings, isExposed);
         for (const note of notes) writeLine(`Note: ${note}`);
         if (safety !== undefined) writeLine(formatSecurityReport(safety));
       });
-      const isWrong = findings.length > 0 || safety?.some((line) => line.is_exposed) === true;
+      const isWrong = findings.length > 0 || isExposed;
       if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;
     });
 }
@@ -104,9 +108,10 @@ async function tenantNotes(options: ProbeOptions): Promise<string[]> {
   }
 }
 
-function writeFindings(answered: readonly string[], findings: readonly Finding[]): void {
+function writeFindings(answered: readonly string[], findings: readonly Finding[], isExposed: boolean): void {
   for (const finding of findings) writeLine(formatFinding(finding));
-  if (findings.length === 0) writeLine(`everything is fine, according to ${answered.join(", ")}`);
+  const verdict = isExposed ? "the cluster is healthy" : "everything is fine";
+  if (findings.length === 0) writeLine(`${verdict}, according to ${answered.join(", ")}`);
 }
 
 /** The reason that was recorded for the whole sequence after its last forced reset or deletion, if any. */

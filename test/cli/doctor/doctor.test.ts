@@ -206,6 +206,22 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
   t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
 });
 
+t.test("folio doctor doesn't say that everything is fine if the cluster is exposed", async (t) => {
+  const warning = {
+    about: "peers",
+    problem: "the peer port is plain",
+    remedy: "set PEER_TLS_DIR",
+    isExposed: true,
+  } as const;
+  const { backend, url } = await restNode(t, 0, [], () => [warning]);
+  const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));
+  backend.view = { ...backend.view, nodes, lastBackup: { time: Date.now(), index: 1, bytes: 1 } };
+  t.match(await folio(`doctor --server ${url} --api-key admin-key -o table`), {
+    code: 1,
+    stdout: /^the cluster is healthy, according to .*\nIs this cluster safe\? No:/,
+  });
+});
+
 t.test("folio doctor asks for a monitoring key, and accepts --monitoring-key", async (t) => {
   const { backend, url } = await restNode(t, 0, ["watch-key"]);
   const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));

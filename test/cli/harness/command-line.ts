@@ -2,6 +2,7 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import type { Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import type { SecurityWarning } from "../../../src/api/backend.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
 import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
 import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
@@ -23,7 +24,12 @@ export interface RestNode {
 }
 
 /** The real REST server over a scripted backend. */
-export async function restNode(t: Test, port = 0, monitoringKeys: readonly string[] = []): Promise<RestNode> {
+export async function restNode(
+  t: Test,
+  port = 0,
+  monitoringKeys: readonly string[] = [],
+  safety?: () => readonly SecurityWarning[],
+): Promise<RestNode> {
   const backend = new ScriptedBackend();
   const administration = new ScriptedAdministration();
   const app = await buildRestApp({
@@ -33,6 +39,7 @@ export async function restNode(t: Test, port = 0, monitoringKeys: readonly strin
     access: new ApiKeys({ clients: [], admins: ["admin-key"] }),
     ...(monitoringKeys.length === 0 ? {} : { monitors: new ApiKeys({ clients: monitoringKeys, admins: [] }) }),
     limiter: undefined,
+    safety,
     logger: pino({ level: "silent" }),
     metrics: new Registry(),
     version: "1.2.3",
