@@ -131,7 +131,7 @@ function adviceFor({ target: { name }, catalog }: Archive, histories: readonly D
           "If one node still has its data from before a restore, let it join the new cluster with an empty folder.",
         ]
       : []),
-    "If the waiting nodes are a test or a separate cluster, give them their own BACKUP_TO, or none.",
+    "If nodes of a test or a separate cluster wait because of this archive, give them their own BACKUP_TO, or none.",
   ];
 }
 
