@@ -14,6 +14,7 @@ const RELEASES = {
   "65fb1376": FILES,
   bbc889a5: [...FILES, "arguments"],
   "682ae825": [...FILES, "arguments", "fetch"],
+  "50aa01eb": [...FILES, "arguments", "fetch", "token"],
 };
 
 /** Tests that may fail today, by title. List only those that assert a rejection or a message's wording. */

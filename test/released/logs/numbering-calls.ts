@@ -68,6 +68,35 @@ const LIST_BATCH = [
   build.takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 3 }),
 ].map(propose);
 
+const suspend = (tenant: string, suspended: boolean) =>
+  ({ kind: "changeTenant", provenance: build.NOBODY, tenant, suspended, reason: "unpaid" }) as const;
+const addTenant = (prefix: string) => build.configure(prefix, {}, { ifAbsent: true, onlyCopy: true });
+
+/** Tenants that are added, imported, mistyped, required and suspended, and a restore that records where it ended. */
+const MANAGE_TENANTS = [
+  build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never", perTenant: true }),
+  build.draw("acme:A"),
+  build.draw("acme:a"),
+  build.takeOver("acme:A", 5, { sharedVersion: 7 }),
+  build.takeOver("globex:A", 5, { sharedVersion: 1 }),
+  addTenant("acme:B"),
+  build.configure("A", { tenantRequired: true }),
+  build.draw("initech:A"),
+  addTenant("initech:A"),
+  suspend("initech", true),
+  build.draw("initech:A"),
+  suspend("initech", false),
+  build.draw("initech:A"),
+  {
+    kind: "noteRestore",
+    provenance: build.NOBODY,
+    predecessors: ["old"],
+    skip: { since: 1, distance: 5, lost: [] },
+    ends: [{ clusterId: "old", index: 9, entryHash: "0123456789abcdef" }],
+    reason: "",
+  } as const,
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -76,6 +105,8 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[9, RESTORE_TENANTS]],
   [[9, LIST_BATCH]],
   [[8, LIST_BATCH], [9, DRAWS]],
+  [[10, MANAGE_TENANTS]],
+  [[9, MANAGE_TENANTS], [10, MANAGE_TENANTS]],
 ];
 
 const DAY_MS = 86_400_000;
@@ -152,6 +183,7 @@ const CHANGES = [
   ...each("profile", "", "ordered", "gapless", "india", "portugal", "our own"),
   ...each("template", "{PREFIX}{NOPE}{SEQ}", "{PREFIX}"),
   ...each("perTenant", true, true, false),
+  ...each("tenantRequired", true, false),
   { profile: "gapless", chronological: true },
   { description: "Invoices", seriesCode: "CSDF7T5H", suppressedSeconds: 60 },
   { timeZone: "UTC" },
@@ -364,6 +396,8 @@ export class NumberingCalls {
       { kind: "noteMember", provenance, action: "promote", nodeId: 4, address: "" },
       { kind: "noteRestore", provenance, predecessors: ["old"], skip, reason: "a restore" },
       { kind: "endSkipping", provenance, reason: "all sequences are checked" },
+      { ...suspend("acme", random.chance(0.5)), provenance },
+      { ...addTenant("acme:A"), provenance },
     ]);
   }
 
