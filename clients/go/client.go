@@ -49,7 +49,7 @@ const (
 type Client struct {
 	balancer       *balancer
 	connections    *connections
-	lanes          lanes
+	lanes          lanesBySubject
 	retry          RetryLimits
 	deadline       time.Duration
 	apiKey         string

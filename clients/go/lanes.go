@@ -2,7 +2,9 @@ package folio
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -74,4 +76,46 @@ func (l *lanes) release(used lane, failure *Error) {
 
 func (l lane) newKey() string {
 	return "~" + l.name + "~" + strconv.FormatInt(l.turn, 10) + "~" + base64.RawURLEncoding.EncodeToString(randomBytes(6))
+}
+
+const subjectsMax = 10_000
+
+// lanesBySubject keeps each caller's lanes apart, as the cluster does. It would reject a lane's next turn from another one.
+type lanesBySubject struct {
+	mutex sync.Mutex
+	lanes map[string]*lanes
+}
+
+func (s *lanesBySubject) of(authorization string) *lanes {
+	subject := subjectOf(authorization)
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.lanes == nil {
+		s.lanes = map[string]*lanes{}
+	}
+	if s.lanes[subject] == nil {
+		for other := range s.lanes {
+			if len(s.lanes) < subjectsMax {
+				break
+			}
+			delete(s.lanes, other)
+		}
+		s.lanes[subject] = &lanes{}
+	}
+	return s.lanes[subject]
+}
+
+// subjectOf returns the subject of a JWT, which stays the same when the token is renewed. Any other token stands for itself.
+func subjectOf(authorization string) string {
+	_, rest, _ := strings.Cut(authorization, ".")
+	encoded, _, isJWT := strings.Cut(rest, ".")
+	if !isJWT {
+		return authorization
+	}
+	var claims struct{ Sub string }
+	decoded, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err != nil || json.Unmarshal(decoded, &claims) != nil || claims.Sub == "" {
+		return authorization
+	}
+	return claims.Sub
 }

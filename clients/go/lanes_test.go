@@ -1,6 +1,7 @@
 package folio
 
 import (
+	"strconv"
 	"testing"
 	"time"
 )
@@ -22,5 +23,23 @@ func TestARejectedNewLaneDoesNotHideOneThatWorks(t *testing.T) {
 	lanes.release(refused, &Error{Code: NotExecuted})
 	if next := lanes.take(); next.name != works.name || next.turn != 2 {
 		t.Errorf("got lane %v, want the next turn of %v", next, works)
+	}
+}
+
+func TestTokensWithoutASubjectHaveTheirOwnLanesUpToALimit(t *testing.T) {
+	var subjects lanesBySubject
+	seen := map[*lanes]bool{}
+	for _, token := range []string{"", "opaque", "not.a.jwt", "e30.e30.a", "e30.e30.b", "e30.bnVsbA.a", "e30.__8.a"} {
+		own := subjects.of(token)
+		if seen[own] || subjects.of(token) != own {
+			t.Errorf("%q doesn't have its own lanes", token)
+		}
+		seen[own] = true
+	}
+	for number := 0; number < subjectsMax; number++ {
+		subjects.of(strconv.Itoa(number))
+	}
+	if len(subjects.lanes) != subjectsMax {
+		t.Errorf("got %d subjects, want %d", len(subjects.lanes), subjectsMax)
 	}
 }

@@ -20,6 +20,8 @@ type call struct {
 	inLane bool
 	// began is when the call asked for its token, which counts towards its deadline.
 	began time.Time
+	// lanes are those of the token's subject; nil unless inLane.
+	lanes *lanes
 }
 
 // rpc is a unary method of the generated client.
@@ -44,6 +46,9 @@ func run[Request proto.Message, Response, Record any](
 	authorization, fault := c.authorization(ctx)
 	if fault != nil {
 		return nothing, fault
+	}
+	if call.inLane {
+		call.lanes = c.lanes.of(authorization)
 	}
 	single, _ := any(request).(*sequentialid.GetNextRequest)
 	response, err := withFailover(ctx, c, call, func(node *connection, timeout time.Duration) (Response, *Error) {
@@ -80,18 +85,18 @@ func withFailover[Response any](
 	attempts := newAttempts(c.retry, c.timeFor(ctx, call.began), call.repeatability, len(c.balancer.nodes))
 	var used lane
 	if call.inLane {
-		used = c.lanes.take()
+		used = call.lanes.take()
 		*call.key = used.newKey()
 	}
 	response, failure := tryNodes(ctx, c, call, attempts, attempt)
 	if call.inLane {
 		if failure != nil && failure.isLateTurn() {
 			// No attempt is in doubt, so nothing was drawn.
-			used = c.lanes.renew()
+			used = call.lanes.renew()
 			*call.key = used.newKey()
 			response, failure = tryNodes(ctx, c, call, attempts, attempt)
 		}
-		c.lanes.release(used, failure)
+		call.lanes.release(used, failure)
 	}
 	if failure != nil {
 		return response, failure.because(ctx.Err()).withAdvice(call)

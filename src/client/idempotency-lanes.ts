@@ -86,6 +86,20 @@ export class Lanes {
   }
 }
 
+const CALLERS_MAX = 10_000;
+
+/** The cluster keeps each caller's lanes apart. It would reject a lane's next turn from another caller. */
+export class LanesByCaller {
+  readonly #lanes = new Map<string, Lanes>();
+
+  of(caller: string): Lanes {
+    const lanes = this.#lanes.get(caller) ?? new Lanes();
+    const [oldest = ""] = this.#lanes.set(caller, lanes).keys();
+    if (this.#lanes.size > CALLERS_MAX) this.#lanes.delete(oldest);
+    return lanes;
+  }
+}
+
 /** Not from crypto.randomUUID(): it caches its entropy, so two copies of a process would send the same key and get the same number. */
 export function randomHex(bytes: number): string {
   let hex = "";

@@ -35,3 +35,13 @@ function toBearer(token: unknown): string {
   if (typeof token === "string" && /^\s*[!-~]+\s*$/.test(token)) return `Bearer ${token.trim()}`;
   throw invalid("token", "must be printable ASCII characters without spaces");
 }
+
+/** The subject of a JWT, which stays the same when the token is renewed. Any other token stands for itself. */
+export function subjectOf(authorization = ""): string {
+  try {
+    const claims = authorization.split(".")[1] ?? "";
+    return (claims && JSON.parse(atob(claims.replaceAll("-", "+").replaceAll("_", "/"))).sub) || authorization;
+  } catch {
+    return authorization;
+  }
+}

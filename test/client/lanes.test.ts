@@ -3,7 +3,7 @@ import t from "tap";
 import { LoadBalancer } from "../../src/client/balancer.js";
 import { FolioError } from "../../src/client/error.js";
 import { withFailover } from "../../src/client/failover.js";
-import { Lanes } from "../../src/client/idempotency-lanes.js";
+import { Lanes, LanesByCaller } from "../../src/client/idempotency-lanes.js";
 import { snakeCase } from "../../src/sequence/text.js";
 import { draw, fullNumbers, World } from "../sequence/world.js";
 import { Random } from "../simulation/engine/random.js";
@@ -31,6 +31,15 @@ t.test("when the server rejects a new idempotency lane, the client keeps using a
   const lanes = new Lanes();
   await Promise.allSettled([keyFrom(lanes), keyFrom(lanes, new FolioError("NOT_EXECUTED", "no room for another key"))]);
   t.match(await keyFrom(lanes), ".1~2~");
+});
+
+t.test("the lanes of at most 10 000 callers are kept", async (t) => {
+  const callers = new LanesByCaller();
+  const first = callers.of("first");
+  for (let count = 1; count < 10_000; count++) callers.of(String(count));
+  t.equal(callers.of("first"), first);
+  t.equal(callers.of("one more"), callers.of("one more"));
+  t.not(callers.of("first"), first);
 });
 
 /** One call of a program, with the numbers that all its attempts drew. */

@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import t from "tap";
 import { FolioClient as FetchClient } from "../../src/client/fetch.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { testTokens } from "../clients/tokens.js";
+import { nodeWithTokens, testTokens } from "../clients/tokens.js";
 import { overRest, typescriptDriver } from "../clients/typescript.js";
 import { scriptedNode } from "./scripted-node.js";
 
@@ -42,4 +42,50 @@ t.test("the token function runs in its caller's context", async (t) => {
   });
   const drawn = await Promise.all(["a", "b"].map((id) => tenant.run(id, () => folio.next("INV"))));
   t.match(drawn, [{ fullNumber: "Bearer a" }, { fullNumber: "Bearer b" }]);
+});
+
+t.test("fetch clients with different tokens don't take each other's turns", async (t) => {
+  const { cluster, sign, storedKeys } = await nodeWithTokens(t);
+  const statuses = new Set<number>();
+  const recording: typeof fetch = async (url, init) => {
+    const response = await fetch(url, init);
+    statuses.add(response.status);
+    return response;
+  };
+  for (let round = 0; round < 5; round++) {
+    for (const tenant of ["acme", "globex"]) {
+      const token = round % 2 === 0 ? await sign(tenant) : () => sign(tenant);
+      await new FetchClient({ addresses: [cluster.rest(1)], token, fetch: recording }).next(`${tenant}:A`);
+    }
+  }
+  t.same([...statuses], [200]);
+  t.equal(await storedKeys(), 2);
+});
+
+t.test("fetch clients share a lane only if their addresses, API key and subject are the same", async (t) => {
+  const fetch: typeof globalThis.fetch = async (_url, init) =>
+    Response.json({ full_number: new Headers(init?.headers).get("idempotency-key") });
+  const jwt = (claims: unknown) => `e30.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
+  const callers = [
+    {},
+    { addresses: ["https://lanes/other"] },
+    { apiKey: "a" },
+    { apiKey: "b" },
+    { token: "opaque-a" },
+    { token: "opaque-b" },
+    { token: "not.a.jwt" },
+    { token: jwt(null) },
+    { token: jwt({ tenant: "a" }) },
+    { token: jwt({ tenant: "b" }) },
+    { token: jwt({ sub: "ü???>>>" }) },
+    { token: jwt({ sub: "ö???>>>" }) },
+  ];
+  const turnOf = async (options: object) => {
+    const { fullNumber } = await new FetchClient({ addresses: ["https://lanes"], fetch, ...options }).next("INV");
+    return fullNumber.split("~")[2];
+  };
+  for (const turn of ["1", "2"]) {
+    for (const options of callers) t.equal(await turnOf(options), turn, JSON.stringify(options));
+  }
+  t.equal(await turnOf({ token: jwt({ sub: "ü???>>>", exp: 1 }) }), "3", "a renewed token continues its lane");
 });

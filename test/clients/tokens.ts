@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import type { Test } from "tap";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
-import { once } from "../cluster/harness/wait.js";
+import { fetch, once } from "../cluster/harness/wait.js";
 import { faultyProxyTo, faultyRestProxyTo, type ProxyOptions } from "./faulty-proxy.js";
 import type { Driver, Fields, Outcome } from "./language.js";
 
@@ -11,7 +11,7 @@ const ISSUER = "https://login.example";
 const DRAWS = 40;
 
 /** A node that trusts an identity provider on this machine, and that provider's tokens. */
-async function nodeWithTokens(t: Test) {
+export async function nodeWithTokens(t: Test) {
   const { privateKey, publicKey } = await generateKeyPair("ES256");
   const keys = JSON.stringify({ keys: [await exportJWK(publicKey)] });
   const provider = createServer((_request, response) => response.writeHead(200, { connection: "close" }).end(keys));
@@ -29,7 +29,11 @@ async function nodeWithTokens(t: Test) {
       .setExpirationTime(expires)
       .sign(privateKey);
   const cluster = await inProcessCluster(t, { nodes: 1, env });
-  return { cluster, acme: await sign("acme"), globex: await sign("globex"), expired: await sign("acme", "-1h") };
+  const storedKeys = async () => {
+    const metrics = await (await fetch(`${cluster.rest(1)}/metrics`)).text();
+    return Number(/^\w*idempotency_keys(?:\{.*\})? (\d+)$/m.exec(metrics)?.[1]);
+  };
+  return { cluster, sign, storedKeys };
 }
 
 function summary(outcome: Outcome): unknown {
@@ -38,7 +42,8 @@ function summary(outcome: Outcome): unknown {
 
 /** The tokens that need an identity provider. clients/behaviours.yaml has the rest. */
 export async function testTokens(t: Test, driver: Driver, usesRest: boolean): Promise<void> {
-  const { cluster, acme, globex, expired } = await nodeWithTokens(t);
+  const { cluster, sign, storedKeys } = await nodeWithTokens(t);
+  const [acme, globex, expired] = await Promise.all([sign("acme"), sign("globex"), sign("acme", "-1h")]);
   const node = usesRest ? new URL(cluster.rest(1)).host : cluster.grpc(1);
   const connect = async (t: Test, options: Fields, faults: ProxyOptions = {}) => {
     const proxy = await (usesRest ? faultyRestProxyTo : faultyProxyTo)(node, faults);
@@ -69,6 +74,16 @@ export async function testTokens(t: Test, driver: Driver, usesRest: boolean): Pr
     t.match(await driver.run("next", { prefix: "acme:C" }), { answer: { counter: 1, replayed: true } });
     t.equal(proxy.asked(), 2);
     t.equal(await next("globex:C"), 1);
+  });
+
+  await t.test("subjects that take turns use one lane each, even when their tokens are renewed", async (t) => {
+    const tenants = ["acme", "globex", "acme", "globex", "acme", "globex"];
+    await connect(t, { tokens: await Promise.all(tenants.map((tenant, at) => sign(tenant, `${at + 1}h`))) });
+    const before = await storedKeys();
+    const counters: unknown[] = [];
+    for (const tenant of tenants) counters.push(await next(`${tenant}:E`));
+    t.same(counters, [1, 1, 2, 2, 3, 3]);
+    t.equal((await storedKeys()) - before, 2);
   });
 
   if (usesRest) return;

@@ -16,8 +16,8 @@ import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
-import { Lanes } from "../idempotency-lanes.js";
-import { type Token, withToken } from "../token.js";
+import { LanesByCaller } from "../idempotency-lanes.js";
+import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
 import { NodeConnection } from "./connection.js";
 import type { DrawAttempt } from "./draw-stream.js";
@@ -54,7 +54,7 @@ const NO_BYTES = Buffer.alloc(0);
 export class GrpcTransport implements Transport {
   readonly #balancer: LoadBalancer<NodeConnection>;
   readonly #nodes: readonly NodeConnection[];
-  readonly #lanes = new Lanes();
+  readonly #lanes = new LanesByCaller();
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
   readonly #token: Token | undefined;
@@ -101,11 +101,13 @@ export class GrpcTransport implements Transport {
     return withToken(this.#token, deadlineMs, (authorization, callMs) => {
       const metadata = this.#metadata(authorization, requestId);
       const at = { requestId, authorization, isIdempotent: call.repeatability !== "once" };
-      return this.#lanes.run(call.draw, request, callMs, (keyed, leftMs) =>
-        withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
-          node.attempt(() => attempt(node, rpc, keyed, metadata, { ...at, timeoutMs })),
-        ),
-      );
+      return this.#lanes
+        .of(subjectOf(authorization))
+        .run(call.draw, request, callMs, (keyed, leftMs) =>
+          withFailover(this.#balancer, this.#limitsFor(leftMs), call, (node, timeoutMs) =>
+            node.attempt(() => attempt(node, rpc, keyed, metadata, { ...at, timeoutMs })),
+          ),
+        );
     });
   }
 

@@ -3,8 +3,8 @@ import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
-import { Lanes, randomUuid } from "../idempotency-lanes.js";
-import { type Token, withToken } from "../token.js";
+import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
+import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
 import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
 
@@ -23,15 +23,14 @@ export interface FolioClientOptions {
 
 /**
  * The cluster keeps a key for each lane, and serverless code often creates a client for each request. So clients with the same
- * addresses and API key share their lanes.
+ * addresses, API key and token subject share their lanes.
  */
-const sharedLanes = new Map<string, Lanes>();
-const SHARED_LANES_MAX = 1000;
+const sharedLanes = new LanesByCaller();
 
 /** Sends the gRPC client's requests over REST, with the same failover and retries. */
 export class RestTransport {
   readonly #balancer: LoadBalancer<URL>;
-  readonly #lanes: Lanes;
+  readonly #addressesAndKey: string;
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
   readonly #token: Token | undefined;
@@ -47,9 +46,7 @@ export class RestTransport {
     this.#token = options.token;
     this.#fetch = options.fetch as Fetch | undefined;
     this.#balancer = new LoadBalancer(origins, (message) => explainUnreached(origins, message));
-    const caller = `${origins} ${this.#apiKey}`;
-    this.#lanes = sharedLanes.get(caller) ?? new Lanes();
-    if (sharedLanes.size < SHARED_LANES_MAX) sharedLanes.set(caller, this.#lanes);
+    this.#addressesAndKey = `${origins}\n${this.#apiKey}\n`;
   }
 
   close(): void {
@@ -68,12 +65,14 @@ export class RestTransport {
     const response = await withToken(this.#token, deadlineMs, (authorization, callMs) => {
       if (this.#balancer.closed) throw new FolioError("NOT_EXECUTED", "this client was closed");
       const headers = { authorization, "x-api-key": this.#apiKey, "x-request-id": requestId };
-      return this.#lanes.run(call.draw, request, callMs, (keyed, leftMs) =>
-        withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
-          const ask = this.#asker(origin, headers, performance.now() + timeoutMs);
-          return (CALLS[name] as RestCall)(toJson(keyed), ask);
-        }),
-      );
+      return sharedLanes
+        .of(this.#addressesAndKey + subjectOf(authorization))
+        .run(call.draw, request, callMs, (keyed, leftMs) =>
+          withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
+            const ask = this.#asker(origin, headers, performance.now() + timeoutMs);
+            return (CALLS[name] as RestCall)(toJson(keyed), ask);
+          }),
+        );
     });
     return response as ResponseOf<Name>;
   }

@@ -13,7 +13,7 @@ from .draws import Attempt, BaseDrawRouter, Metadata
 from .errors import FolioError, FolioErrorCode
 from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
 from .grpc_failure import explain_unreached, folio_error_of
-from .lanes import Lane, Lanes
+from .lanes import Lane, Lanes, LanesBySubject
 from .balancer import Balancer
 from .tls import TlsOptions, credentials_of
 from .tokens import Token
@@ -52,7 +52,7 @@ class BaseClient:
         addresses = [_checked_address(address) for address in addresses]
         require_deadline(deadline_ms)
         self._balancer = Balancer(addresses)
-        self._lanes = Lanes()
+        self._lanes = LanesBySubject()
         self._api_key = api_key
         self._token = token
         self._deadline_ms = deadline_ms
@@ -69,7 +69,7 @@ class BaseClient:
 
     def _begin(self, call: Call[Result], attempts: Attempts, authorization: Optional[str]) -> Invocation[Result]:
         metadata = call.metadata(self._api_key, authorization)
-        return Invocation(call, metadata, attempts, self._balancer, self._lanes, self._uses_tls)
+        return Invocation(call, metadata, attempts, self._balancer, self._lanes.of(authorization), self._uses_tls)
 
 
 def _checked_address(address: str) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import base64
+import json
 import math
 import secrets
 import threading
@@ -13,6 +15,7 @@ from .errors import FolioError
 
 #: A cluster keeps a lane for at least this long. By the wall clock, which also runs while the machine sleeps.
 IDLE_SECONDS_MAX = 3600.0
+SUBJECTS_MAX = 10_000
 
 
 @dataclass
@@ -71,3 +74,28 @@ class Lanes:
         self._client = self._client or secrets.token_urlsafe(12)
         self._opened += 1
         return Lane(f"{self._client}.{self._opened}")
+
+
+class LanesBySubject:
+    """The cluster keeps each caller's lanes apart. It would reject a lane's next turn from another one. Thread-safe."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._lanes: dict[str, Lanes] = {}
+
+    def of(self, authorization: Optional[str]) -> Lanes:
+        subject = _subject_of(authorization) if authorization else ""
+        with self._lock:
+            if subject not in self._lanes:
+                if len(self._lanes) >= SUBJECTS_MAX:
+                    del self._lanes[next(iter(self._lanes))]
+                self._lanes[subject] = Lanes()
+            return self._lanes[subject]
+
+
+def _subject_of(authorization: str) -> str:
+    """The subject of a JWT, which stays the same when the token is renewed. Any other token stands for itself."""
+    try:
+        return str(json.loads(base64.urlsafe_b64decode(authorization.split(".")[1] + "=="))["sub"] or authorization)
+    except (LookupError, TypeError, ValueError):
+        return authorization
