@@ -207,6 +207,12 @@ t.test("an address may have a path and surrounding spaces", async (t) => {
   }
 });
 
+t.test("a gateway's path may look like one of Folio's routes", async (t) => {
+  const fetch = async () => Response.json({ ready: true });
+  const folio = new FolioClient({ addresses: ["https://gateway/api/v1/numbers"], fetch });
+  t.match(await folio.health(), { serving: true });
+});
+
 t.test("an address with a wrong path is an error, not a lookup that found no number", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });
   const folio = new FolioClient({ addresses: [`${cluster.rest(1)}/api`] });

@@ -19,6 +19,8 @@ export type QueryValue = string | number | boolean | undefined;
 
 /** Undefined values of the query and the headers are left out. */
 export interface RestRequest {
+  /** The path that the node sees, if a gateway's own precedes it in the URL. */
+  readonly path?: string;
   readonly method?: string;
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: unknown;
@@ -101,14 +103,17 @@ export async function send<Result>(
 export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
   return send(url, request, async (response) => {
     const body = parseJson(await response.text());
-    if (isFromFolio(url, body)) return { body, headers: response.headers };
+    if (isFromFolio(request.path ?? url.pathname, body)) return { body, headers: response.headers };
     throw foreignResponse(url, request);
   });
 }
 
-/** Routes by their first segment, and fields of which each of their responses has one. */
+/**
+ * Routes by their first segment, and fields of which each of their responses has one. test/client/responses.test.ts
+ * checks this against every response that the API describes. Never remove a field: an older node may send no other.
+ */
 const PROOFS: readonly (readonly [routes: RegExp, fields: RegExp])[] = [
-  [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges|numbers)$/],
+  [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges|numbers|sequences)$/],
   [/^(gaps|unconfirmed|validate|checkpoints|audit)$/, /^(next|message_id)$/],
   [/^(config|sequences|status|import|periods)$/, /^(prefix|period|issued|sequences)$/],
   [/^(reset|health)$/, /^(new_value|ready)$/],
@@ -118,8 +123,8 @@ const PROOFS: readonly (readonly [routes: RegExp, fields: RegExp])[] = [
 const NOT_GENERIC = /^(?!(\d+|message|msg|status.*|ok|success|code|errors?|result|body)$)/;
 
 /** Judges by the body, because gateways add and remove headers. */
-function isFromFolio({ pathname }: URL, body: unknown): boolean {
-  const route = /(?:.*\/api\/v1|.*(?=\/health$))\/([\w-]+)/.exec(pathname)?.[1] ?? "";
+function isFromFolio(path: string, body: unknown): boolean {
+  const route = /(?:.*\/api\/v1|.*(?=\/health$))\/([\w-]+)/.exec(path)?.[1] ?? "";
   const proof = PROOFS.find(([routes]) => routes.test(route))?.[1] ?? NOT_GENERIC;
   return Object.keys(Object(body)).some((field) => proof.test(field));
 }

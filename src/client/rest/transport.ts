@@ -81,9 +81,12 @@ export class RestTransport {
     return async (route, given, extraHeaders) => {
       const { idempotency_key: key, deadline_ms: _deadline, request_id: _id, ...fields } = given;
       const [method = "", template = ""] = route.split(" ");
-      const path = template.replace(/:(\w+)/, (_, field: string) => takeSegment(fields, field));
+      const path = template
+        .replace(/^\b/, "/api/v1/")
+        .replace(/:(\w+)/, (_, field: string) => takeSegment(fields, field));
       const headers = { ...callHeaders, "idempotency-key": key, ...extraHeaders };
-      const answer = await sendJson(new URL(path.startsWith("/") ? `.${path}` : `api/v1/${path}`, origin), {
+      const answer = await sendJson(new URL(`.${path}`, origin), {
+        path,
         method,
         headers,
         [method === "POST" ? "body" : "query"]: fields,
