@@ -30,6 +30,11 @@ const LOCKED = /object ?lock|locked|retention|\bWORM\b|immutab/i;
 // The SDK would print a multi-line notice about future Node.js versions into the node's JSON log.
 process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
 
+interface Content {
+  readonly Body: Buffer;
+  readonly ContentMD5?: string;
+}
+
 /** An archive in a bucket of S3 or a compatible store. */
 export class S3Target implements Store {
   readonly name: string;
@@ -39,6 +44,8 @@ export class S3Target implements Store {
   readonly #slowClient: S3Client;
   readonly #bucket: string;
   readonly #root: string;
+  /** The last upload succeeded without an MD5, after the store had rejected one. */
+  #omitsMd5 = false;
 
   constructor({ bucket, path, region, endpoint, credentials }: Extract<ArchiveLocation, { kind: "s3" }>) {
     this.name = `s3://${bucket}${path === "" ? "" : `/${path}`}`;
@@ -71,7 +78,7 @@ export class S3Target implements Store {
     const folders: string[] = [];
     let token: string | undefined;
     do {
-      const request = { Bucket: this.#bucket, Prefix: prefix, Delimiter: "/", ContinuationToken: token };
+      const request = { Bucket: this.#bucket, Prefix: prefix || undefined, Delimiter: "/", ContinuationToken: token };
       const page = await this.#client.send(new ListObjectsV2Command(request));
       // A web server that answers 200 to everything must not pass for an empty archive.
       if (page.IsTruncated === undefined && page.Name === undefined) throw new Error("the response is not from S3");
@@ -83,6 +90,7 @@ export class S3Target implements Store {
       }
       token = next;
     } while (token !== undefined);
+    // Directory buckets list in no particular order.
     return { files: files.sort(), folders: folders.sort() };
   }
 
@@ -113,7 +121,8 @@ export class S3Target implements Store {
     try {
       for await (const { content, isLast } of partsOf(bytes)) {
         if (isLast && uploadId === undefined) {
-          await this.#client.send(new PutObjectCommand({ ...object, ...content })).catch(async (error: Error) => {
+          const put = (sent: Content) => this.#client.send(new PutObjectCommand({ ...object, ...sent }));
+          await this.#upload(content, put).catch(async (error: Error) => {
             // An earlier attempt may have stored it, and a name determines its bytes.
             const size = isLocked(error) ? await this.size(key).catch(() => undefined) : undefined;
             if (size !== content.Body.length) throw error;
@@ -121,8 +130,10 @@ export class S3Target implements Store {
           return;
         }
         uploadId ??= (await this.#client.send(new CreateMultipartUploadCommand(object))).UploadId;
-        const part = { ...object, UploadId: uploadId, PartNumber: parts.length + 1, ...content };
-        const { ETag } = await this.#client.send(new UploadPartCommand(part));
+        const part = { ...object, UploadId: uploadId, PartNumber: parts.length + 1 };
+        const { ETag } = await this.#upload(content, (sent) =>
+          this.#client.send(new UploadPartCommand({ ...part, ...sent })),
+        );
         parts.push({ PartNumber: part.PartNumber, ETag });
       }
       const whole = { ...object, UploadId: uploadId, MultipartUpload: { Parts: parts } };
@@ -133,6 +144,24 @@ export class S3Target implements Store {
       if (uploadId !== undefined) await this.#client.send(abort).catch(() => undefined);
       throw error;
     }
+  }
+
+  /**
+   * A bucket with Object Lock rejects an upload without an MD5, and a directory bucket answers 501 to one with it. The
+   * request's signature covers the body either way.
+   */
+  async #upload<Result>(content: Content, send: (content: Content) => Promise<Result>): Promise<Result> {
+    if (!this.#omitsMd5) {
+      try {
+        return await send(content);
+      } catch (error) {
+        if (Object(error).$metadata?.httpStatusCode !== 501) throw error;
+      }
+    }
+    this.#omitsMd5 = false;
+    const result = await send({ Body: content.Body });
+    this.#omitsMd5 = true;
+    return result;
   }
 
   /** Deletes one by one: the bulk call needs a checksum on which stores disagree. */
@@ -155,7 +184,7 @@ function isLocked({ name, message }: Error): boolean {
   return LOCKED.test(`${name} ${message}`);
 }
 
-/** Yields at least one part. A bucket with Object Lock rejects a part without its MD5. */
+/** Yields at least one part. */
 async function* partsOf(bytes: Bytes) {
   let [chunks, length, md5] = [[] as Uint8Array[], 0, createHash("md5")];
   let count = 0;

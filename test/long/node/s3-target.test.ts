@@ -8,7 +8,7 @@ import { listSegments, nameFull, nameSegment, prune, readCatalog } from "../../.
 import { withRetries } from "../../../src/node/archive/store.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { archiveWorld, drawAndStop } from "../../node/archive/archived-node.js";
-import { mockS3, refuse } from "../../node/archive/mock-s3.js";
+import { DIRECTORY_BUCKET, mockS3, refuse } from "../../node/archive/mock-s3.js";
 import { checkTarget } from "../../node/archive/target-contract.js";
 
 /** Longer than any other request may be silent. */
@@ -33,6 +33,51 @@ t.test("a bucket that requires an MD5 and parts of equal size works as an archiv
   t.ok(objects.get("uneven")?.equals(Buffer.concat(uneven)));
   objects.clear();
   await checkTarget(t, target);
+});
+
+for (const bucket of [DIRECTORY_BUCKET, "backups"]) {
+  t.test(`a directory bucket named ${bucket} works as an archive target`, async (t) => {
+    await checkTarget(t, (await mockS3(t, { isDirectory: true, bucket })).target);
+  });
+
+  t.test(`the first write to a directory bucket named ${bucket} may be large`, async (t) => {
+    for (const size of [3_000_000, 18_000_000]) {
+      const { target, objects } = await mockS3(t, { isDirectory: true, bucket });
+      const bytes = randomBytes(size);
+      await target.write("large", [bytes]);
+      t.ok(objects.get("large")?.equals(bytes), `${size} bytes`);
+    }
+  });
+}
+
+t.test("a store that rejects an MD5 isn't sent one with every write", async (t) => {
+  const { target, hooks } = await mockS3(t, { isDirectory: true });
+  const keys: string[] = [];
+  hooks.intercept = ({ key }) => {
+    keys.push(key);
+    return false;
+  };
+  for (const key of ["a", "b", "c"]) await target.write(key, [Buffer.from(key)]);
+  t.same(keys, ["a", "a", "b", "c"]);
+});
+
+t.test("a stray 501 doesn't stop later writes to a bucket that requires an MD5", async (t) => {
+  const { target, hooks } = await mockS3(t);
+  let requests = 0;
+  hooks.intercept = (_, response) => ++requests === 1 && refuse(response, 501, "NotImplemented", "Not now.");
+  await t.rejects(target.write("a", [Buffer.from("a")]), /Content-MD5 is required/);
+  await t.resolves(target.write("a", [Buffer.from("a")]));
+});
+
+t.test("a restore reads a directory bucket that has unfinished uploads", async (t) => {
+  const world = await archiveWorld(t);
+  for (let runs = 0; runs < 3; runs++) await drawAndStop(world, "old", 5);
+  const { target, uploads, env } = await mockS3(t, { isDirectory: true, bucket: DIRECTORY_BUCKET });
+  for (const key of await world.objects()) await target.write(key, [await readFile(join(world.archive, key))]);
+  const catalog = await readCatalog(target);
+  uploads.set(`${ID}/full/first.backup`, []).set(`${catalog.clusters[0]?.id}/log/999999/999/last.log`, []);
+  t.same(await readCatalog(target), catalog);
+  t.match(await folio(["restore", env.BACKUP_TO, "--dry-run"], env), { code: 0, stdout: /proposed_safety_distance/ });
 });
 
 t.test("pruning leaves locked objects for later, but reports other refusals", async (t) => {

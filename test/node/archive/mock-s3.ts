@@ -19,21 +19,50 @@ export function refuse(response: ServerResponse, status: number, code: string, m
   return true;
 }
 
-/** A bucket on loopback that is as strict as Object Lock (an MD5 with every upload) and R2 (parts of equal size). */
-export async function mockS3(t: Test) {
+/** The SDK recognises a directory bucket by this suffix, and opens a session for it. */
+export const DIRECTORY_BUCKET = "backups--use1-az4--x-s3";
+const SESSION = `<CreateSessionResult><Credentials><SessionToken>session</SessionToken><AccessKeyId>id</AccessKeyId>
+<SecretAccessKey>secret</SecretAccessKey><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></CreateSessionResult>`;
+const NO_MD5 = "This bucket does not support Content Md5 header.";
+
+/** Like a directory bucket, returns short pages in no lexical order. */
+function unorderedPage(items: readonly string[], query: URLSearchParams): string {
+  const next = Number(query.get("continuation-token")) + 2;
+  const token = next < items.length ? `<NextContinuationToken>${next}</NextContinuationToken>` : "";
+  const page = items
+    .toSorted()
+    .reverse()
+    .slice(next - 2, next);
+  return `<IsTruncated>${token !== ""}</IsTruncated>${token}${page.join("")}`;
+}
+
+/**
+ * A bucket on loopback that is as strict as Object Lock (an MD5 with every upload) and R2 (parts of equal size).
+ * @param isDirectory makes it behave as the SDK's documentation describes directory buckets, which reject an MD5
+ */
+export async function mockS3(t: Test, { isDirectory = false, bucket = "backups" } = {}) {
   const objects = new Map<string, Buffer>();
   const uploads = new Map<string, Buffer[]>();
   /** `intercept` returns true if it has dealt with the request. */
   const hooks = { intercept: (_request: S3Request, _response: ServerResponse): boolean => false };
 
-  function list(prefix: string): string {
-    const paths = [...objects.keys()].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+  function list(query: URLSearchParams, response: ServerResponse): unknown {
+    if (isDirectory && query.get("prefix")?.endsWith("/") === false) {
+      return refuse(response, 400, "InvalidRequest", "Only prefixes that end in a delimiter are supported.");
+    }
+    const prefix = query.get("prefix") ?? "";
+    // A directory bucket also lists the folders of unfinished uploads.
+    const unfinished = isDirectory ? [...uploads.keys()].map((key) => key.replace(/[^/]*$/, "")) : [];
+    const paths = [...objects.keys(), ...unfinished.filter((folder) => folder !== prefix)]
+      .filter((key) => key.startsWith(prefix))
+      .map((key) => key.slice(prefix.length));
     const items = [...new Set(paths.map((path) => path.replace(/\/.*/, "/")))].map((name) =>
       name.endsWith("/")
         ? `<CommonPrefixes><Prefix>${prefix}${name}</Prefix></CommonPrefixes>`
         : `<Contents><Key>${prefix}${name}</Key></Contents>`,
     );
-    return `<ListBucketResult><IsTruncated>false</IsTruncated>${items.join("")}</ListBucketResult>`;
+    const page = isDirectory ? unorderedPage(items, query) : `<IsTruncated>false</IsTruncated>${items.join("")}`;
+    return response.end(`<ListBucketResult>${page}</ListBucketResult>`);
   }
 
   function complete(key: string, response: ServerResponse): unknown {
@@ -42,6 +71,7 @@ export async function mockS3(t: Test) {
       return refuse(response, 400, "InvalidPart", "All non-trailing parts must have the same length.");
     }
     objects.set(key, Buffer.concat(parts));
+    uploads.delete(key);
     return response.end('<Result><ETag>"whole"</ETag></Result>');
   }
 
@@ -55,33 +85,46 @@ export async function mockS3(t: Test) {
     return response.end(range);
   }
 
+  function put({ key, query }: S3Request, { headers }: IncomingMessage, body: Buffer, response: ServerResponse) {
+    if (isDirectory && "content-md5" in headers) return refuse(response, 501, "NotImplemented", NO_MD5);
+    if (!isDirectory && headers["content-md5"] !== hash("md5", body, "base64")) {
+      const message = "Content-MD5 is required for requests with Object Lock parameters";
+      return refuse(response, 400, "InvalidRequest", message);
+    }
+    if (headers["x-amz-content-sha256"] !== hash("sha256", body)) {
+      return refuse(response, 400, "XAmzContentSHA256Mismatch", "The signature doesn't cover the body.");
+    }
+    if (query.has("uploadId")) uploads.get(key)?.push(body);
+    else objects.set(key, body);
+    return response.setHeader("ETag", '"tag"').end();
+  }
+
   async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const { pathname, searchParams: query } = new URL(request.url ?? "", "http://127.0.0.1");
     const [method = "", key] = [request.method, pathname.split("/").slice(2).join("/")];
     const body = await buffer(request);
     if (hooks.intercept({ method, key, query }, response)) return undefined;
-    if (key === "") return response.end(list(query.get("prefix") ?? ""));
+    if (query.has("session")) return response.end(SESSION);
+    if (key === "") return list(query, response);
     if (method === "GET" || method === "HEAD") return get(key, request, response);
+    if (method === "PUT") return put({ method, key, query }, request, body, response);
     if (method === "POST" && !query.has("uploads")) return complete(key, response);
     if (method === "POST") uploads.set(key, []);
-    else if (method === "DELETE") (query.has("uploadId") ? uploads : objects).delete(key);
-    else if (request.headers["content-md5"] !== hash("md5", body, "base64")) {
-      return refuse(
-        response,
-        400,
-        "InvalidRequest",
-        "Content-MD5 is required for requests with Object Lock parameters",
-      );
-    } else if (query.has("uploadId")) uploads.get(key)?.push(body);
-    else objects.set(key, body);
-    return response.setHeader("ETag", '"tag"').end(method === "POST" ? "<Result><UploadId>1</UploadId></Result>" : "");
+    else (query.has("uploadId") ? uploads : objects).delete(key);
+    return response.end(method === "POST" ? "<Result><UploadId>1</UploadId></Result>" : "");
   }
 
   const server = createServer((request, response) => void serve(request, response).catch(() => response.destroy()));
+  // The SDK asks before it sends a large body, and S3 rejects a header without waiting for the body.
+  server.on("checkContinue", (request, response) => {
+    if (isDirectory && "content-md5" in request.headers) return void refuse(response, 501, "NotImplemented", NO_MD5);
+    response.writeContinue();
+    server.emit("request", request, response);
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const env = {
-    BACKUP_TO: "s3://backups",
+    BACKUP_TO: `s3://${bucket}`,
     AWS_ENDPOINT_URL: endpoint,
     AWS_ENDPOINT_URL_S3: endpoint,
     AWS_ACCESS_KEY_ID: "id",
@@ -93,5 +136,5 @@ export async function mockS3(t: Test) {
     target.close();
     server.close().closeAllConnections();
   });
-  return { objects, hooks, env, target };
+  return { objects, uploads, hooks, env, target };
 }
