@@ -3,16 +3,14 @@
 // startup time, and users don't have to install them. Tests bundle earlier versions the same way:
 // bundle.mjs [ENTRY FOLDER], with both paths relative to the repository root.
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { build } from "esbuild";
 import { collectLicences } from "./licences.mjs";
 import { root } from "./paths.mjs";
 
-/**
- * Native modules, which stay in node_modules as dependencies of the package. `level` depends on `classic-level`, which
- * earlier versions imported directly.
- */
-const external = ["level", "classic-level", "@node-rs/crc32"];
+const levelBinding = "classic-level/binding.js";
+/** Native modules, which stay in node_modules as dependencies of the package. */
+const external = [levelBinding, "@node-rs/crc32"];
 /** Dependencies of earlier versions that are no longer installed. The old nodes that tests run never load them. */
 const removedDependencies = ["read-excel-file"];
 
@@ -71,6 +69,19 @@ const folders = {
   },
 };
 
+/**
+ * `level` and `classic-level` accept later versions of their dependencies, and a user's project may have those. So their
+ * JavaScript is bundled, and only the native part is loaded from the `classic-level` that Folio pins.
+ */
+const pinnedLevel = {
+  name: "LevelDB in the tested versions",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\/binding$/ }, ({ resolveDir }) =>
+      basename(resolveDir) === "classic-level" ? { path: levelBinding, external: true } : undefined,
+    );
+  },
+};
+
 /** An `import` of node:http evaluates its lazy WebSocket export, and so loads all of undici. A `require` doesn't. */
 const lazyHttp = {
   name: "node:http without undici",
@@ -99,7 +110,7 @@ async function bundleNodeScript(nodeEntry) {
   const { outputFiles } = await build({
     ...options,
     entryPoints: [nodeEntry],
-    plugins: [folders],
+    plugins: [folders, pinnedLevel],
     format: "cjs",
     define: { "import.meta": "importMeta" },
     supported: { "dynamic-import": false },
@@ -118,7 +129,7 @@ const { metafile } = await build({
   ...options,
   entryPoints: Object.fromEntries(Object.entries(entryPoints).map(([name, path]) => [name, join(root, path)])),
   outdir,
-  plugins: [folders, lazyHttp],
+  plugins: [folders, pinnedLevel, lazyHttp],
   banner: { js: banner },
   splitting: true,
   format: "esm",

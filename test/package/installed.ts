@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -36,6 +37,22 @@ async function installNode(version: number, home: OwnProject): Promise<string> {
   if (nodes !== undefined && existsSync(join(nodes, `${version}/node`))) return join(nodes, `${version}/node`);
   await home.output(`npm install --silent node@${version}`);
   return join(home.folder, "node_modules/node/bin/node");
+}
+
+const LEVELDB_LIBRARIES = ["abstract-level", "classic-level"];
+
+/** Installs Folio beside later versions that `level`'s ranges allow, and that throw when they are loaded. */
+async function installOtherLevelDb(app: OwnProject, tarball: string): Promise<void> {
+  for (const name of LEVELDB_LIBRARIES) {
+    const folder = join(app.folder, name);
+    const [major] = createRequire(root)(`${name}/package.json`).version.split(".");
+    await mkdir(folder);
+    await writeFile(join(folder, "package.json"), JSON.stringify({ name, version: `${major}.999.0` }));
+    await writeFile(join(folder, "index.js"), `throw new Error("an untested ${name} was loaded");`);
+    await app.output(`npm pack --silent ./${name}`);
+  }
+  await app.output("npm init --yes && npm install --silent --no-audit ./*.tgz");
+  await app.install(tarball);
 }
 
 const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(typeof FolioClient);`;
@@ -93,6 +110,23 @@ t.test("the package works in a user's project", async (t) => {
       "the SBOM lists the bundled libraries",
     );
     t.match((await own.firstNumber(t)).number, aNumber, "the documented commands draw a number");
+  });
+
+  await t.test("nodes run the tested LevelDB libraries, whichever versions the project has", async (t) => {
+    const app = await project("other-leveldb");
+    await installOtherLevelDb(app, tarball);
+    t.match((await app.firstNumber(t)).number, aNumber, "in a cluster");
+    const [, single = ""] = codeIn(await readFile(join(root, "docs/start.md"), "utf8"), "ts");
+    await writeFile(join(app.folder, "single.mts"), single.replace("/var/lib/shop", app.folder));
+    t.equal(await app.output("npx tsx single.mts"), "INV000001\n", "embedded");
+
+    const licences = await readFile(join(app.folder, "node_modules/folio-numbers/dist/bin/folio/LICENSES.txt"), "utf8");
+    const { dependencies } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+    const resolve = createRequire(join(app.folder, "node_modules/folio-numbers/package.json"));
+    for (const name of ["level", ...LEVELDB_LIBRARIES]) {
+      t.equal(resolve(`${name}/package.json`).version, dependencies[name], `${name} is installed as pinned`);
+      t.match(licences, `\n${name} ${dependencies[name]} (`, `${name} is bundled as pinned`);
+    }
   });
 
   await t.test("an embedded node runs as documented", async (t) => {

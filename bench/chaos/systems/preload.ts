@@ -1,8 +1,8 @@
 // Loaded into each node's process with `node --import`, so that Folio itself needs no hooks for faults.
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AbstractChainedBatch } from "abstract-level";
 
 /** The content of the file that CHAOS_CONTROL_FILE names. The benchmark replaces it to start and end a fault. */
 export interface NodeControl {
@@ -36,10 +36,11 @@ globalThis.Date = new Proxy(Date, {
   construct: (date, parts, subclass) => Reflect.construct(date, parts.length === 0 ? [Date.now()] : parts, subclass),
 });
 
-// Both stores make all their writes as chained batches.
-AbstractChainedBatch.prototype.write = new Proxy(AbstractChainedBatch.prototype.write, {
-  apply(write, batch, options) {
-    const run = () => Reflect.apply(write, batch, options);
+// Both stores make all their writes as chained batches. Only LevelDB's native part is outside Folio's bundle.
+const binding = createRequire(import.meta.url)("classic-level/binding.js");
+binding.batch_write = new Proxy(binding.batch_write, {
+  apply(write, self, given) {
+    const run = () => Reflect.apply(write, self, given);
     return control.diskDelayMs === 0 ? run() : sleep(control.diskDelayMs).then(run);
   },
 });

@@ -61,7 +61,7 @@ export class FolioNode extends InProcessCalls {
     const given = Object.entries(settings).map(([name, value]) => [name, String(value)] as const);
     const start = { settings: { ...Object.fromEntries(given), DATA_DIR: dataDir }, hasLog: log !== undefined };
     // LevelDB has a thread that outlives the node. Loading it here keeps its code from being unloaded with the worker.
-    createRequire(threadFile())("level");
+    createRequire(threadFile())("classic-level/binding.js");
     const thread = new NodeThread(start, { log, onFailure });
     await thread.started.catch(async (error: unknown) => {
       // Wait until the folder and the ports are free for another attempt.
