@@ -101,7 +101,8 @@ export async function mockS3(t: Test, { isDirectory = false, bucket = "backups" 
 
   async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const { pathname, searchParams: query } = new URL(request.url ?? "", "http://127.0.0.1");
-    const [method = "", key] = [request.method, pathname.split("/").slice(2).join("/")];
+    // At an IP address, the SDK puts two slashes after a directory bucket's name.
+    const [method = "", key] = [request.method, pathname.replace(/^\/[^/]*\/{0,2}/, "")];
     const body = await buffer(request);
     if (hooks.intercept({ method, key, query }, response)) return undefined;
     if (query.has("session")) return response.end(SESSION);
