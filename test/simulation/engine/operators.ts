@@ -219,7 +219,8 @@ export class Operators implements ClusterOperators {
     const storeId = this.#world.faultRandom.id();
     this.#world.stores.opened(storeId, new DurableLog());
     this.#ask({ kind: "add", nodeId: id, storeId, address, level, replaces: true }, (reply) => {
-      if (reply?.outcome === "done") this.#replace(node);
+      // A node that was wiped meanwhile must stay out until an operator rejoins it.
+      if (reply?.outcome === "done" && node.integrity !== "wiped") this.#replace(node);
       else this.#inProgress.delete(id);
     });
   }
