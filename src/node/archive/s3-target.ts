@@ -74,12 +74,12 @@ export class S3Target implements Store {
 
   async list(folder: string): Promise<Listing> {
     const prefix = this.#root + (folder === "" ? "" : `${folder}/`);
+    const request = { Bucket: this.#bucket, Prefix: prefix || undefined, Delimiter: "/" };
     const files: string[] = [];
     const folders: string[] = [];
     let token: string | undefined;
     do {
-      const request = { Bucket: this.#bucket, Prefix: prefix || undefined, Delimiter: "/", ContinuationToken: token };
-      const page = await this.#client.send(new ListObjectsV2Command(request));
+      const page = await this.#client.send(new ListObjectsV2Command({ ...request, ContinuationToken: token }));
       // A web server that answers 200 to everything must not pass for an empty archive.
       if (page.IsTruncated === undefined && page.Name === undefined) throw new Error("the response is not from S3");
       for (const { Key = "" } of page.Contents ?? []) files.push(Key.slice(prefix.length));
