@@ -8,14 +8,8 @@ import { compiledOf, ROOT } from "../runner/files.js";
 // Runs the client tests of released versions against today's client and API. A change that breaks callers usually edits the
 // test that would have shown it, but it can't edit these. test/clients/behaviours.ts does the same with their behaviours.
 
-/** The files that use the public client. The others test internals, or only that calls without a leader are rejected. */
+/** The files that use the public client in every release. The others test internals, or only that calls without a leader are rejected. */
 const FILES = ["folio-client", "folio-client-edge", "many-draws"];
-const RELEASES = {
-  "65fb1376": FILES,
-  bbc889a5: [...FILES, "arguments"],
-  "682ae825": [...FILES, "arguments", "fetch"],
-  "50aa01eb": [...FILES, "arguments", "fetch", "token"],
-};
 
 /** Tests that may fail today, by title. List only those that assert a rejection or a message's wording. */
 const OUTDATED: Readonly<Record<string, string>> = {
@@ -72,10 +66,15 @@ async function loadTests(commit: string, files: readonly string[]): Promise<[str
   return (await import(pathToFileURL(outfile).href)).tests;
 }
 
-for (const [commit, files] of Object.entries(RELEASES)) {
+/**
+ * Call this from one file per release in test/long/released-client-tests. The client prints each warning only once in a process, so
+ * the runner gives each of those files its own worker.
+ * @param laterFiles the files in test/client that the first release didn't have
+ */
+export function runClientTestsOf(commit: string, laterFiles: readonly string[] = []): void {
   const skip = !hasCommit(commit) && "this checkout has no history";
   t.test(`the client tests from release ${commit} still pass`, { skip }, async (t) => {
-    const tests = await loadTests(commit, files);
+    const tests = await loadTests(commit, [...FILES, ...laterFiles]);
     t.ok(tests.length > 30, `${tests.length} tests`);
     for (const [title, run] of tests) if (!(title in OUTDATED)) await t.test(title, run);
   });

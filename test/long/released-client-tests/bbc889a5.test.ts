@@ -1,0 +1,3 @@
+import { runClientTestsOf } from "../../released/client-tests.js";
+
+runClientTestsOf("bbc889a5", ["arguments"]);
