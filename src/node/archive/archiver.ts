@@ -1,6 +1,7 @@
 import type { ArchiveView } from "../../api/backend.js";
 import { invariant } from "../../lib/assert.js";
 import type { LogIndex } from "../../raft/core/types.js";
+import { FORKED } from "../../raft/replica/health/rollback-alarm.js";
 import type { Clock, ReplicaObserver, Timer, Timers } from "../../raft/replica/ports.js";
 import type { Replica } from "../../raft/replica/replica.js";
 import type { Closure } from "../../raft/replica/requests/gate.js";
@@ -8,7 +9,16 @@ import type { StateStore } from "../../raft/storage/state-store.js";
 import { Backoff } from "./backoff.js";
 import { type History, markLineage, type RestoreRecord } from "./histories.js";
 import { FULL_BACKUP_GONE } from "./inspector.js";
-import { type ArchivedCluster, type Catalog, describeFailure, markAt, markUpTo, prune, readCatalog } from "./layout.js";
+import {
+  type ArchivedCluster,
+  type Catalog,
+  describeFailure,
+  hasEnd,
+  markAt,
+  markUpTo,
+  prune,
+  readCatalog,
+} from "./layout.js";
 import { ARCHIVE_LIMITS, type ArchiveLimits } from "./limits.js";
 import type { Store } from "./store.js";
 import { WatchedStore } from "./watched-store.js";
@@ -35,7 +45,15 @@ export interface ArchiverOptions {
 
 export type ArchivedReplica = Pick<
   Replica,
-  "clusterId" | "appliedIndex" | "core" | "isLeader" | "isDistrusted" | "appliedEntries" | "openSnapshot" | "setGate"
+  | "clusterId"
+  | "appliedIndex"
+  | "core"
+  | "isLeader"
+  | "isDistrusted"
+  | "appliedEntries"
+  | "openSnapshot"
+  | "setGate"
+  | "alarm"
 >;
 
 /**
@@ -57,8 +75,8 @@ export class Archiver {
   #pruneWork: Promise<void> | undefined;
   readonly #steps: Backoff;
   readonly #checks: Backoff;
-  /** The last catalog that was read, with the wall time of the request. */
-  #seen: { readonly catalog: Catalog; readonly wall: number } | undefined;
+  /** The last catalog that was read, with the wall time and the monotonic time of the request. */
+  #seen: { readonly catalog: Catalog; readonly wall: number; readonly at: number } | undefined;
   #judged: { readonly catalog: Catalog; readonly index: LogIndex; readonly verdict: Verdict } | undefined;
   /** When the verdict last changed with the applied index, in monotonic ms. */
   #progressAt = 0;
@@ -70,8 +88,8 @@ export class Archiver {
   #upkeepAt = 0;
   /** When the node last didn't have to wait for the archive, in monotonic ms. */
   #openAt = 0;
-  /** When the node was last not behind the archive, in monotonic ms. */
-  #levelAt = 0;
+  /** The archive has overtaken this node or its leader, and the node hasn't agreed with it since. */
+  #isHeld = false;
   /** The current term, with the applied index and the wall time when it began. */
   #term = { term: 0, index: 0, wall: 0 };
   /** The last damage that was found; `at` is in monotonic ms. */
@@ -91,6 +109,7 @@ export class Archiver {
     this.#replica = replica;
     this.#startedAt = this.#options.clock.monotonic();
     this.#openAt = this.#startedAt;
+    replica.alarm.onElected(() => this.#updateGate());
     this.#tick();
   }
 
@@ -125,22 +144,24 @@ export class Archiver {
     const verdict = this.#verdict();
     // Once the archive has agreed, a node is only behind it for moments, and a newcomer must not stop a running cluster.
     const hasAgreed = verdict !== undefined && this.#agreedFor === this.#replica?.clusterId;
-    if (hasAgreed && verdict.kind !== "forked" && !this.#isOvertakenLeader(verdict)) return undefined;
+    if (hasAgreed && verdict.kind !== "forked" && !this.#isHeld) return undefined;
     // A verdict outlasts a failure, but its advice only works once the archive can be read again.
     const outage = this.#failure === "" ? "" : ` The archive can't be read now (${this.#failure}).`;
+    const stopsPeers = this.#isHeld;
     if (verdict?.kind === "forked" || verdict?.kind === "foreign") {
-      return { scope: "writes", reason: verdict.reason + outage, isStale: true };
+      return { scope: "writes", reason: verdict.reason + outage, isStale: true, stopsPeers };
     }
     const mayBeBehind = this.#seen === undefined ? this.#isAwaitingResponse : this.#seen.catalog.clusters.length > 0;
     if (!mayBeBehind) return undefined;
-    const isLacking = verdict?.kind === "behind" && (this.#replica?.core?.lastIndex ?? 0) < verdict.end.index;
     const unread = `The archive ${target.name} can't be read (${this.#failure}). The node retries before it serves without it.`;
     const lagging = `The node has not caught up with the archive ${target.name} yet.`;
     const isUnread = this.#seen === undefined && this.#failure !== "";
-    const reason = isUnread ? unread : (isLacking ? verdict.reason : lagging) + outage;
+    const reason = isUnread
+      ? unread
+      : (verdict?.kind === "behind" && this.#isLacking(verdict) ? verdict.reason : lagging) + outage;
     // In a normal start this takes no longer than the election, so callers wait instead of failing.
-    const isStarting = clock.monotonic() - this.#startedAt < this.#limits.holdMs;
-    return isStarting ? { scope: "pause", reason } : { scope: "writes", reason, isStale: true };
+    const isStarting = clock.monotonic() - this.#startedAt < this.#limits.holdMs && !this.#isHeld;
+    return isStarting ? { scope: "pause", reason } : { scope: "writes", reason, isStale: true, stopsPeers };
   }
 
   /** Why this node must not help create a cluster, as a clause; "" if it may. */
@@ -209,7 +230,9 @@ export class Archiver {
   get #mayWrite(): boolean {
     const kind = this.#verdict()?.kind;
     const isAgreed = kind === "agrees" || (kind === "foreign" && this.#agreedFor === this.#replica?.clusterId);
-    return isAgreed && !this.#isStopped && this.#replica?.isDistrusted === false;
+    // An alarmed node that wrote to the folder under an unmounted share would then agree with itself.
+    const isAlarmed = this.#replica?.alarm.heardAt !== undefined;
+    return isAgreed && !isAlarmed && !this.#isStopped && this.#replica?.isDistrusted === false;
   }
 
   #problem(): string {
@@ -233,14 +256,10 @@ export class Archiver {
       : "";
   }
 
-  /**
-   * Whether the archive has entries that this leader never wrote: those of a copy, or its own from before a rollback
-   * that an unmounted share hid at its start. A deposed leader may see its successor's, but steps down within moments.
-   */
-  #isOvertakenLeader(verdict: Verdict): boolean {
-    if (verdict.kind !== "behind" || this.#replica?.isLeader !== true) return false;
-    const ageMs = this.#options.clock.monotonic() - this.#levelAt;
-    return (this.#replica.core?.lastIndex ?? 0) < verdict.end.index && ageMs >= this.#limits.holdMs;
+  /** Whether the archive's last entry can't be in this node's log. */
+  #isLacking(verdict: Verdict | undefined): boolean {
+    if (verdict?.kind !== "behind") return verdict?.kind === "forked";
+    return (this.#replica?.core?.lastIndex ?? 0) < verdict.end.index;
   }
 
   /** A follower reports the lag at the time of its last look, since the leader has probably written more since. */
@@ -271,8 +290,7 @@ export class Archiver {
     if (core !== undefined && core.term !== this.#term.term)
       this.#term = { term: core.term, index, wall: clock.wall() };
     const closure = this.#updateGate();
-    if (closure === undefined) this.#openAt = clock.monotonic();
-    if (this.#verdict()?.kind !== "behind") this.#levelAt = clock.monotonic();
+    if (closure === undefined && this.#replica?.alarm.heardAt === undefined) this.#openAt = clock.monotonic();
     const intervalMs = closure === undefined ? writeIntervalMs : Math.min(gateIntervalMs, writeIntervalMs);
     this.#timer = timers.after(intervalMs, () => this.#tick());
     this.#report(closure);
@@ -292,8 +310,24 @@ export class Archiver {
   }
 
   #updateGate(): Closure | undefined {
+    const replica = this.#replica;
+    invariant(replica !== undefined, "the archiver must be started first");
+    const verdict = this.#verdict();
+    const disagrees = verdict?.kind === "behind" || verdict?.kind === "forked";
+    // A leader has every committed entry, so the archive's are a copy's, or its own from before a rollback. A deposed
+    // leader may see its successor's, but it can't commit anyway, and agrees once it has caught up.
+    const isOvertaken = replica.isLeader && this.#isLacking(verdict);
+    this.#isHeld = disagrees && (this.#isHeld || isOvertaken || replica.alarm.heardAt !== undefined);
     const closure = this.#closure();
-    this.#replica?.setGate("archive", closure);
+    replica.setGate("archive", closure);
+    // An archive without this cluster proves nothing: its share may not be mounted.
+    const agrees = this.#own !== undefined && !disagrees;
+    replica.alarm.testify({
+      name: this.#options.target.name,
+      finding: isOvertaken ? "overtaken" : agrees ? "agrees" : "none",
+      end: verdict?.kind === "forked" ? FORKED : (this.#own?.end.index ?? 0),
+      readAt: this.#seen?.at ?? Number.NEGATIVE_INFINITY,
+    });
     return closure;
   }
 
@@ -342,7 +376,9 @@ export class Archiver {
     if (this.#writer !== undefined && this.#mayWrite) return false;
     const age = now - this.#requestedAt;
     if (this.#steps.failure !== "" || age >= upkeepIntervalMs) return true;
-    if (this.#agreedFor === "" || this.#closure() !== undefined) {
+    const alarmedAt = this.#replica?.alarm.heardAt;
+    if (alarmedAt !== undefined && this.#requestedAt < alarmedAt) return true;
+    if (this.#agreedFor === "" || this.#closure() !== undefined || alarmedAt !== undefined) {
       return age >= Math.max(retryMs, Math.min((now - this.#openAt) * WAIT_PAUSE_SHARE, waitPauseMaxMs));
     }
     if (age < followIntervalMs) return false;
@@ -362,18 +398,31 @@ export class Archiver {
     // The current leader's own check reports the loss of a full backup.
     const isChecked = writer !== undefined && writer.term === this.#replica?.core?.term;
     const knownFull = isChecked ? undefined : (writer?.full ?? this.#own?.fulls.at(-1));
-    const catalog = await readCatalog(target);
+    const catalog = await this.#withFork(await readCatalog(target));
     if (this.#requestedAt !== requestedAt) return catalog;
-    // An unmounted share must not release a node that the archive holds back.
+    // An unmounted share must not release a node, although its mount point may hold this cluster's objects too.
+    if (this.#isHeld && !sharesFull(catalog, this.#own)) {
+      throw new Error(
+        "its backups have disappeared: mount it again. If you emptied or replaced it on purpose, stop all nodes and then start them again",
+      );
+    }
     const wasEmptied = catalog.clusters.length === 0 && (this.#seen?.catalog.clusters.length ?? 0) > 0;
     // The mount point may hold what another cluster wrote during an earlier unmount.
     const lostOwn = this.#own !== undefined && !catalog.clusters.some(({ id }) => id === this.#own?.id);
     if ((wasEmptied || (lostOwn && this.#agreedFor !== "")) && this.#closure() !== undefined) {
       throw new Error("it is suddenly empty: mount it again, or restart this node if you emptied it on purpose");
     }
-    this.#seen = { catalog, wall };
+    this.#seen = { catalog, wall, at: requestedAt };
     if (knownFull !== undefined && this.#own?.fulls.at(-1) === undefined) this.#damaged(FULL_BACKUP_GONE);
     return catalog;
+  }
+
+  /** A write that was in flight when the leader found a fork may now end the archive. The fork counts until it is deleted. */
+  async #withFork(catalog: Catalog): Promise<Catalog> {
+    const own = this.#own;
+    const isForked = own !== undefined && this.#isHeld && this.#verdict()?.kind === "forked";
+    if (!isForked || !(await hasEnd(this.#options.target, own))) return catalog;
+    return { ...catalog, clusters: catalog.clusters.map((one) => (one.id === own.id ? own : one)) };
   }
 
   /** Continues from where the archive that was just read ends, if this node leads. */
@@ -466,4 +515,10 @@ export class Archiver {
 function hasBase({ fulls, lastSegment }: ArchivedCluster): boolean {
   const full = fulls.at(-1);
   return full !== undefined && (lastSegment?.base ?? 0) <= full.index;
+}
+
+/** Whether the catalog still lists one of the full backups that the cluster had, if it had any. */
+function sharesFull({ clusters }: Catalog, before: ArchivedCluster | undefined): boolean {
+  const keys = new Set(clusters.flatMap(({ fulls }) => fulls.map(({ key }) => key)));
+  return before === undefined || before.fulls.length === 0 || before.fulls.some(({ key }) => keys.has(key));
 }

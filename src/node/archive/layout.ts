@@ -241,6 +241,13 @@ async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedC
   return { id, predecessors, ends, fulls, lastSegment, end, isRetired: retirements.length > 0, retirements };
 }
 
+/** Whether the object that ended the cluster's history is still there. */
+export async function hasEnd(target: ArchiveTarget, { fulls, lastSegment, end }: ArchivedCluster): Promise<boolean> {
+  const { key = "" } = (lastSegment?.mark === end ? lastSegment : fulls.at(-1)) ?? {};
+  const slash = key.lastIndexOf("/");
+  return (await target.list(key.slice(0, slash))).files.includes(key.slice(slash + 1));
+}
+
 /** How far the segments continue a full backup without a hole, by their names. @param segments ordered by their ends */
 export function restorableEnd(full: FullBackup, segments: readonly Segment[]): JournalMark {
   let reached: Pick<FullBackup, "index" | "mark"> = full;

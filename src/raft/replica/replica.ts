@@ -9,6 +9,7 @@ import type {
 } from "../transport/transport.js";
 import { Health } from "./health/health.js";
 import type { ReplicaView } from "./health/report.js";
+import type { RollbackAlarm } from "./health/rollback-alarm.js";
 import { Lifecycle, type ReplicaContext, Scheduler, STOPPING } from "./lifecycle.js";
 import { Membership } from "./membership/membership.js";
 import type { ReplicaOptions, ReplicaPorts } from "./options.js";
@@ -94,6 +95,11 @@ export class Replica {
   /** Closes the gate for a cause, or clears that cause with `undefined`. The setting is not persisted. */
   setGate(cause: string, closure: Closure | undefined): void {
     this.#context.gate.set(cause, closure);
+  }
+
+  /** Where the host reports how the log compares with its witness, and learns of a leader's alarm. */
+  get alarm(): Pick<RollbackAlarm, "testify" | "onElected" | "heardAt"> {
+    return this.#subsystems.health.alarm;
   }
 
   get appliedIndex(): LogIndex {

@@ -38,7 +38,7 @@ export interface Forward {
 export interface ForwardRejected {
   readonly type: "forwardRejected";
   readonly forwardId: number;
-  readonly reason: "notLeader" | "overloaded" | "clockSkew";
+  readonly reason: "notLeader" | "overloaded" | "clockSkew" | "stopped";
   readonly leaderId: NodeId | undefined;
 }
 
@@ -69,6 +69,16 @@ export interface StateReport {
   readonly out: boolean;
 }
 
+/** How a node's log compares with its witness (raft/replica/health/rollback-alarm.ts). */
+export interface WitnessReport {
+  /** Where the witness is; "" if the node has none. */
+  readonly name: string;
+  /** Its last entry. */
+  readonly end: LogIndex;
+  /** withdrawn: the node agrees, after this process reported that it was overtaken. */
+  readonly finding: "none" | "agrees" | "overtaken" | "withdrawn";
+}
+
 /** A node's status, sent periodically to every peer so that each node can show the whole cluster. */
 export interface PeerStatus {
   readonly type: "status";
@@ -89,6 +99,8 @@ export interface PeerStatus {
   readonly rowsDigest?: StateDigest;
   /** Older versions omit it. */
   readonly stateReport?: StateReport;
+  /** Older versions omit it. */
+  readonly witness?: WitnessReport;
 }
 
 export type PeerMessage = RaftMessage | Hello | Forward | ForwardRejected | PeerStatus;

@@ -39,6 +39,7 @@ export async function inProcessCluster(t: Test, options: RealClusterOptions = {}
 interface RealClusterOptions extends Pick<LocalClusterOptions, "run"> {
   readonly nodes?: number;
   readonly nodesMax?: number;
+  /** Read whenever a node starts. */
   readonly env?: NodeJS.ProcessEnv;
   /** The command that each node started from now on runs; default: this version. */
   readonly command?: () => readonly string[];
@@ -55,7 +56,7 @@ export async function realClusterIn(t: Test, options: RealClusterOptions = {}) {
     nodes,
     dataDir,
     ports,
-    env: { ADMIN_API_KEYS: ADMIN_KEY, LOG_LEVEL: "info", ...options.env },
+    env: () => ({ ADMIN_API_KEYS: ADMIN_KEY, LOG_LEVEL: "info", ...options.env }),
     onUnexpectedExit: options.onUnexpectedExit ?? ((exit) => t.fail(`node ${exit.id} exited unexpectedly`, { exit })),
     get command() {
       return options.command?.() ?? nodeCommand();

@@ -7,6 +7,7 @@ import type { Closure } from "../../../src/raft/replica/requests/gate.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../node/archive/archived-node.js";
+import { NO_PEERS } from "../../node/archive/scripted-node.js";
 
 // A number that the archive knows is never issued again, whichever way the operator continues.
 
@@ -118,6 +119,12 @@ t.test("a slow node startup doesn't count towards the timeout for archive reques
   });
   now = 60_000;
   const setGate = (_cause: string, closure: Closure | undefined) => void gates.push(closure);
-  archiver.start({ clusterId: "", appliedIndex: 0, isLeader: false, setGate } as unknown as ArchivedReplica);
+  archiver.start({
+    clusterId: "",
+    appliedIndex: 0,
+    isLeader: false,
+    setGate,
+    alarm: NO_PEERS,
+  } as unknown as ArchivedReplica);
   t.match(gates, [{ scope: "pause" }]);
 });

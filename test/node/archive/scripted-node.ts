@@ -15,6 +15,13 @@ type Call = "list" | "size" | "read" | "write" | "remove";
 /** The blocks of a node, by their keys. */
 export type Journal = Map<string, Uint8Array>;
 
+/** The alarm of a node without peers. overtaken.test.ts has the real one. */
+export const NO_PEERS: ArchivedReplica["alarm"] = {
+  heardAt: undefined,
+  testify: () => undefined,
+  onElected: () => undefined,
+};
+
 /** An archive in memory, and a clock that only moves when the test says so. */
 export class Site {
   objects: Objects = new Map();
@@ -154,6 +161,7 @@ export class ScriptedNode {
     return {
       clusterId: ID,
       isDistrusted: false,
+      alarm: NO_PEERS,
       get appliedIndex() {
         return journal.size;
       },

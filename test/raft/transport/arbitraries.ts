@@ -94,7 +94,7 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   record({
     ...type("forwardRejected"),
     forwardId: count,
-    reason: fc.constantFrom("notLeader", "overloaded", "clockSkew"),
+    reason: fc.constantFrom("notLeader", "overloaded", "clockSkew", "stopped"),
     leaderId: fc.option(nodeId, { nil: undefined }),
   }),
   record({
@@ -128,8 +128,15 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     ready: fc.boolean(),
     digests: record({ stateDigest: digest, rowsDigest: digest }),
     stateReport: fc.option(stateReport, { nil: undefined }),
-  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, ...status }) => ({
+    witness: fc.option(
+      record({ name: text, end: count, finding: fc.constantFrom("none", "agrees", "overtaken", "withdrawn") }),
+      {
+        nil: undefined,
+      },
+    ),
+  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, witness, ...status }) => ({
     ...status,
+    ...(witness === undefined ? {} : { witness }),
     ...(stateReport === undefined ? {} : { stateReport }),
     ...(stateDigest === undefined ? {} : { stateDigest }),
     ...(rowsDigest === undefined ? {} : { rowsDigest }),

@@ -9,6 +9,7 @@ import { LIMITS } from "../options.js";
 import type { AppliedEntry, ApplyObserver } from "../storage/applier.js";
 import { Abstention, ClockAhead, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
 import { buildStatus, buildView, nonMemberView, type ReplicaView, type SelfReport } from "./report.js";
+import { RollbackAlarm } from "./rollback-alarm.js";
 import { RowsDigest } from "./rows-digest.js";
 import { StateCheck } from "./state-check.js";
 
@@ -24,6 +25,7 @@ export interface Progress {
 /** Monitors this node's state, clock and disk, and exchanges status messages with the peers. */
 export class Health implements ApplyObserver {
   isUnsaved = false;
+  readonly alarm: RollbackAlarm;
   readonly #context: ReplicaContext;
   readonly #membership: Membership;
   readonly #rows: RowsDigest;
@@ -50,14 +52,19 @@ export class Health implements ApplyObserver {
     this.#slowDisk = new DiskGuard({ peers, observer, maxLagMs: 2 * electionTimeoutMs });
     this.#stalledDisk = new DiskStall(observer, context.gate);
     this.#abstention = new Abstention(peers, electionTimeoutMs);
+    this.alarm = new RollbackAlarm(context, peers, () => this.#reportSoon());
   }
 
   #newCheck(): StateCheck {
     return new StateCheck(this.#context, () => {
-      this.#statusSentAt = Number.NEGATIVE_INFINITY;
       this.isUnsaved = true;
-      this.#context.scheduler.wake();
+      this.#reportSoon();
     });
+  }
+
+  #reportSoon(): void {
+    this.#statusSentAt = Number.NEGATIVE_INFINITY;
+    this.#context.scheduler.wake();
   }
 
   applied(entry: AppliedEntry): boolean {
@@ -88,7 +95,9 @@ export class Health implements ApplyObserver {
   }
 
   membersChanged({ members }: Configuration): void {
-    this.#check.retain(members.map(({ id }) => id));
+    const ids = members.map(({ id }) => id);
+    this.#check.retain(ids);
+    this.alarm.retain(ids);
   }
 
   heardClock(peer: NodeId, now: number, peerWall: number): void {
@@ -98,6 +107,7 @@ export class Health implements ApplyObserver {
   heardStatus(core: RaftCore, from: NodeId, status: PeerStatus): void {
     this.#membership.peers.heard(from, status);
     if (this.#membership.counts(from)) this.#check.heard(from, status);
+    this.alarm.heard(core, from, status);
     // A leader with an older configuration may mean another store by this id.
     const lost = this.#membership.isCountedBy(from) ? lostEntries(from, status, core) : undefined;
     if (lost !== undefined) this.#context.lifecycle.fail(lost);
@@ -122,6 +132,7 @@ export class Health implements ApplyObserver {
   watch(core: RaftCore, now: number, progress: Progress): void {
     this.#skew.watch(core, { now, wall: this.#context.ports.clock.wall() });
     this.#slowDisk.watch(core, now);
+    this.alarm.watch(core, now);
     this.#clockAhead.watch();
     this.#check.judge();
     this.report(core, now, progress);
@@ -147,7 +158,10 @@ export class Health implements ApplyObserver {
 
   /** A peer that reconnects gets the status at once, to learn what it had acknowledged. */
   sendStatus(peers: readonly NodeId[], core: RaftCore, progress: Progress): void {
-    const status = buildStatus(core, this.#selfReport(progress), this.#check.reported);
+    const status = buildStatus(core, this.#selfReport(progress), {
+      ...this.#check.reported,
+      witness: this.alarm.report,
+    });
     for (const peer of peers) this.#context.ports.transport.send(peer, [status]);
   }
 

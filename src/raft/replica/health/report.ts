@@ -57,7 +57,7 @@ export interface SelfReport {
 export function buildStatus(
   core: RaftCore,
   self: SelfReport,
-  digests: Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport">,
+  checks: Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport" | "witness">,
 ): PeerStatus {
   const { configuration, roleName: role, term, lastIndex, commitIndex } = core;
   const { appliedIndex, restAddress, grpcAddress } = self;
@@ -76,7 +76,7 @@ export function buildStatus(
     restAddress,
     grpcAddress,
     ready: self.reason === "",
-    ...digests,
+    ...checks,
   };
 }
 

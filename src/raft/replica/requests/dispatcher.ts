@@ -14,6 +14,8 @@ import type { Proposals } from "./proposals.js";
 /** The attempt id of session registrations, which belong to no session. */
 const REGISTRATION_ATTEMPT = 0;
 const SKEW_MESSAGE = "The leader's clock is too far from the cluster's. No numbers are issued until it is corrected.";
+const STOPPED_MESSAGE =
+  "The leader accepts no requests, because the cluster may lack entries that an archive has. The leader's /ready says what to do.";
 const RETRY_AFTER_MS = 1000;
 
 interface DispatcherOptions {
@@ -86,6 +88,9 @@ export class Dispatcher {
         return;
       case "clockSkew":
         this.#options.proposals.failRejected(forwardId, SKEW_MESSAGE, RETRY_AFTER_MS);
+        return;
+      case "stopped":
+        this.#options.proposals.failRejected(forwardId, STOPPED_MESSAGE, RETRY_AFTER_MS);
         return;
       case "overloaded":
         this.#options.proposals.failRejected(forwardId, "Too many requests are queued on the leader.", RETRY_AFTER_MS);
@@ -185,6 +190,14 @@ export class Dispatcher {
   rejectInbox(core: RaftCore): void {
     for (const { from: to, forwardId } of this.#inbox.takeAll()) {
       this.#reject(core, { to, forwardId, reason: "notLeader" });
+    }
+  }
+
+  /** Rejects the forwarded commands. Registrations issue nothing, and a starting node needs one, so they stay. */
+  rejectForStop(core: RaftCore): void {
+    for (const group of this.#inbox.takeAll()) {
+      if (group.registersSession) this.#inbox.add(group);
+      else this.#reject(core, { to: group.from, forwardId: group.forwardId, reason: "stopped" });
     }
   }
 
@@ -299,7 +312,7 @@ export class Inbox {
     return taken;
   }
 
-  /** Removes all groups, after this node lost leadership. None of them was proposed. */
+  /** Removes all groups. None of them was proposed. */
   takeAll(): ForwardedGroup[] {
     this.#commandCount = 0;
     return this.#groups.splice(0);

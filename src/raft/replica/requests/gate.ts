@@ -17,6 +17,8 @@ export interface Closure {
   readonly reason: string;
   /** The whole cluster may lack entries that once committed, so only local reads are served. */
   readonly isStale?: true;
+  /** While this node leads, it also rejects the commands that other nodes forward. */
+  readonly stopsPeers?: boolean;
 }
 
 /** Keeps callers out for any number of causes, each of which closes and reopens the gate independently. */
@@ -26,6 +28,7 @@ export class Gate {
   #strictest: Closure | undefined;
   #distrust = "";
   #staleness = "";
+  #stopsPeers = false;
 
   constructor(changed: () => void) {
     this.#changed = changed;
@@ -34,13 +37,15 @@ export class Gate {
   /** Closes the gate for this cause, or withdraws the cause if `closure` is undefined. */
   set(cause: string, closure: Closure | undefined): void {
     const before = this.#closures.get(cause);
-    if (before?.scope === closure?.scope && before?.reason === closure?.reason) return;
+    const isSame = before?.scope === closure?.scope && before?.reason === closure?.reason;
+    if (isSame && before?.stopsPeers === closure?.stopsPeers) return;
     if (closure === undefined) this.#closures.delete(cause);
     else this.#closures.set(cause, closure);
     const closures = [...this.#closures.values()].sort((a, b) => SCOPES.indexOf(b.scope) - SCOPES.indexOf(a.scope));
     this.#strictest = closures[0];
     this.#distrust = closures.find(({ scope }) => scope !== "writes")?.reason ?? "";
     this.#staleness = closures.find(({ isStale }) => isStale)?.reason ?? "";
+    this.#stopsPeers = closures.some(({ stopsPeers }) => stopsPeers);
     this.#changed();
   }
 
@@ -62,6 +67,11 @@ export class Gate {
   /** Why no read can be confirmed as current; "" if it can. */
   get staleness(): string {
     return this.#staleness;
+  }
+
+  /** Whether other nodes' commands must stay out of the log too. */
+  get stopsPeers(): boolean {
+    return this.#stopsPeers;
   }
 
   get rejectsReads(): boolean {

@@ -129,7 +129,7 @@ export class Requests {
   /** Packs or forwards the waiting commands, and asks for one read index for all waiting reads. */
   dispatch(core: RaftCore, now: number, node: { readonly isWriting: boolean; readonly needsSnapshot: boolean }): void {
     if (this.#membership.service !== "open") return;
-    const { lifecycle, scheduler, replicated } = this.#context;
+    const { lifecycle, replicated } = this.#context;
     const { isMember, peers } = this.#membership;
     const dispatcher = this.#dispatcher;
     if (this.hasSession && !replicated.isSessionOpen(this.#sessions.session)) {
@@ -140,18 +140,27 @@ export class Requests {
     if (!isMember && !this.hasSession) this.#rejectAsOutsider();
     // A node that is far behind wouldn't see its own registration until it has caught up.
     if (lifecycle.isServing && isMember && !node.needsSnapshot) dispatcher.register(core, now);
-    if (core.roleName !== "leader") {
+    if (core.roleName === "leader") {
+      this.#propose(core, now, node.isWriting);
+    } else {
       dispatcher.rejectInbox(core);
       const { leader } = core;
       if (leader !== undefined && isMember && peers.isConnected(leader)) dispatcher.forward(leader, now);
-    } else if (this.#health.forbidsStamp(core, now)) {
-      dispatcher.rejectForSkew(core);
-    } else if (!node.isWriting) {
-      if (dispatcher.isGathering(now)) scheduler.wake();
-      else dispatcher.pack(core, now);
     }
     const readId = this.#reads.nextRequest(now);
     if (readId !== undefined) core.readIndex(readId, now);
+  }
+
+  #propose(core: RaftCore, now: number, isWriting: boolean): void {
+    const { scheduler, gate } = this.#context;
+    const dispatcher = this.#dispatcher;
+    if (gate.stopsPeers) dispatcher.rejectForStop(core);
+    if (this.#health.forbidsStamp(core, now)) {
+      dispatcher.rejectForSkew(core);
+    } else if (!isWriting) {
+      if (dispatcher.isGathering(now)) scheduler.wake();
+      else dispatcher.pack(core, now);
+    }
   }
 
   readCompleted(outcome: ReadOutcome, now: number): void {

@@ -1,6 +1,7 @@
 import {
   type AppendReply as WireAppendReply,
   type Entry as WireEntry,
+  WitnessReport_Finding as WireFinding,
   Entry_Kind as WireKind,
   type Message as WireMessage,
   ForwardRejected_Reason as WireReason,
@@ -15,7 +16,7 @@ import {
   toConfigurationRecord,
 } from "../../configuration-codec.js";
 import type { AppendReply, Entry, NodeId, RoleName } from "../../core/types.js";
-import type { ForwardRejected, PeerMessage, StateDigest, StateReport } from "../transport.js";
+import type { ForwardRejected, PeerMessage, StateDigest, StateReport, WitnessReport } from "../transport.js";
 import { MalformedFrame } from "./bytes.js";
 import { levelOrFirst } from "./membership.js";
 
@@ -72,6 +73,7 @@ function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
           stateDigest: message.stateDigest,
           rowsDigest: message.rowsDigest,
           stateReport: message.stateReport,
+          witness: message.witness && { ...message.witness, finding: FINDING_TO_WIRE[message.witness.finding] },
         },
       };
     default:
@@ -124,7 +126,7 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
       return { type: "hello", ...body.value, configuration: known, level: levelOrFirst(body.value) };
     }
     case "status": {
-      const { stateDigest, rowsDigest, stateReport, role, ...status } = body.value;
+      const { stateDigest, rowsDigest, stateReport, witness, role, ...status } = body.value;
       return {
         type: "status",
         ...status,
@@ -132,6 +134,7 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
         ...(stateDigest === undefined ? {} : { stateDigest: ownDigest(stateDigest) }),
         ...(rowsDigest === undefined ? {} : { rowsDigest: ownDigest(rowsDigest) }),
         ...(stateReport === undefined ? {} : { stateReport: stateReportFromWire(stateReport) }),
+        ...(witness === undefined ? {} : { witness: { ...witness, finding: findingFromWire(witness.finding) } }),
       };
     }
     default:
@@ -190,17 +193,32 @@ function stateReportFromWire({ applied, entries, rows, copiedIndex, out }: WireS
   return { applied: ownDigest(applied), entries, rows, copiedIndex, out };
 }
 
+const FINDING_TO_WIRE: Record<WitnessReport["finding"], WireFinding> = {
+  none: WireFinding.FINDING_UNSPECIFIED,
+  agrees: WireFinding.FINDING_AGREES,
+  overtaken: WireFinding.FINDING_OVERTAKEN,
+  withdrawn: WireFinding.FINDING_WITHDRAWN,
+};
+
+/** A finding that only a newer version knows neither raises nor ends an alarm. */
+function findingFromWire(finding: WireFinding): WitnessReport["finding"] {
+  if (finding === WireFinding.FINDING_AGREES) return "agrees";
+  if (finding === WireFinding.FINDING_OVERTAKEN) return "overtaken";
+  return finding === WireFinding.FINDING_WITHDRAWN ? "withdrawn" : "none";
+}
+
 const REASON_TO_WIRE: Record<ForwardRejected["reason"], WireReason> = {
   notLeader: WireReason.REASON_NOT_LEADER,
   overloaded: WireReason.REASON_OVERLOADED,
   clockSkew: WireReason.REASON_CLOCK_SKEW,
+  stopped: WireReason.REASON_STOPPED,
 };
 
 /** A reason that only a newer version knows counts as overload: the forward was still rejected. */
 function reasonFromWire(reason: WireReason): ForwardRejected["reason"] {
   if (reason === WireReason.REASON_NOT_LEADER) return "notLeader";
   if (reason === WireReason.REASON_CLOCK_SKEW) return "clockSkew";
-  return "overloaded";
+  return reason === WireReason.REASON_STOPPED ? "stopped" : "overloaded";
 }
 
 const ROLE_TO_WIRE: Record<RoleName, WireRole> = {

@@ -12,6 +12,7 @@ import type { CommandResult } from "../../../../src/sequence/result.js";
 import { DAY_MS } from "../../../sequence/world.js";
 import type { Random } from "../../../simulation/engine/random.js";
 import { Directory, type OpenStores } from "../../recovery/directory.js";
+import { NO_PEERS } from "../scripted-node.js";
 import { type Block, type Exception, type Facts, isHidden, protects } from "./blocks.js";
 import type { Folder, Location } from "./location.js";
 import { type Oracle, Violation } from "./oracle.js";
@@ -275,6 +276,7 @@ export class Node {
         return { term: offline.end.term, lastIndex: offline.end.index, baseIndex } as ArchivedReplica["core"];
       },
       isDistrusted: false,
+      alarm: NO_PEERS,
       appliedEntries: (first, last) =>
         first <= baseIndex || first > offline.end.index ? [] : log.read(first, Math.min(last, offline.end.index)),
       openSnapshot: (done) =>

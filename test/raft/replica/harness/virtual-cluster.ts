@@ -127,6 +127,7 @@ export class VirtualNode {
         },
       },
     );
+    this.#cluster.beforeStart(this, this.replica, state);
     await this.replica.start();
   }
 
@@ -219,6 +220,8 @@ export class VirtualCluster {
   options: Partial<ReplicaOptions> = {};
   /** Further machines for every node that starts from now on. */
   machines: (state: StateStore) => readonly Machine[] = () => [];
+  /** Adds what a host would, such as an archiver. */
+  beforeStart: (node: VirtualNode, replica: Replica, state: StateStore) => void = () => undefined;
   readonly founders: readonly { readonly id: number; readonly address: string }[];
   readonly network: MemoryNetwork;
   filter: (from: number, to: number, messages: readonly PeerMessage[]) => readonly PeerMessage[] = (

@@ -173,7 +173,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
   return { dispatch, forwards };
 }
 
-const REASONS: readonly ForwardRejected["reason"][] = ["notLeader", "clockSkew", "overloaded"];
+const REASONS: readonly ForwardRejected["reason"][] = ["notLeader", "clockSkew", "overloaded", "stopped"];
 for (const reason of REASONS) {
   t.test(
     `when a forwarded command is rejected (${reason}), the node waits one heartbeat interval before retrying`,

@@ -297,6 +297,8 @@ export enum ForwardRejected_Reason {
   REASON_NOT_LEADER = 1,
   REASON_OVERLOADED = 2,
   REASON_CLOCK_SKEW = 3,
+  /** REASON_STOPPED - The cluster may lack entries that once committed. */
+  REASON_STOPPED = 4,
   UNRECOGNIZED = -1,
 }
 
@@ -322,7 +324,11 @@ export interface NodeStatus {
     | StateDigest
     | undefined;
   /** Absent from versions before level 9. */
-  stateReport: StateReport | undefined;
+  stateReport:
+    | StateReport
+    | undefined;
+  /** Absent from versions before 0.11.0. */
+  witness: WitnessReport | undefined;
 }
 
 export enum NodeStatus_Role {
@@ -331,6 +337,26 @@ export enum NodeStatus_Role {
   ROLE_PRE_CANDIDATE = 2,
   ROLE_CANDIDATE = 3,
   ROLE_LEADER = 4,
+  UNRECOGNIZED = -1,
+}
+
+/** How a node's log compares with its archive. */
+export interface WitnessReport {
+  /** The archive's location; empty if the node has none. */
+  name: string;
+  finding: WitnessReport_Finding;
+  /** The archive's last entry. 2^53 - 1 if the node has applied another entry at that index. */
+  end: number;
+}
+
+export enum WitnessReport_Finding {
+  FINDING_UNSPECIFIED = 0,
+  /** FINDING_AGREES - The archive holds this cluster's history, and the node has applied all of it. */
+  FINDING_AGREES = 1,
+  /** FINDING_OVERTAKEN - The node leads, yet lacks the archive's last entry. */
+  FINDING_OVERTAKEN = 2,
+  /** FINDING_WITHDRAWN - It agrees, after this process reported that it was overtaken. */
+  FINDING_WITHDRAWN = 3,
   UNRECOGNIZED = -1,
 }
 
@@ -2627,6 +2653,7 @@ function createBaseNodeStatus(): NodeStatus {
     stateDigest: undefined,
     rowsDigest: undefined,
     stateReport: undefined,
+    witness: undefined,
   };
 }
 
@@ -2667,6 +2694,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.stateReport !== undefined) {
       StateReport.encode(message.stateReport, writer.uint32(98).fork()).join();
+    }
+    if (message.witness !== undefined) {
+      WitnessReport.encode(message.witness, writer.uint32(106).fork()).join();
     }
     return writer;
   },
@@ -2778,6 +2808,82 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.stateReport = StateReport.decode(reader, reader.uint32());
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.witness = WitnessReport.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWitnessReport(): WitnessReport {
+  return { name: "", finding: 0, end: 0 };
+}
+
+export const WitnessReport: MessageFns<WitnessReport> = {
+  encode(message: WitnessReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.finding !== 0) {
+      writer.uint32(16).int32(message.finding);
+    }
+    if (message.end !== 0) {
+      writer.uint32(24).uint64(message.end);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WitnessReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWitnessReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.finding = reader.int32() as any;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.end = longToNumber(reader.uint64());
             continue;
           }
         }

@@ -1,0 +1,182 @@
+import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { ArchivedCluster, mount, UPKEEP_MS } from "../../node/archive/archived-cluster.js";
+import {
+  alarmed,
+  archiveOf,
+  elect,
+  failures,
+  healthy,
+  LOST,
+  servesEverything,
+} from "../../node/archive/rolled-back.js";
+import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import type { Objects } from "../../simulation/engine/memory-target.js";
+
+t.test("a drill that writes to the archive stops no node, also after a change of leader", async (t) => {
+  const { cluster, share } = await healthy();
+  for (const [key, bytes] of await archiveOf(10_000, { seed: 2 })) share.objects.set(key, bytes);
+  await servesEverything(t, cluster);
+  t.match(cluster.archivers.get(cluster.leader.id)?.status().problem, /doesn't continue that history/);
+  await elect(cluster, cluster.followers[0] as VirtualNode);
+  await servesEverything(t, cluster);
+  t.same(alarmed(cluster), []);
+});
+
+t.test("a newcomer that is behind the archive stops no other node", async (t) => {
+  const { cluster, share } = await healthy();
+  const founders = cluster.running;
+  const newcomer = cluster.joiner(4);
+  cluster.mounts.set(4, share);
+  cluster.filter = (_from, to, messages) => messages.filter(({ type }) => to !== 4 || type !== "appendRequest");
+  await newcomer.start();
+  cluster.changed({
+    kind: "add",
+    nodeId: 4,
+    storeId: newcomer.storeId,
+    address: newcomer.address,
+    level: NEWEST_LEVEL,
+  });
+  await servesEverything(t, cluster, founders);
+  t.notOk(newcomer.isReady);
+  cluster.filter = (_from, _to, messages) => messages;
+  await servesEverything(t, cluster);
+  t.same(alarmed(cluster), []);
+});
+
+t.test("a deposed leader that reads its successor's entries stops no other node, and reopens", async (t) => {
+  const share = mount();
+  const cluster = new ArchivedCluster([share, share, share]);
+  // Only the first leader is this slow to notice that it has lost its majority.
+  cluster.options = { electionTimeoutMs: 20_000 };
+  await cluster.start();
+  await cluster.until(() => cluster.nodes.every(({ isReady }) => isReady), 60_000);
+  cluster.options = {};
+  const { leader: deposed, followers } = cluster;
+  for (const node of followers) await cluster.restart(node, share);
+  await cluster.work(1000);
+  // The others still get its status, but nothing that would keep them from electing a successor.
+  let alarms = 0;
+  cluster.filter = (from, to, messages) => {
+    if (from !== deposed.id) return to === deposed.id ? [] : messages;
+    const statuses = messages.filter((message) => message.type === "status");
+    alarms += statuses.filter(({ role, witness }) => role === "leader" && witness?.finding === "overtaken").length;
+    return statuses;
+  };
+  await cluster.until(() => followers.some(({ replica }) => replica?.isLeader));
+  await servesEverything(t, cluster, followers);
+  t.ok(alarms > 0, "the deposed leader raised an alarm");
+  t.same(alarmed(cluster), []);
+
+  // A drill's history only stops nodes that are starting.
+  for (const [key, bytes] of await archiveOf(1000, { seed: 2 })) share.objects.set(key, bytes);
+  await cluster.pass(UPKEEP_MS);
+  cluster.filter = (_from, _to, messages) => messages;
+  await servesEverything(t, cluster);
+});
+
+const WRONG: Record<string, () => Promise<Objects>> = {
+  "an empty folder": async () => new Map(),
+  "another cluster's archive": () => archiveOf(10_000, { seed: 2 }),
+};
+
+for (const [what, objects] of Object.entries(WRONG)) {
+  t.test(`a leader whose BACKUP_TO names ${what} stops no other node`, async (t) => {
+    const { cluster } = await healthy();
+    const wrong = cluster.followers[0] as VirtualNode;
+    await cluster.restart(wrong, mount(await objects(), "/wrong"));
+    await elect(cluster, wrong);
+    await servesEverything(t, cluster, cluster.followers);
+    t.equal(cluster.leader, wrong);
+    t.same(alarmed(cluster), []);
+  });
+}
+
+t.test(
+  "a node whose BACKUP_TO names a copy's archive stops no other as follower, and hands over as leader",
+  async (t) => {
+    const { cluster } = await healthy();
+    const wrong = cluster.followers[0] as VirtualNode;
+    const others = cluster.nodes.filter((node) => node !== wrong);
+    await cluster.restart(wrong, mount(new Map(LOST), "/wrong"));
+    t.same(failures(await cluster.work(4000, others)), []);
+    t.same(alarmed(cluster), []);
+
+    for (const time of ["first", "second"]) {
+      await elect(cluster, wrong);
+      await cluster.until(() => others.some(({ replica }) => replica?.isLeader), 2000);
+      await servesEverything(t, cluster, others);
+      t.notOk(wrong.isReady, `it stays closed after its ${time} term`);
+    }
+    t.match(wrong.notices.join("\n"), /Check this node's BACKUP_TO/);
+  },
+);
+
+t.test("an alarmed leader without an archive hands over to a majority that agrees", async (t) => {
+  const { cluster } = await healthy(5);
+  const [wrong, without] = cluster.followers as [VirtualNode, VirtualNode];
+  const others = cluster.nodes.filter((node) => node !== wrong && node !== without);
+  await cluster.restart(without, undefined);
+  await cluster.restart(wrong, mount(await archiveOf(10_000, { size: 5 }), "/wrong"));
+  for (const node of [wrong, without]) {
+    await elect(cluster, node);
+    await cluster.until(() => others.some(({ replica }) => replica?.isLeader), 2000);
+    await servesEverything(t, cluster, others);
+  }
+  t.notOk(without.isReady);
+  await cluster.restart(wrong, undefined);
+  await servesEverything(t, cluster);
+});
+
+for (const third of ["is down", "has no archive"]) {
+  t.test(`a leader with a copy's archive hands over although the third node ${third}`, async (t) => {
+    const { cluster } = await healthy();
+    const first = cluster.leader;
+    const [wrong, other] = cluster.followers as [VirtualNode, VirtualNode];
+    if (third === "has no archive") await cluster.restart(other, undefined);
+    await cluster.restart(wrong, mount(new Map(LOST), "/wrong"));
+    await elect(cluster, wrong);
+    if (third === "is down") await other.crash();
+    await cluster.until(() => cluster.leader === first, 2000);
+    await servesEverything(t, cluster, [first]);
+  });
+}
+
+t.test("removing a node ends its alarm", async (t) => {
+  const { cluster } = await healthy();
+  const [wrong, without] = cluster.followers as [VirtualNode, VirtualNode];
+  await cluster.restart(without, undefined);
+  await cluster.restart(wrong, mount(new Map(LOST), "/wrong"));
+  await elect(cluster, wrong);
+  await cluster.until(() => alarmed(cluster).includes(without.id) && cluster.leader !== wrong);
+  await wrong.crash();
+  await cluster.pass(2000);
+  cluster.changed({ kind: "remove", nodeId: wrong.id });
+  await servesEverything(t, cluster);
+});
+
+t.test("a deposed leader that restarts releases a node without an archive", async (t) => {
+  const share = mount();
+  const cluster = new ArchivedCluster(Array(5).fill(share));
+  cluster.options = { electionTimeoutMs: 20_000 };
+  await cluster.start();
+  await cluster.until(() => cluster.nodes.every(({ isReady }) => isReady), 60_000);
+  const { leader: deposed, followers } = cluster;
+  const [without, ...rest] = followers as [VirtualNode, ...VirtualNode[]];
+  await cluster.restart(without, undefined);
+  cluster.options = {};
+  for (const node of rest) {
+    await cluster.ready();
+    await cluster.restart(node, share);
+  }
+  await cluster.ready();
+  await cluster.work(1000);
+  const isCutOff = (id: number) => id === deposed.id || id === without.id;
+  cluster.filter = (from, to, messages) => (isCutOff(from) === isCutOff(to) ? messages : []);
+  await cluster.until(() => rest.some(({ replica }) => replica?.isLeader));
+  await cluster.work(6000, rest);
+  t.same(alarmed(cluster), [without.id]);
+  await cluster.restart(deposed, share);
+  cluster.filter = (_from, _to, messages) => messages;
+  await servesEverything(t, cluster);
+});

@@ -1,0 +1,23 @@
+// In test/long/node, overtaken.test.ts has the rarer cases, and false-alarms.test.ts those that must stop no other node.
+import t from "tap";
+import { mount } from "./archived-cluster.js";
+import { ALARMED, archiveOf, issuesNothing, LOST, rolledBack } from "./rolled-back.js";
+
+for (const size of [3, 5]) {
+  for (const mounted of ["every node", "only the leader"]) {
+    t.test(`an archive that ${mounted} sees stops all ${size} nodes, also under the next leader`, async (t) => {
+      const lost = size === 3 ? LOST : await archiveOf(10_000, { size });
+      const { cluster, leader, followers, mountAt, stop } = await rolledBack(lost, size);
+      mountAt(leader, ...(mounted === "every node" ? followers : []));
+      await stop();
+      await cluster.pass(10);
+      for (const node of followers) t.match(node.replica?.view(), { ready: false, reason: ALARMED });
+      await leader.crash();
+      await issuesNothing(t, cluster, "after the leader is killed");
+      t.ok(followers.includes(cluster.leader));
+
+      await cluster.restart(leader, mount());
+      await issuesNothing(t, cluster, "after it returns without its share");
+    });
+  }
+}
