@@ -34,7 +34,7 @@ async function describedShapes(t: Test): Promise<Shape[]> {
     for (const [path, methods] of Object.entries(paths)) {
       const responses = Object.values(methods).flatMap((operation) => Object.entries(operation.responses));
       const schemas = responses.flatMap(([status, { content }]) =>
-        status.startsWith("2") ? (content?.["application/json"]?.schema ?? []) : [],
+        status.startsWith("2") ? ((content?.["application/json"]?.schema as Schema | undefined) ?? []) : [],
       );
       shapes.push(...schemas.flatMap(requiredFields).map((fields) => ({ path, fields })));
     }

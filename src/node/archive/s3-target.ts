@@ -84,11 +84,7 @@ export class S3Target implements Store {
       if (page.IsTruncated === undefined && page.Name === undefined) throw new Error("the response is not from S3");
       for (const { Key = "" } of page.Contents ?? []) files.push(Key.slice(prefix.length));
       for (const { Prefix = "" } of page.CommonPrefixes ?? []) folders.push(Prefix.slice(prefix.length, -1));
-      const next = page.IsTruncated === true ? (page.NextContinuationToken ?? "") : undefined;
-      if (next === "" || (next !== undefined && next === token)) {
-        throw new Error("the store cut a listing short, and gave no token to continue it");
-      }
-      token = next;
+      token = page.IsTruncated === true ? newToken(page.NextContinuationToken, token) : undefined;
     } while (token !== undefined);
     // Directory buckets list in no particular order.
     return { files: files.sort(), folders: folders.sort() };
@@ -205,4 +201,9 @@ async function* partsOf(bytes: Bytes) {
     }
   }
   yield { content: content(), isLast: true };
+}
+
+function newToken(next: string | undefined, previous: string | undefined): string {
+  if (!next || next === previous) throw new Error("the store cut a listing short, and gave no token to continue it");
+  return next;
 }
