@@ -1,8 +1,4 @@
-import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { promisify } from "node:util";
+import { cp, rename } from "node:fs/promises";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { Cluster } from "../../src/admin/responses.js";
@@ -12,21 +8,24 @@ import { FolioClient } from "../../src/client/folio-client.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { getJson, HOST, statusOf } from "../cluster/harness/real-cluster.js";
+import { restoreFirstNode } from "../cluster/harness/restore.js";
 import { until } from "../cluster/harness/wait.js";
+import { archiveWorld, drawAndStop } from "../node/archive/archived-node.js";
 
 /** The first release with an archive. */
 const ARCHIVE_LEVEL = 9;
+/** The first release whose restores record where the old history ended. */
+const ENDS_LEVEL = 10;
 
 /** A single node with an archive, which any version can run or restore. */
 async function archivedNode(t: Test) {
-  const root = await mkdtemp(join(tmpdir(), "folio-test-"));
-  t.teardown(() => rm(root, { recursive: true, force: true }));
-  const [archive, dataDir] = [join(root, "archive"), join(root, "cluster")];
-  await mkdir(archive);
+  const world = await archiveWorld(t);
+  const [archive, dataDir] = [world.archive, world.path("cluster")];
   const ports = await freePorts(1, HOST);
   const env = { BACKUP_TO: archive };
   const documents = new Map<string, number>();
   return {
+    world,
     /** Starts the node, checks every document so far, numbers three more and waits until they are archived. */
     async run(t: Test, command: readonly string[], level: number): Promise<void> {
       const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, command, readyMs: 60_000 });
@@ -47,14 +46,7 @@ async function archivedNode(t: Test) {
       await until(async () => ((await view()).archive?.last_index ?? 0) >= index);
       t.equal((await view()).archive?.problem, "");
     },
-    /** Deletes the node's data, and restores it from the archive. */
-    async restore(command: readonly string[]): Promise<void> {
-      await rm(dataDir, { recursive: true });
-      const place = ["--data-dir", join(dataDir, "node-1"), "--node-id", "1", "--address", `${HOST}:${ports(1).peer}`];
-      // The command ends with "node".
-      const parameters = [...command.slice(0, -1), "restore", archive, ...place, "--safety-distance", "100"];
-      await promisify(execFile)(process.execPath, parameters, { env, timeout: 60_000 });
-    },
+    restore: (command: readonly string[]) => restoreFirstNode(command, archive, { dataDir, ports }),
   };
 }
 
@@ -78,4 +70,29 @@ for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level >= A
     await node.restore(nodeCommand());
     await t.test("this version has restored what both wrote", (t) => node.run(t, nodeCommand(), NEWEST_LEVEL));
   });
+
+  if (level < ENDS_LEVEL) continue;
+  t.test(
+    `after an upgrade, a cluster that ${commit} restored detects that the old one kept running`,
+    { skip },
+    async (t) => {
+      const { world, run, restore } = await archivedNode(t);
+      const release = commandOfVersion(commit);
+      await t.test("the release writes the archive", (t) => run(t, release, level));
+      const aside = { BACKUP_TO: world.path("aside") };
+      await cp(world.archive, aside.BACKUP_TO, { recursive: true });
+      await cp(world.path("cluster/node-1"), world.path("old"), { recursive: true });
+      await restore(release);
+      await t.test("the release has restored it", (t) => run(t, release, level));
+      await t.test("this version continues it", (t) => run(t, nodeCommand(), NEWEST_LEVEL));
+
+      // The node can only detect this if the upgrade kept the restore's record of where the old history ended.
+      await drawAndStop(world, "old", 1, aside);
+      await cp(aside.BACKUP_TO, world.archive, { recursive: true });
+      await rename(world.path("cluster/node-1"), world.path("restored"));
+      const restored = await world.start("restored");
+      await restored.waitsWith(/goes further than the restore/);
+      await t.rejects(restored.draw("BILL"), { code: "NOT_EXECUTED" });
+    },
+  );
 }

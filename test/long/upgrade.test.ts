@@ -1,7 +1,9 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
+import type { Cluster } from "../../src/admin/responses.js";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import {
   NodeProcess,
@@ -15,36 +17,77 @@ import { startClientLoad } from "../cluster/harness/client-load.js";
 import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { InProcessNode } from "../cluster/harness/in-process-node.js";
 import { faultsOf } from "../cluster/harness/load.js";
-import { ADMIN_KEY, getJson, realClusterIn } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, getJson, realClusterIn, statusOf } from "../cluster/harness/real-cluster.js";
+import { restoreFirstNode, SAFETY_DISTANCE } from "../cluster/harness/restore.js";
 import { errorsOf, fetch, until } from "../cluster/harness/wait.js";
 
-interface ClusterBody {
-  /** Absent in versions from before levels. */
-  readonly level?: number;
-  readonly nodes: readonly { readonly id: number; readonly reachable: boolean }[];
+type Release = (typeof RELEASED_LEVELS)[number];
+
+/** The first release that can require and suspend tenants. */
+const TENANTS_LEVEL = 10;
+
+/** Older releases leave out some fields, even the level. */
+function viewOf(cluster: LocalCluster, id: number): Promise<Partial<Cluster>> {
+  return getJson(`${cluster.rest(id)}/api/v1/cluster`);
 }
 
 async function levelAt(cluster: LocalCluster, id: number): Promise<number | undefined> {
-  return (await getJson<ClusterBody>(`${cluster.rest(id)}/api/v1/cluster`)).level;
+  return (await viewOf(cluster, id)).level;
 }
 
-async function post(cluster: LocalCluster, path: string, body: object, key?: string): Promise<Record<string, unknown>> {
-  const response = await fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+function send(origin: string, path: string, body: object, key?: string): Promise<Response> {
+  return fetch(`${origin}/api/v1/${path}`, {
     method: "POST",
     headers: { "content-type": "application/json", "x-api-key": ADMIN_KEY, ...(key && { "idempotency-key": key }) },
     body: JSON.stringify(body),
   });
+}
+
+async function post(cluster: LocalCluster, path: string, body: object, key?: string): Promise<Record<string, unknown>> {
+  const response = await send(cluster.rest(1), path, body, key);
   if (!response.ok) throw new Error(`${path} answered ${response.status}: ${await response.text()}`);
   return (await response.json()) as Record<string, unknown>;
 }
 
-/** Creates typical data: numbers for documents, a batch and a reset. */
-async function use(cluster: LocalCluster): Promise<void> {
+/** Creates typical data: numbers for documents, a batch, a reset, and tenants if the level has them. */
+async function use(cluster: LocalCluster, level: number): Promise<void> {
   for (let place = 1; place <= 5; place++)
     await post(cluster, "next", { prefix: "BILL", document_ref: `bill-${place}` });
   await post(cluster, "batch", { prefix: "BILL", count: 3, document_ref: "import" });
   await post(cluster, "reset", { prefix: "BILL", new_value: 100, reason: "a new book" });
   await post(cluster, "next", { prefix: "BILL", document_ref: "bill-6" });
+  if (level < TENANTS_LEVEL) return;
+  await post(cluster, "sequences/SALE", { per_tenant: true, tenant_required: true });
+  for (const tenant of ["acme", "globex"]) {
+    await post(cluster, `tenants/${tenant}`, {});
+    await post(cluster, "next", { prefix: `${tenant}:SALE`, document_ref: "sale-1" });
+  }
+  await post(cluster, "tenants/globex/suspend", { reason: "unpaid" });
+}
+
+/** Checks that every node treats the tenants of `use` as active, suspended or unknown. */
+async function checkTenants(t: Test, cluster: LocalCluster): Promise<void> {
+  const outcomesAt = async (id: number) => {
+    const draw = async (prefix: string, document_ref?: string) => {
+      const response = await send(cluster.rest(id), "next", { prefix, document_ref });
+      return { status: response.status, ...((await response.json()) as object) };
+    };
+    return {
+      active: await draw("acme:SALE"),
+      suspended: await draw("globex:SALE"),
+      retry: await draw("globex:SALE", "sale-1"),
+      unknown: await draw("initech:SALE"),
+      withoutTenant: await draw("SALE"),
+    };
+  };
+  const expected = {
+    active: { status: 200 },
+    suspended: { status: 409, detail: /suspended/ },
+    retry: { status: 200, counter: 1 },
+    unknown: { status: 404 },
+    withoutTenant: { status: 400, detail: /tenant/ },
+  };
+  for (const id of cluster.ids) t.match(await outcomesAt(id), expected, `node ${id} applies the tenants' rules`);
 }
 
 async function storedIn(cluster: LocalCluster): Promise<unknown[]> {
@@ -117,64 +160,134 @@ t.test(
   },
 );
 
-for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level < NEWEST_LEVEL)) {
+/** A cluster that runs a release, until `restart` gives a node another command. */
+async function clusterOfRelease(t: Test, commit: string, options: Parameters<typeof realClusterIn>[1] = {}) {
+  let command = commandOfVersion(commit);
+  const started = await realClusterIn(t, { ...options, command: () => command, run });
+  const restart = async (id: number, next: readonly string[]) => {
+    command = next;
+    await started.cluster.kill(id, "SIGTERM");
+    await started.cluster.restart(id);
+  };
+  return { ...started, restart };
+}
+
+/**
+ * Upgrades three nodes one by one under load, restarts them all, and checks that they keep what `use` created.
+ * @param skipped how many counters a new sequence skips
+ */
+async function upgradeUnderLoad(
+  t: Test,
+  { cluster, dataDir, restart: restartWith }: Awaited<ReturnType<typeof clusterOfRelease>>,
+  { commit, level }: Release,
+  skipped = 0,
+): Promise<void> {
+  const before = await storedIn(cluster);
+  const server = ["--server", cluster.rest(1), "--api-key", ADMIN_KEY];
+  const backup = await folio(["backup", join(dataDir, "folio.backup"), ...server]);
+  t.equal(backup.code, 0, "the current CLI can back up the old cluster", backup);
+  const load = startClientLoad(
+    "SG",
+    cluster.ids.map((id) => cluster.grpc(id)),
+    1,
+  );
+  t.teardown(() => load.stop());
+  const keepsServing = async () => {
+    const { drawn } = load;
+    await until(() => load.drawn > drawn + 30);
+    if (level >= TENANTS_LEVEL) await checkTenants(t, cluster);
+  };
+  const restart = async (id: number, next: readonly string[]) => {
+    await restartWith(id, next);
+    await keepsServing();
+  };
+  await keepsServing();
+  if (level === NEWEST_LEVEL - 1) {
+    const hold = join(dataDir, "hold.env");
+    await writeFile(hold, "HOLD_LEVEL=true\n");
+    for (const id of cluster.ids) await restart(id, [...nodeCommand(), "--env", hold]);
+    t.equal(await levelAt(cluster, 1), level, "HOLD_LEVEL keeps the level after every node is upgraded");
+    await restart(1, commandOfVersion(commit));
+    t.equal(await levelAt(cluster, 2), level, "the previous version starts on data that the new one wrote");
+  }
+  for (const id of cluster.ids) {
+    await restart(id, nodeCommand());
+    if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} stays at the older nodes' level`);
+  }
+  await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
+  await keepsServing();
+  await load.stop();
+  t.same(errorsOf(load.attempts), [], "no client saw an error");
+  for (const id of cluster.ids) {
+    t.notMatch(await readFile(cluster.logPath(id), "utf8"), /ALARM|no majority has/, `node ${id} raised no alarm`);
+  }
+  t.same(faultsOf(load.attempts, skipped + 1), []);
+  t.has(await storedIn(cluster), before);
+  await cluster.stop();
+  await cluster.start();
+  t.has(await storedIn(cluster), before, "the data survives a restart of all nodes");
+  if (level < TENANTS_LEVEL) return;
+  await checkTenants(t, cluster);
+  await post(cluster, "tenants/globex/resume", { reason: "paid" });
+  t.has(await post(cluster, "next", { prefix: "globex:SALE" }), { counter: skipped + 2 }, "a resumed tenant continues");
+}
+
+/** Waits until the archive has every draw so far. @returns each node's problem with the archive */
+async function archiveProblems(cluster: LocalCluster): Promise<unknown[]> {
+  const { applied_index: index } = await statusOf(cluster, 1, "BILL");
+  const archives = () => Promise.all(cluster.ids.map(async (id) => (await viewOf(cluster, id)).archive));
+  await until(async () => (await archives()).some((archive) => (archive?.last_index ?? 0) >= index));
+  return (await archives()).map((archive) => archive?.problem);
+}
+
+for (const release of RELEASED_LEVELS.filter(({ level }) => level < NEWEST_LEVEL)) {
+  const { commit, level } = release;
   const skip = skipWithout(commit);
   t.test(
     `a cluster running ${commit} is upgraded node by node under load, and keeps all its data`,
     { skip },
-    async (t: Test) => {
-      let command = commandOfVersion(commit);
-      const { cluster, dataDir } = await realClusterIn(t, { command: () => command, run });
-      await use(cluster);
-      const before = await storedIn(cluster);
-      const backup = await folio([
-        "backup",
-        join(dataDir, "folio.backup"),
-        "--server",
-        cluster.rest(1),
-        "--api-key",
-        ADMIN_KEY,
-      ]);
-      t.equal(backup.code, 0, "the current CLI can back up the old cluster", backup);
-      const load = startClientLoad(
-        "SG",
-        cluster.ids.map((id) => cluster.grpc(id)),
-        1,
-      );
-      t.teardown(() => load.stop());
-      await until(() => load.drawn > 30);
-      const restart = async (id: number, next: readonly string[]) => {
-        command = next;
-        await cluster.kill(id, "SIGTERM");
-        await cluster.restart(id);
-        const { drawn } = load;
-        await until(() => load.drawn > drawn + 30);
-      };
-      if (level === NEWEST_LEVEL - 1) {
-        const hold = join(dataDir, "hold.env");
-        await writeFile(hold, "HOLD_LEVEL=true\n");
-        for (const id of cluster.ids) await restart(id, [...nodeCommand(), "--env", hold]);
-        t.equal(await levelAt(cluster, 1), level, "HOLD_LEVEL keeps the level after every node is upgraded");
-        await restart(1, commandOfVersion(commit));
-        t.equal(await levelAt(cluster, 2), level, "the previous version starts on data that the new one wrote");
-      }
-      for (const id of cluster.ids) {
-        await restart(id, nodeCommand());
-        if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} stays at the older nodes' level`);
-      }
-      await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
-      const { drawn } = load;
-      await until(() => load.drawn > drawn + 30);
-      await load.stop();
-      t.same(errorsOf(load.attempts), [], "no client saw an error");
-      for (const id of cluster.ids) {
-        t.notMatch(await readFile(cluster.logPath(id), "utf8"), /ALARM|no majority has/, `node ${id} raised no alarm`);
-      }
-      t.same(faultsOf(load.attempts, 1), []);
-      t.has(await storedIn(cluster), before);
+    async (t) => {
+      const running = await clusterOfRelease(t, commit);
+      await use(running.cluster, level);
+      await upgradeUnderLoad(t, running, release);
+    },
+  );
+
+  if (level < TENANTS_LEVEL) continue;
+  t.test(
+    `a cluster that ${commit} restored is upgraded node by node, and keeps its skips and its archive`,
+    { skip },
+    async (t) => {
+      const archive = await mkdtemp(join(tmpdir(), "folio-archive-"));
+      const running = await clusterOfRelease(t, commit, { nodes: 1, nodesMax: 3, env: { BACKUP_TO: archive } });
+      const { cluster } = running;
+      t.teardown(async () => {
+        await cluster.stop();
+        await rm(archive, { recursive: true });
+      });
+      await use(cluster, level);
+      t.same(await archiveProblems(cluster), [""]);
       await cluster.stop();
+      await restoreFirstNode(commandOfVersion(commit), archive, running);
       await cluster.start();
-      t.has(await storedIn(cluster), before, "the data survives a restart of all nodes");
+      while (cluster.ids.length < 3) await cluster.addNode();
+      const skips = async () => ({
+        skipping: (await viewOf(cluster, 1)).skipping,
+        ...(await getJson<object>(`${cluster.rest(1)}/api/v1/gaps/BILL?state=skipped`)),
+      });
+      const before = await skips();
+      const gaps = [{ first_counter: 9 }, { first_counter: 102, count: SAFETY_DISTANCE }];
+      t.has(before, { skipping: { distance: SAFETY_DISTANCE }, gaps }, "the reset and the restore skipped counters");
+
+      await upgradeUnderLoad(t, running, release, SAFETY_DISTANCE);
+      t.has(await skips(), before);
+      t.has(await post(cluster, "next", { prefix: "BILL" }), { counter: 102 + SAFETY_DISTANCE });
+      t.has(
+        await post(cluster, "next", { prefix: "NEW" }),
+        { counter: 1 + SAFETY_DISTANCE },
+        "new sequences still skip",
+      );
+      t.same(await archiveProblems(cluster), ["", "", ""], "the upgraded nodes continue the archive");
     },
   );
 }
