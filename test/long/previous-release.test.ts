@@ -5,6 +5,8 @@ import { hasCommit, programOfVersion, RELEASED_LEVELS, readAt } from "../cluster
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { differences, objections, unlisted } from "../released/behaviour/differences.js";
 import { EVERYDAY, SUCCEEDS } from "../released/behaviour/everyday.js";
+import { UNREACHABLE } from "../released/behaviour/everyday-grpc.js";
+import { protocolOf } from "../released/behaviour/grpc-caller.js";
 import { INTENDED } from "../released/behaviour/intended.js";
 import { isSuccess, type Observation } from "../released/behaviour/observation.js";
 import { buildWith, PLANTED } from "../released/behaviour/planted.js";
@@ -32,19 +34,25 @@ function compare({ calls }: Scenario, before: readonly Observation[], after: rea
   return calls.flatMap(({ title }, at) => differences(title, before[at] ?? {}, after[at] ?? {}));
 }
 
-function missingOutcomes({ calls }: Scenario, observations: readonly Observation[]): string[] {
-  return SEEDED_KINDS.flatMap((kind) => {
+function missingOutcomes(
+  kinds: readonly string[],
+  { calls }: Scenario,
+  observations: readonly Observation[],
+): string[] {
+  return kinds.flatMap((kind) => {
     const pattern = new RegExp(`^${kind}`);
     const outcomes = observations.filter((_, at) => pattern.test(calls[at]?.title ?? "")).map(isSuccess);
     return [true, false].flatMap((one) =>
-      outcomes.includes(one) ? [] : `${kind} never ${one ? "succeeded" : "failed"}`,
+      outcomes.includes(one) ? [] : `${kind.trim()} never ${one ? "succeeded" : "failed"}`,
     );
   });
 }
 
 t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
   const previous = programOfVersion(commit);
-  const playBoth = (scenario: Scenario) => Promise.all([play(t, previous, scenario), play(t, cliEntry, scenario)]);
+  const protocol = protocolOf(commit);
+  const playBoth = (scenario: Scenario) =>
+    Promise.all([play(t, previous, protocol, scenario), play(t, cliEntry, protocol, scenario)]);
   const seeded = await seededScenario(level);
   const [seededBefore, seededAfter] = await playBoth(seeded);
   const [before, after] = await playBoth(EVERYDAY);
@@ -60,7 +68,17 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
     "the only differences are those that test/released/behaviour/intended.ts lists and docs/upgrades.md explains",
   );
 
-  t.same(missingOutcomes(seeded, seededBefore), [], "every kind of seeded call was both accepted and rejected");
+  t.same(
+    missingOutcomes(SEEDED_KINDS, seeded, seededBefore),
+    [],
+    "every kind of seeded call was both accepted and rejected",
+  );
+  const rpcKinds = [...protocol.rpcs.keys()].map((name) => `gRPC ${name} `);
+  t.same(
+    missingOutcomes(rpcKinds, EVERYDAY, before).sort(),
+    Object.keys(UNREACHABLE).sort(),
+    "each of the release's public RPCs both succeeded and failed, unless everyday-grpc.ts says why it can't",
+  );
   const surprises = EVERYDAY.calls.filter((_, at) => isSuccess(after[at] ?? {}) !== SUCCEEDS[at]);
   t.same(
     surprises.map(({ title }) => title),
@@ -80,7 +98,7 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
 
   for (const planted of PLANTED) {
     await t.test(`the comparison catches ${planted.name}`, async (t) => {
-      const changed = await play(t, buildWith(t, planted), EVERYDAY);
+      const changed = await play(t, buildWith(t, planted), protocol, EVERYDAY);
       const reported = unlisted(compare(EVERYDAY, before, changed), intended);
       t.not(reported.length, 0, `it reports ${reported[0]}`);
       t.same(

@@ -4,6 +4,7 @@ import {
   type DescriptorProto,
   FieldDescriptorProto_Label,
   FieldDescriptorProto_Type,
+  type FileDescriptorSet,
   FileDescriptorSetSchema,
   type ServiceDescriptorProto,
 } from "@bufbuild/protobuf/wkt";
@@ -11,18 +12,24 @@ import { WAIT_MS } from "../cluster/harness/wait.js";
 import type { Surface, Trait } from "./surface.js";
 
 /** The formats on disk and between nodes, where only field numbers matter. */
-const INTERNAL = /^folio\./;
+export const INTERNAL = /^folio\./;
+
+/** @param source a folder, or another input of buf, which may read `stdin` */
+export function compileProtocols(source: string, stdin?: Buffer): FileDescriptorSet {
+  const options = ["--as-file-descriptor-set", "--exclude-source-info", "-o", "-"];
+  const { stdout, stderr, status } = spawnSync(
+    process.execPath,
+    ["node_modules/@bufbuild/buf/bin/buf", "build", ...options, "--", source],
+    { input: stdin, maxBuffer: 64 * 1024 * 1024, timeout: WAIT_MS },
+  );
+  if (status !== 0) throw new Error(`buf could not read ${source}: ${stderr}`);
+  return fromBinary(FileDescriptorSetSchema, stdout);
+}
 
 /** The messages and calls of every protocol. */
 export function protocolSurface(): Surface {
   const surface = new Map<string, readonly Trait[]>();
-  const { stdout, stderr, status } = spawnSync(
-    process.execPath,
-    ["node_modules/@bufbuild/buf/bin/buf", "build", "--as-file-descriptor-set", "--exclude-source-info", "-o", "-"],
-    { maxBuffer: 64 * 1024 * 1024, timeout: WAIT_MS },
-  );
-  if (status !== 0) throw new Error(`buf could not read proto/: ${stderr}`);
-  for (const file of fromBinary(FileDescriptorSetSchema, stdout).file) {
+  for (const file of compileProtocols(".").file) {
     for (const message of file.messageType) addMessage(surface, file.package, message);
     for (const service of file.service) addService(surface, file.package, service);
   }

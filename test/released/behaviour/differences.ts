@@ -12,15 +12,18 @@ const WORDING = [
 const IDS = [
   /\.(?:(?:from_)?message_id|request_id|requestId|auditId|batch_id|reset_id|reservation(?:_id)?|cursor)$/,
   /\.(?:cluster_id|link|previous|public_key|signature|seal|keys\.id)$|^folio keys .*: body\.key$/,
-  /(?:audit|events)\b.*: body\.next$/,
+  /(?:audit|events|\/Audit|\/Watch)\b.*: body\.next$/,
 ];
 /** What depends on the build, its log or the machine. */
 const CIRCUMSTANCES = [
   /\.(?:(?:applied_|commit_|last_|match_)?index|term|(?:newest_)?level|(?:rest_|grpc_)?address|server|bytes|journal\.record)$/,
   /^(?:folio (?:members|backup)|GET (?:cluster|\/health)).*\.version$|^folio backup .*: body\.rows$/,
+  /^gRPC \S+\/Health(?:Check)? .*: body\.details\.version$/,
   /\.(?:uptime(?:_seconds)?|processingTimeMs|(?:average|peak)LatencyMs)$/,
 ];
 const IGNORED = [...WORDING, ...IDS, ...CIRCUMSTANCES];
+/** A rate limit follows the monotonic clock, which still runs. */
+const RETRY_DELAY = /\.(?:retry_delay\.seconds|retry_after_seconds)$/;
 
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 /** The command line makes up a key if it gets none. */
@@ -52,10 +55,12 @@ function compare(place: string, before: unknown, after: unknown): string[] {
   return mayDiffer(place.replace(/\[\d+\]/g, ""), before, after) ? [] : [`${place}: ${show(before)} -> ${show(after)}`];
 }
 
-/** An ignored value must keep its type and must not become empty, and a time must keep its format. */
+/** An ignored value must keep its type and must not become empty. A time must keep its format, and a delay must stay positive. */
 function mayDiffer(place: string, before: unknown, after: unknown): boolean {
   const isIgnored = IGNORED.some((pattern) => pattern.test(place));
-  if (typeof before === "number" && typeof after === "number") return isIgnored;
+  if (typeof before === "number" && typeof after === "number") {
+    return RETRY_DELAY.test(place) ? before > 0 && after > 0 : isIgnored;
+  }
   if (typeof before !== "string" || typeof after !== "string" || before === "" || after === "") return false;
   if (TIME.test(before)) return before.replace(/\d/g, "0") === after.replace(/\d/g, "0");
   return isIgnored || (place.endsWith(".idempotency_key") && GENERATED_KEY.test(before));

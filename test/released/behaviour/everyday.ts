@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../runner/files.js";
-import { type Call, keyOf, type Scenario } from "./scenario.js";
+import { RPC_LINES } from "./everyday-grpc.js";
+import { type Call, keyOf, type Scenario, toRpc } from "./scenario.js";
 
 const SAMPLES = join(ROOT, "test/admin/number-lists/samples");
 
@@ -23,6 +24,9 @@ const FILES = {
   "strangers.csv": "Invoice\nRE-1\nRE-2\nRE-2\nRE-9\nCN-1\n",
   "two-columns.csv": "A,B\nRE-4,RE-6\nRE-5,RE-7\n",
   "cancelled.csv": "Invoice,Date,Status\nRE-4,2026-01-05,paid\nRE-5,2026-01-06,cancelled\nRE-7,2026-01-07,paid\n",
+  "initech.csv": "Invoice\nSALE-0001\nSALE-0002\n",
+  "companies.csv": "Invoice,Company\nSALE-0001,hooli\nSALE-0003,hooli\nSALE-0001,umbrella\n",
+  "mistyped-company.csv": "Invoice,Company\nSALE-0001,ACME\n",
 };
 
 // One call per line. A leading ! marks those that fail in today's build. "-o *" stands for one call per output format, and paths are
@@ -207,6 +211,61 @@ GET numbers?full_number=INV2025-0003
 GET checkpoints
 `;
 
+const TENANTS = `
+folio config set SALE --template {PREFIX}-{SEQ:4} --per-tenant -o json
+GET sequences/acme:SALE?or_shared=true
+GET config/acme:SALE?or_shared=true
+GET status/acme:SALE?or_shared=true
+GET periods/acme:SALE/report?period=2026-03&or_shared=true
+! GET sequences/acme:SALE
+folio preview acme:SALE -o json
+folio next acme:SALE --document-ref sale-1 -o json
+folio import initech:SALE initech.csv -o json
+folio import initech:SALE initech.csv --write --reason old -o json
+folio import *:SALE companies.csv --tenant-column Company -o json
+folio import *:SALE companies.csv --tenant-column Company --write --reason old -o json
+! folio import *:SALE mistyped-company.csv --tenant-column Company --write --reason old -o json
+folio reconcile *:SALE companies.csv --tenant-column Company -o *
+folio config set SALE --description sales --update-copies --dry-run -o json
+! folio config set SALE --description sales --update-copies -o json
+folio config set SALE --description sales --update-copies --yes -o json
+folio config set SALE --tenant-required -o json
+! folio next globex:SALE
+! folio preview globex:SALE
+! folio next SALE
+folio tenants add globex -o *
+! folio tenants add no/body
+folio next globex:SALE --document-ref sale-1 -o json
+folio tenants suspend globex --reason unpaid -o *
+! folio tenants suspend acme
+! folio tenants suspend acme --reason unpaid --api-key ${keyOf("erp")}
+! folio next globex:SALE
+! POST next {"prefix":"globex:SALE"}
+folio next globex:SALE --document-ref sale-1 -o json
+folio tenants list -o *
+folio tenants list --search glo -o json
+folio tenants list --after acme --limit 1 -o json
+folio tenants resume globex --reason paid -o *
+folio next globex:SALE -o json
+POST tenants/wayne {}
+POST tenants/wayne/suspend {"reason":"unpaid"}
+! POST tenants/wayne/resume {}
+GET tenants?limit=2
+! GET tenants?limit=0
+POST tenants/wayne/resume {"reason":"paid"}
+folio config delete wayne:SALE --reason mistake -o json
+GET sequences/wayne:SALE?or_shared=true
+POST tenants/wayne {}
+folio config set SALE --no-tenant-required -o json
+folio find SALE-0001 -o json
+folio find SALE-0001 --in acme:* -o json
+folio close *:SALE 2025-12 --dry-run -o json
+GET sequences?prefix=*:SALE
+GET numbers?prefix=*:SALE&document_ref=sale-1
+GET audit?prefix=globex:*
+GET audit?kind=tenantChanged
+`;
+
 const MULTI_SITE = `
 GET sequence/next?siteId=SIN&partitionId=p1&invoiceType=on-cycle
 POST sequence/release {"sequenceNumber":1,"siteId":"SIN","partitionId":"p1","reason":"unused"}
@@ -233,7 +292,7 @@ GET /ready
 GET /metrics
 `;
 
-const LINES = [LISTS, NUMBERS, DEFINITIONS, PERIODS, READS, MULTI_SITE, CLUSTER]
+const LINES = [LISTS, NUMBERS, DEFINITIONS, PERIODS, READS, TENANTS, MULTI_SITE, RPC_LINES, CLUSTER]
   .flatMap((block) => block.trim().split("\n"))
   .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));
 
@@ -241,6 +300,7 @@ function toCall(line: string): Call {
   const title = line.replace(/^! /, "");
   const [method = "", ...words] = title.split(" ");
   if (method === "folio") return { title, words };
+  if (method === "gRPC") return toRpc(words.join(" "));
   const [path = "", body] = words;
   const headers = { "x-api-key": keyOf("erp-admin") };
   return { title, method, path: path.startsWith("/") ? path : `/api/v1/${path}`, headers, body };

@@ -3,12 +3,15 @@ import type { Outcome } from "../../cli/harness/in-process.js";
 
 /** What a program can read from the answer to a call. */
 export interface Observation {
-  readonly status?: number;
+  /** An HTTP status, or the name of a gRPC status. */
+  readonly status?: number | string;
   readonly exit?: number;
   /** The error code on stderr. */
   readonly error?: string | undefined;
   readonly headers?: Readonly<Record<string, string>>;
-  /** A JSON value, or the lines of NDJSON or `--plain`. */
+  /** The message and the details of a gRPC error. */
+  readonly failure?: unknown;
+  /** A JSON value, the lines of NDJSON or `--plain`, a gRPC message, or those of a stream. */
   readonly body?: unknown;
   readonly columns?: readonly string[];
   /** The rows of a CSV file by column name, so that a moved column is only one difference. */
@@ -20,6 +23,7 @@ export interface Observation {
 const HEADERS = /^(?:content-type|content-disposition|cache-control|etag|allow|idempoten.*|www-authenticate)$/;
 
 export function isSuccess({ status, exit }: Observation): boolean {
+  if (typeof status === "string") return status === "OK";
   return status === undefined ? exit === 0 : status < 400;
 }
 
@@ -52,10 +56,10 @@ function jsonLines(text: string): unknown[] {
 
 function readCsv(text: string): Observation {
   const [columns = [], ...rows] = parse(text, { bom: true });
-  return { columns, rows: rows.map((row) => Object.fromEntries(columns.map((name, at) => [name, readCell(row[at])]))) };
+  return { columns, rows: rows.map((row) => Object.fromEntries(columns.map((name, at) => [name, readText(row[at])]))) };
 }
 
 /** Lists and objects are written as JSON, and may gain fields there too. */
-function readCell(text: string | undefined): unknown {
+export function readText(text: string | undefined): unknown {
   return text !== undefined && /^\[?\{"|^\["/.test(text) ? JSON.parse(text) : text;
 }

@@ -38,6 +38,27 @@ export const PLANTED: readonly Planted[] = [
     replace: 'if (state !== "reserved") count.total += sizeOf(range)',
     reported: /summary.*\.total: "?\d+"? -> "?\d+"?$/,
   },
+  {
+    name: "another gRPC status",
+    file: "src/api/schema/problem.ts",
+    find: 'grpc: "ABORTED"',
+    replace: 'grpc: "FAILED_PRECONDITION"',
+    reported: /^gRPC .*: status: ABORTED -> FAILED_PRECONDITION$/,
+  },
+  {
+    name: "a gRPC error that no longer names its field",
+    file: "src/api/grpc/error-status.ts",
+    find: "{ field, request_id: requestId }",
+    replace: "{ request_id: requestId }",
+    reported: /^gRPC .*: failure\.details\[0\]\.metadata\.field: ".+" -> absent$/,
+  },
+  {
+    name: "a retry on StreamNext that isn't marked as one",
+    file: "src/api/numbers/draw-stream.ts",
+    find: "{ requestId, number, failure: undefined }",
+    replace: "{ requestId, number: { ...number, replayed: false }, failure: undefined }",
+    reported: /^gRPC \S+\/StreamNext .*\.number\.replayed: true -> false$/,
+  },
 ];
 
 /** Builds a copy of today's source with the change, until the test ends. @returns the path of its `folio` */

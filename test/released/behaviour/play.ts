@@ -5,6 +5,7 @@ import type { Test } from "tap";
 import { commandEnvironment, type Outcome } from "../../cli/harness/in-process.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { fetch, once } from "../../cluster/harness/wait.js";
+import { GrpcCaller, type Protocol } from "./grpc-caller.js";
 import { type Observation, observeCommand, observeResponse } from "./observation.js";
 import { ADMINISTRATORS, CLIENTS, keyOf, type Request, type Scenario } from "./scenario.js";
 
@@ -13,9 +14,11 @@ const STOPPED_CLOCK = ["--import", import.meta.resolve("./stopped-clock.js")];
 /**
  * Plays a scenario against a new node of a build, with that build's command line. A single node's reads never lag.
  * @param program the build's main.js
+ * @param protocol what the gRPC caller was generated from
  * @returns what each call gave
  */
-export async function play(t: Test, program: string, { now, files, calls }: Scenario): Promise<Observation[]> {
+export async function play(t: Test, program: string, protocol: Protocol, scenario: Scenario): Promise<Observation[]> {
+  const { now, files, calls } = scenario;
   const clock = { FOLIO_TEST_NOW: now, TZ: "UTC" };
   const keys = (callers: readonly string[]) => callers.map((name) => `${name}: ${keyOf(name)}`).join(",");
   const { cluster, dataDir } = await realClusterIn(t, {
@@ -33,8 +36,10 @@ export async function play(t: Test, program: string, { now, files, calls }: Scen
     execArgv: STOPPED_CLOCK,
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });
+  const grpc = new GrpcCaller(cluster.grpc(1), protocol);
   const ids = new Ids();
   const observe = async (call: Scenario["calls"][number]): Promise<Observation> => {
+    if ("rpc" in call) return grpc.send(call, (text) => ids.fill(text));
     if (!("words" in call)) return send(cluster.rest(1), call, ids);
     commands.send(call.words.map((word) => ids.fill(word)));
     const [outcome] = await once(commands, "message");
@@ -52,6 +57,7 @@ export async function play(t: Test, program: string, { now, files, calls }: Scen
     return observations;
   } finally {
     commands.kill();
+    grpc.close();
     await cluster.stop();
   }
 }

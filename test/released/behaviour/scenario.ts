@@ -1,5 +1,5 @@
 /** In any text of a call, `$name` stands for an id that differs between builds: see `Request.saves`. */
-export type Call = Request | CommandLine;
+export type Call = Request | Rpc | CommandLine;
 
 interface Described {
   /** How a difference names the call. */
@@ -13,6 +13,14 @@ export interface Request extends Described {
   readonly body: string | undefined;
   /** Later calls use this name for the response's message id. They can also name a field of the latest response that had it. */
   readonly saves?: string;
+}
+
+export interface Rpc extends Described {
+  /** Such as `stock.StockService/GetProduct`. */
+  readonly rpc: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  /** The request as JSON, or an array of them for a stream. */
+  readonly body: string;
 }
 
 interface CommandLine extends Described {
@@ -34,4 +42,14 @@ export const ADMINISTRATORS = CLIENTS.map((name) => `${name}-admin`);
 
 export function keyOf(caller: string): string {
   return `key-of-${caller}`;
+}
+
+/** The service that the clients use. */
+export const NUMBERING = "sequentialid.SequentialIDService";
+
+/** @param line `SERVICE/RPC REQUEST`, and any metadata as `NAME:VALUE`. The default key is an administrator's. */
+export function toRpc(line: string): Rpc {
+  const [rpc = "", body = "", ...entries] = line.split(" ");
+  const metadata = { "x-api-key": keyOf("erp-admin"), ...Object.fromEntries(entries.map((one) => one.split(":"))) };
+  return { title: `gRPC ${line}`, rpc, metadata, body };
 }

@@ -6,7 +6,7 @@ import { Books } from "../../sequence/model/ledger/books.js";
 import { judge } from "../../sequence/model/ledger/commands.js";
 import { type Request as ModelRequest, RestDriver, toRequest } from "../../sequence/model/rest.js";
 import { configure, NOBODY, World } from "../../sequence/world.js";
-import { keyOf, type Request, type Scenario } from "./scenario.js";
+import { type Call, keyOf, NUMBERING, type Request, type Scenario, toRpc } from "./scenario.js";
 
 const SEED = 1;
 const LIVES = 40;
@@ -16,8 +16,8 @@ const NOW = `${YEAR}-12-31T08:00:00Z`;
 const CLIENT_KINDS: readonly Command["kind"][] = ["draw", "reserve", "confirm", "release", "void"];
 
 /**
- * The model's lives as REST calls to one node, each followed by reads of what it left. Steps that pass time, restart or restore are left
- * out, and so are commands and settings that need more than `level`.
+ * The model's lives as REST calls to one node, each followed by REST and gRPC reads of what it left. Steps that pass time,
+ * restart or restore are left out, and so are commands and settings that need more than `level`.
  */
 export async function seededScenario(level: number): Promise<Scenario> {
   const recorder = new Recorder(level);
@@ -63,7 +63,7 @@ function get(path: string): Request {
 class Recorder {
   readonly world = new World();
   readonly books = new Books();
-  readonly calls: Request[] = [];
+  readonly calls: Call[] = [];
   readonly #rest = new RestDriver();
   readonly #level: number;
 
@@ -99,7 +99,19 @@ class Recorder {
       `numbers?prefix=${prefix}&document_ref=x`,
       ...[...texts].slice(0, 5).map((text) => `numbers?prefix=${prefix}&full_number=${text}`),
     ];
-    this.calls.push(...paths.map(get));
+    const reads = {
+      GetConfig: {},
+      GetStatus: {},
+      ListClosings: {},
+      ExportRecords: {},
+      Validate: { limit: 1000 },
+      Audit: { limit: 1000 },
+      ListGaps: { limit: 1000 },
+      ListUnconfirmed: { drawn_before: `${YEAR + 1}-01-01T00:00:00Z` },
+      FindDocument: { document_ref: "x" },
+    };
+    const rpcs = Object.entries(reads).map(([name, more]) => `${name} ${JSON.stringify({ prefix, ...more })}`);
+    this.calls.push(...paths.map(get), ...rpcs.map((line) => toRpc(`${NUMBERING}/${line}`)));
   }
 }
 
