@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
 
@@ -46,6 +46,12 @@ function scriptThatSays(word: string): string {
 })`;
 }
 
+interface RunOptions {
+  readonly flags?: readonly string[];
+  readonly user?: number;
+  readonly node?: { readonly path: string; readonly env: NodeJS.ProcessEnv };
+}
+
 function installation(t: Test) {
   const root = fs.mkdtempSync(join(tmpdir(), "folio-code-cache-"));
   t.teardown(() => fs.rmSync(root, { recursive: true }));
@@ -53,9 +59,9 @@ function installation(t: Test) {
   fs.writeFileSync(script, scriptThatSays("old"));
   // A node in an earlier test may have made this process's umask private.
   fs.chmodSync(script, 0o644);
-  const run = async ({ flags = [], user }: { flags?: string[]; user?: number } = {}) => {
+  const run = async ({ flags = [], user, node = { path: process.execPath, env: process.env } }: RunOptions = {}) => {
     const parameters = [...flags, "--input-type=module", "-e", PROGRAM, script, ...(user ? [String(user)] : [])];
-    const { stdout } = await promisify(execFile)(process.execPath, parameters, { timeout: 60_000 });
+    const { stdout } = await promisify(execFile)(node.path, parameters, { env: node.env, timeout: 60_000 });
     return JSON.parse(stdout) as { isCached: boolean; word: string; frame: string };
   };
   return { root, script, folder, file: join(folder, `${process.version}-${process.arch}`), run };
@@ -154,3 +160,57 @@ t.test("processes that start at once leave one intact cache", async (t) => {
   t.equal(fs.readdirSync(folder).length, 1);
   t.has(await run(), CACHED);
 });
+
+/** Copies the running Node to a folder. `engine` is the file with V8, which distributions put in a shared library. */
+function copyNode(folder: string) {
+  const library = /\/.*\/libnode\.so.*/.exec(fs.readFileSync("/proc/self/maps", "utf8"))?.[0];
+  const path = join(folder, "bin/node");
+  fs.cpSync(process.execPath, path);
+  if (library === undefined) return { path, engine: path, env: process.env };
+  const engine = join(folder, "lib", basename(library));
+  fs.cpSync(library, engine);
+  return { path, engine, env: { ...process.env, LD_LIBRARY_PATH: `${dirname(engine)}:${dirname(library)}` } };
+}
+
+const unlessLinux = process.platform === "linux" ? false : "only Linux runs a modified copy of Node";
+
+t.test(
+  "the cache of another build of the same Node version is ignored and replaced",
+  { skip: unlessLinux },
+  async (t) => {
+    const { root, run } = installation(t);
+    const node = copyNode(root);
+    await run({ node });
+    t.has(await run({ node }), CACHED);
+    fs.appendFileSync(node.engine, "patched");
+    t.has(await run({ node }), UNCACHED);
+    t.has(await run({ node }), CACHED);
+  },
+);
+
+t.test("builds of the same size don't share a cache", { skip: unlessLinux }, async (t) => {
+  const { root, run } = installation(t);
+  const node = copyNode(root);
+  await run({ node });
+  // A new build has a new build id. Without one, change the last byte, which isn't loaded.
+  const content = fs.readFileSync(node.engine);
+  const note = content.subarray(0, 4096).indexOf("\x03\0\0\0GNU\0");
+  const offset = note === -1 ? content.length - 1 : note + 8;
+  content.writeUInt8(content.readUInt8(offset) ^ 1, offset);
+  fs.writeFileSync(node.engine, content);
+  t.has(await run({ node }), UNCACHED);
+});
+
+const isOfficial = process.platform === "linux" && Object(process.config.variables).node_shared === false;
+
+t.test(
+  "a copy of the same Node uses the cache, as in the image",
+  { skip: isOfficial ? false : "the image has a statically linked Node for Linux" },
+  async (t) => {
+    const { root, run } = installation(t);
+    await run();
+    const node = copyNode(root);
+    fs.utimesSync(node.path, 0, 0);
+    t.has(await run({ node }), CACHED);
+  },
+);

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
 import { crc32c } from "@node-rs/crc32";
+import { nodeBuild } from "./node-build.js";
 
 const CHECKSUM_BYTES = 4;
 const WRITABLE_BY_OTHERS = 0o022;
@@ -24,10 +25,12 @@ export function runCached<Exports>(url: URL, importMeta: ImportMeta): CachedScri
   const filename = fileURLToPath(url);
   const source = fs.readFileSync(filename);
   const path = join(dirname(filename), "code-cache", `${process.version}-${process.arch}`);
-  // V8 checks its own version and flags, but not the cached bytes, and only the length of the source.
-  const sourceChecksum = crc32c(source);
-  const checksumOf = (code: Buffer) => crc32c(code, sourceChecksum);
-  const cachedData = readCache(path, checksumOf);
+  // V8 checks its own version and flags, but not the cached bytes, and only the length of the source. It also accepts
+  // the code of another build with the same version, and then crashes.
+  const build = nodeBuild();
+  const inputChecksum = crc32c(source, build && crc32c(build));
+  const checksumOf = (code: Buffer) => crc32c(code, inputChecksum);
+  const cachedData = build && readCache(path, checksumOf);
   const script = new Script(source.toString("latin1"), { filename, ...(cachedData && { cachedData }) });
   const module = { exports: {} };
   script.runInThisContext()(module, createRequire(url), importMeta);
@@ -35,7 +38,7 @@ export function runCached<Exports>(url: URL, importMeta: ImportMeta): CachedScri
   return {
     exports: module.exports as Exports,
     saveCode: () => {
-      if (!isCached) writeCache(path, script, checksumOf);
+      if (!isCached && build !== undefined) writeCache(path, script, checksumOf);
     },
   };
 }
