@@ -1,10 +1,13 @@
+import { constants, type NodeGCPerformanceDetail, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 
 const PERCENT_MAX = 300;
 const PERCENT_MIN = 20;
 /** Up to this size, the old generation may fill with garbage. */
 const ROOMY_BYTES = 192 * 1024 * 1024;
-const CHECK_EVERY_MS = 1000;
+/** A limit that is only a little too high is left alone: V8 needs the last part of it to mark incrementally. */
+const TRIGGER_PERCENT_MAX = 70;
+const RECENT_COLLECTIONS = 3;
 
 /** By how much an old generation of this size may grow until the next full collection. */
 export function growthPercent(oldBytes: number): number {
@@ -21,17 +24,28 @@ export function collectLessOften(): void {
   // After many sequences are created, V8 would allocate each draw's short-lived objects in the old generation: 4 kB of
   // garbage that only a full collection frees.
   setFlagsFromString("--no-allocation-site-pretenuring");
-  let percent = 0;
-  const adjust = () => {
+  let percent = growthPercent(oldSpaceBytes());
+  let recent: number[] = [];
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
+  new PerformanceObserver((list) => {
+    if (!list.getEntries().some(isFullCollection)) return;
+    // The size is closest to the live size now. But V8 has already set the next limit with the previous percentage, so
+    // if the heap has grown, the next collection must start part of the way to that limit. 0 turns the trigger off.
     const wanted = growthPercent(oldSpaceBytes());
-    if (wanted !== percent) setFlagsFromString(`--heap-growing-percent=${wanted}`);
-    percent = wanted;
-  };
-  adjust();
-  setInterval(adjust, CHECK_EVERY_MS).unref();
+    const trigger = Math.round((wanted / percent) * 100);
+    setFlagsFromString(`--incremental-marking-hard-trigger=${trigger <= TRIGGER_PERCENT_MAX ? trigger : 0}`);
+    // What was allocated during marking survives, so a slow collection overstates the size. Use the smallest recent one.
+    recent = [...recent, wanted].slice(-RECENT_COLLECTIONS);
+    percent = Math.max(...recent);
+    setFlagsFromString(`--heap-growing-percent=${percent}`);
+  }).observe({ entryTypes: ["gc"] });
 }
 
-/** Includes garbage, which can cost an extra collection. The size after the last one would miss a heap that grows fast. */
+function isFullCollection(entry: PerformanceEntry): boolean {
+  const { detail } = entry as PerformanceEntry & { readonly detail: NodeGCPerformanceDetail };
+  return detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+}
+
 function oldSpaceBytes(): number {
   return getHeapSpaceStatistics().find((space) => space.space_name === "old_space")?.space_used_size ?? 0;
 }
