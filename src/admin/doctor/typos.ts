@@ -20,7 +20,7 @@ export async function readOverlaps(reader: Reader): Promise<readonly Finding[]> 
   const { overlaps, complete } = await get<"listOverlaps">(reader, "/overlaps");
   const findings = overlaps.map(({ prefixes: [first, second], full_number: fullNumber }) => ({
     about: `sequences ${first} and ${second}`,
-    problem: `both could issue numbers such as ${fullNumber}`,
+    problem: `both could issue numbers such as ${fullNumber}, in their current or earlier formats`,
     remedy: `change the format of one sequence, or allow the overlap with folio config set ${second} --allow-overlap`,
   }));
   if (complete) return findings;

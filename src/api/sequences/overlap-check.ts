@@ -76,8 +76,9 @@ export async function sharedNumbers(
   return { messages, formatChanges };
 }
 
-export function overlapMessage(prefix: string, { prefix: other, fullNumber }: SharedNumber): string {
-  return `${prefix} and ${other} could both produce numbers such as ${fullNumber}: choose a distinct template, or send allow_overlap if this is intended`;
+export function overlapMessage(prefix: string, shared: SharedNumber): string {
+  const other = shared.isEarlierFormat === true ? `an earlier format of ${shared.prefix}` : shared.prefix;
+  return `${prefix} and ${other} could both produce numbers such as ${shared.fullNumber}: choose a distinct template, or send allow_overlap if this is intended`;
 }
 
 const OVERLAPS_MAX = 100;

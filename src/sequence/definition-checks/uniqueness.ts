@@ -137,11 +137,14 @@ function tooManyForms(): Refused {
   return refused("CONFLICT", "template", "tooManyFormats", { max: PAST_FORMS_MAX });
 }
 
-/** The patterns of all numbers that the sequence has issued, form by form. */
+/** The patterns of all numbers that the sequence has issued, form by form, each with its definition. */
 export function issuedPatterns(
   ledger: Ledger,
   versions: (version: number) => Definition,
-): readonly (readonly Cell[])[] {
+): readonly { readonly format: Definition; readonly pattern: readonly Cell[] }[] {
   const used = [ledger.form, ...ledger.pastForms].filter(({ highest }) => highest !== NOTHING_ISSUED);
-  return used.map((use) => cellsOf({ items: templateOf(versions(use.version)).items, digits: digitsDrawn(use) }));
+  return used.map((use) => {
+    const format = versions(use.version);
+    return { format, pattern: cellsOf({ items: templateOf(format).items, digits: digitsDrawn(use) }) };
+  });
 }

@@ -8,6 +8,8 @@ export interface SharedNumber {
   /** The other sequence. */
   readonly prefix: string;
   readonly fullNumber: string;
+  /** The other sequence has issued such numbers, in a format that it no longer has. */
+  readonly isEarlierFormat?: boolean;
 }
 
 /** A format without its prefix, which many sequences can share. */

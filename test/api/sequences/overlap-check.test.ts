@@ -53,6 +53,32 @@ t.test(
   },
 );
 
+t.test("the conflict says if it is with an earlier format of the other sequence", async (t) => {
+  const { define, draw } = await startServer(t);
+  const detail = async (prefix: string, payload: object) => (await define(prefix, payload)).body["detail"];
+  const earlier = /^B and an earlier format of A could both produce numbers such as RE-\d{4}:/;
+  await define("A", { format_template: "RE-{SEQ:4}" });
+  await draw("A");
+  t.equal((await define("A", { format_template: "X-{SEQ:4}" })).status, 200);
+  t.match(await detail("B", { format_template: "RE-{SEQ:4}" }), earlier);
+  t.match(await detail("B", { format_template: "X-{SEQ:4}" }), /^B and A could both/);
+
+  await define("acme:A", { format_template: "T-{SEQ:4}" });
+  await draw("acme:A");
+  const perTenant = { format_template: "T-{SEQ:4}", per_tenant: true };
+  t.match(await detail("B", perTenant), /^B and acme:A could both/);
+  t.equal((await define("acme:A", { format_template: "Y-{SEQ:4}" })).status, 200);
+  t.match(await detail("B", perTenant), /^B and an earlier format of acme:A could both/);
+});
+
+t.test("a format in force whose counter has outgrown its width isn't called an earlier one", async (t) => {
+  const { define, draw } = await startServer(t);
+  await define("A", { format_template: "X-{SEQ:2}" });
+  t.equal((await define("A", { format_template: "X-0{SEQ:2}" })).status, 200);
+  for (let count = 0; count < 100; count++) await draw("A");
+  t.match((await define("B", { format_template: "X-{SEQ:4}" })).body["detail"], /^B and A could both/);
+});
+
 t.test("definitions created over gRPC are checked for overlaps", async (t) => {
   const { backend, define } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });

@@ -146,7 +146,7 @@ t.test(
     for (const prefix of ["acme:INV", "globex:INV"]) await define(prefix, "NEW{YYYY}-{SEQ:4}", {});
     t.match(
       await define("CRN", "INV{YYYY}-{SEQ:4}"),
-      conflict("acme:INV"),
+      conflict("an earlier format of acme:INV"),
       "a format that the copies have issued numbers in still overlaps",
     );
 

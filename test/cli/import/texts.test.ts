@@ -161,7 +161,10 @@ t.test("doctor reports when a draw makes two sequences overlap, until the overla
   const { world, run, define } = await listDesk(t);
   await define("OLD", "INV{SEQ:6}");
   world.number("INV");
-  t.match((await run("doctor")).stdout, /INV and OLD: both could issue .* folio config set OLD --allow-overlap/);
+  t.match(
+    (await run("doctor")).stdout,
+    /INV and OLD: both could issue .* earlier formats.* folio config set OLD --allow-overlap/,
+  );
   t.match(await run("config", "set", "OLD", "--allow-overlap"), { code: 0 });
   t.notMatch((await run("doctor")).stdout, /overlap/);
 });

@@ -43,7 +43,7 @@ export class OverlapSearch {
       const before = numbers.formatOf(definition.prefix);
       const isNew = before === undefined || !isSameFormat(before, definition);
       let found = await numbers.sharedBy(definition, this.#pause);
-      if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers.prefixes());
+      if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers);
       if (isNew && tenant !== "") found ??= await this.#sharedWithFutureCopy(definition, numbers);
       if (definition.perTenant && (isNew || tables.sequence(definition.prefix)?.definition.perTenant !== true)) {
         found ??= await this.#sharedWithTenant(definition);
@@ -76,29 +76,29 @@ export class OverlapSearch {
       const heads = [numbers.headOf(prefix) ?? "", ...(known.formerHeads.get(prefix) ?? [])];
       const mayShare =
         !numbers.has(withTenant(tenantOf(prefix), format.prefix)) && heads.some((head) => mayBegin(own, head));
-      const fullNumber = mayShare ? firstCommonText([own], this.#patterns(known, numbers, prefix)) : undefined;
-      if (fullNumber !== undefined) return { prefix, fullNumber };
+      const shared = mayShare ? firstShared(own, this.#patterns(known, numbers, prefix), numbers) : undefined;
+      if (shared !== undefined) return shared;
       if (this.#isSliceOver(mayShare ? HEADS_PER_PATTERN : heads.length)) await this.#pause();
     }
     return undefined;
   }
 
-  /** @param redefined sequences whose format in force is about to become an earlier one */
+  /** @param numbers those added to it are sequences whose format in force is about to become an earlier one */
   async #issuedElsewhere(
     format: NumberFormat,
     known: KnownNumbers,
-    redefined: Iterable<string>,
+    numbers: NumbersInUse,
   ): Promise<SharedNumber | undefined> {
     const own = formatPattern(format);
-    const candidates = new Set(redefined);
+    const candidates = new Set(numbers.prefixes());
     for (const [prefix, heads] of known.formerHeads) {
       if (heads.some((head) => mayBegin(own, head))) candidates.add(prefix);
       if (this.#isSliceOver(heads.length)) await this.#pause();
     }
     candidates.delete(format.prefix);
     for (const prefix of candidates) {
-      const fullNumber = firstCommonText([own], this.#issuedPatterns(prefix));
-      if (fullNumber !== undefined) return { prefix, fullNumber };
+      const shared = firstShared(own, this.#issuedPatterns(prefix), numbers);
+      if (shared !== undefined) return shared;
       if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
     }
     return undefined;
@@ -178,7 +178,7 @@ export class OverlapSearch {
   #patterns(known: KnownNumbers, numbers: NumbersInUse, prefix: string): Patterns {
     const format = numbers.formatOf(prefix);
     const issued = known.formerHeads.has(prefix) ? this.#issuedPatterns(prefix) : [];
-    return format === undefined ? [] : [formatPattern(format), ...issued];
+    return format === undefined ? [] : [{ format, pattern: formatPattern(format) }, ...issued];
   }
 
   #issuedPatterns(prefix: string): Patterns {
@@ -195,8 +195,19 @@ export class OverlapSearch {
   }
 }
 
-type Patterns = readonly (readonly Cell[])[];
+type Patterns = readonly { readonly format: NumberFormat; readonly pattern: readonly Cell[] }[];
+
+/** @param numbers has the formats in force */
+function firstShared(own: readonly Cell[], others: Patterns, numbers: NumbersInUse): SharedNumber | undefined {
+  for (const { format, pattern } of others) {
+    const fullNumber = commonText(own, pattern);
+    if (fullNumber === undefined) continue;
+    const inForce = numbers.formatOf(format.prefix) ?? format;
+    return { prefix: format.prefix, fullNumber, isEarlierFormat: !isSameFormat(format, inForce) };
+  }
+  return undefined;
+}
 
 function firstCommonText(left: Patterns, right: Patterns): string | undefined {
-  return left.flatMap((a) => right.flatMap((b) => commonText(a, b) ?? []))[0];
+  return left.flatMap((a) => right.flatMap((b) => commonText(a.pattern, b.pattern) ?? []))[0];
 }
