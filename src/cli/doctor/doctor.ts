@@ -110,7 +110,7 @@ async function tenantNotes(options: ProbeOptions): Promise<string[]> {
 
 function writeFindings(answered: readonly string[], findings: readonly Finding[], isExposed: boolean): void {
   for (const finding of findings) writeLine(formatFinding(finding));
-  const verdict = isExposed ? "the cluster is healthy" : "everything is fine";
+  const verdict = isExposed ? "the cluster is running but is not safe" : "everything is fine";
   if (findings.length === 0) writeLine(`${verdict}, according to ${answered.join(", ")}`);
 }
 

@@ -206,7 +206,7 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
   t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
 });
 
-t.test("folio doctor doesn't say that everything is fine if the cluster is exposed", async (t) => {
+t.test("folio doctor calls an exposed cluster neither fine nor healthy", async (t) => {
   const warning = {
     about: "peers",
     problem: "the peer port is plain",
@@ -218,7 +218,7 @@ t.test("folio doctor doesn't say that everything is fine if the cluster is expos
   backend.view = { ...backend.view, nodes, lastBackup: { time: Date.now(), index: 1, bytes: 1 } };
   t.match(await folio(`doctor --server ${url} --api-key admin-key -o table`), {
     code: 1,
-    stdout: /^the cluster is healthy, according to .*\nIs this cluster safe\? No:/,
+    stdout: /^the cluster is running but is not safe, according to .*\nIs this cluster safe\? No:/,
   });
 });
 
