@@ -1,6 +1,6 @@
 // What really happened, as a tree of journal blocks: copies, rollbacks and restores branch off.
 
-/** The exceptions of the README's "When a number can repeat" that these histories can meet. */
+/** The exceptions under "When a number can repeat" in docs/guarantees.md that these histories can meet. */
 export const EXCEPTIONS = [
   "forced reset",
   "start-afresh",
