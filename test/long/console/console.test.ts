@@ -78,14 +78,17 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     context.setDefaultTimeout(STEP_TIMEOUT_MS);
     t.teardown(() => context.close());
     const page = await context.newPage();
-    const responses: Response[] = [];
-    const collect = (response: Response) => responses.push(response);
-    page.on("response", collect);
+    const urls: string[] = [];
+    page.on("request", (request) => urls.push(request.url()));
     await page.goto(`${cluster.rest(1)}/console/`);
     await page.getByRole("button", { name: "Draw from WEB" }).waitFor();
-    page.off("response", collect);
-    for (const response of responses) t.equal(new URL(response.url()).origin, cluster.rest(1));
-    const sizes = await Promise.all(responses.map(async (response) => (await response.body()).length));
+    await page.close();
+    const thirdParty = urls.filter((url) => new URL(url).origin !== cluster.rest(1));
+    if (!t.same(thirdParty, [])) return;
+    // The console cancels requests that it no longer needs, and the browser drops their bodies. So download each again.
+    const sizes = await Promise.all(
+      urls.map(async (url) => (await (await context.request.get(url, { failOnStatusCode: true })).body()).length),
+    );
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     t.ok(bytes < BYTES_MAX, `${bytes} bytes`);
   });
