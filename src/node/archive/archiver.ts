@@ -109,7 +109,8 @@ export class Archiver {
     this.#replica = replica;
     this.#startedAt = this.#options.clock.monotonic();
     this.#openAt = this.#startedAt;
-    replica.alarm.onElected(() => this.#updateGate());
+    // The entry that opens the new term can't be the archive's.
+    replica.alarm.onElected(() => this.#updateGate({ newEntries: 1 }));
     this.#tick();
   }
 
@@ -257,9 +258,9 @@ export class Archiver {
   }
 
   /** Whether the archive's last entry can't be in this node's log. */
-  #isLacking(verdict: Verdict | undefined): boolean {
+  #isLacking(verdict: Verdict | undefined, newEntries = 0): boolean {
     if (verdict?.kind !== "behind") return verdict?.kind === "forked";
-    return (this.#replica?.core?.lastIndex ?? 0) < verdict.end.index;
+    return (this.#replica?.core?.lastIndex ?? 0) - newEntries < verdict.end.index;
   }
 
   /** A follower reports the lag at the time of its last look, since the leader has probably written more since. */
@@ -309,14 +310,14 @@ export class Archiver {
       });
   }
 
-  #updateGate(): Closure | undefined {
+  #updateGate({ newEntries } = { newEntries: 0 }): Closure | undefined {
     const replica = this.#replica;
     invariant(replica !== undefined, "the archiver must be started first");
     const verdict = this.#verdict();
     const disagrees = verdict?.kind === "behind" || verdict?.kind === "forked";
     // A leader has every committed entry, so the archive's are a copy's, or its own from before a rollback. A deposed
     // leader may see its successor's, but it can't commit anyway, and agrees once it has caught up.
-    const isOvertaken = replica.isLeader && this.#isLacking(verdict);
+    const isOvertaken = replica.isLeader && this.#isLacking(verdict, newEntries);
     this.#isHeld = disagrees && (this.#isHeld || isOvertaken || replica.alarm.heardAt !== undefined);
     const closure = this.#closure();
     replica.setGate("archive", closure);

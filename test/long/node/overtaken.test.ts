@@ -5,6 +5,7 @@ import {
   archiveOf,
   elect,
   failures,
+  healthy,
   issuesNothing,
   LOST,
   numbers,
@@ -173,4 +174,45 @@ t.test("a forked leader stays stopped when its write in flight becomes the archi
     await issuesNothing(t, cluster, `with the share mounted after ${offsetMs} ms`);
   }
   t.ok(forks > 0, "some leaders saw the fork");
+});
+
+t.test("removing the leader that raised the alarm releases no node with an unmounted share", async (t) => {
+  const { cluster, leader, mountAt, stop } = await rolledBack();
+  mountAt(leader);
+  await stop();
+  await cluster.pass(1000);
+  await leader.crash();
+  await cluster.pass(2000);
+  cluster.changed({ kind: "remove", nodeId: leader.id });
+  await issuesNothing(t, cluster, "after the removal");
+});
+
+t.test("a follower whose archive is one entry ahead issues nothing when it is elected", async (t) => {
+  const { cluster, followers, mountAt } = await rolledBack();
+  const next = followers[0] as VirtualNode;
+  mountAt(next);
+  const end = () => cluster.archivers.get(next.id)?.status().end?.index ?? 0;
+  await cluster.until(() => end() > (next.replica?.appliedIndex ?? 0));
+  while ((cluster.leader.replica?.core?.lastIndex ?? 0) < end() - 1) {
+    cluster.leader.propose("one more");
+    await cluster.pass(10);
+  }
+  await cluster.until(() => next.replica?.appliedIndex === end() - 1);
+  await elect(cluster, next);
+  t.same(numbers(await cluster.work(1000)), []);
+});
+
+t.test("nodes say how to reopen if a copy's objects are deleted while the leader is down", async (t) => {
+  const { cluster, share } = await healthy();
+  const { leader, followers } = cluster;
+  const copies = [...LOST].filter(([key]) => key.endsWith(".log")).slice(-1);
+  for (const [key, bytes] of copies) share.objects.set(key, bytes);
+  await cluster.until(() => alarmed(cluster).length === 2);
+  await leader.crash();
+  for (const [key] of copies) share.objects.delete(key);
+  const advice = /on purpose, stop all nodes and then start them again/;
+  await cluster.until(() => followers.every(({ replica }) => advice.test(replica?.view().reason ?? "")));
+  for (const node of followers) await node.crash();
+  for (const node of cluster.nodes) await node.start();
+  await servesEverything(t, cluster);
 });

@@ -8,6 +8,15 @@ import { LIMITS } from "../options.js";
 /** By then, every reachable peer has sent a status that reflects the alarm. */
 const HANDOVER_AFTER_MS = 2 * LIMITS.statusIntervalMs;
 
+const RESTORE =
+  "This node issues no numbers until it has read this cluster's history in its own archive and agrees. If every node stays " +
+  "closed, the disks were rolled back, or a copy of the cluster has written to the archive. Stop all nodes and any copy, and " +
+  "restore the archive with --replace. If you are sure that the other was a copy, restart the nodes with a new, empty " +
+  "BACKUP_TO instead.";
+const MOUNT =
+  "This node doesn't find them at the same location, so it issues no numbers. Check that the archive is mounted, and follow " +
+  "that node's advice. If you deleted those entries on purpose, stop all nodes and then start them again.";
+
 /** Beyond every entry: a witness that has forked may end with the cluster's own entries when others read it. */
 export const FORKED = Number.MAX_SAFE_INTEGER;
 
@@ -119,8 +128,9 @@ export class RollbackAlarm {
     this.#setGate();
   }
 
-  /** A node that has left can't withdraw its alarm. */
+  /** A node that has left can't withdraw its alarm, which a node without a witness depends on. */
   retain(members: readonly NodeId[]): void {
+    if (this.#testimony.name !== "") return;
     for (const peer of this.#alarms.keys()) if (!members.includes(peer)) this.#alarms.delete(peer);
     this.#setGate();
   }
@@ -157,10 +167,16 @@ export class RollbackAlarm {
     return [...this.#alarms].filter(([, { isCleared }]) => !isCleared);
   }
 
+  #reason(leader: NodeId, { witness, heardAt }: Alarm): string {
+    const own = this.#testimony;
+    const isUnconvincing = own.finding === "agrees" && own.readAt >= heardAt && seesLess(own, witness);
+    return `As leader, node ${leader} found entries in its archive that the cluster lacks. ${isUnconvincing ? MOUNT : RESTORE}`;
+  }
+
   #setGate(): void {
     const { gate, ports } = this.#context;
-    const [leader] = this.#open()[0] ?? [];
-    const reason = leader === undefined ? "" : alarmReason(leader);
+    const [open] = this.#open();
+    const reason = open === undefined ? "" : this.#reason(...open);
     if (reason === this.#loggedReason) return;
     this.#loggedReason = reason;
     gate.set("alarm", reason === "" ? undefined : { scope: "writes", reason, isStale: true, stopsPeers: true });
@@ -173,13 +189,4 @@ export class RollbackAlarm {
 /** A node that sees less at the same place is probably reading the folder under an unmounted share. */
 function seesLess(one: Witness, other: Witness): boolean {
   return one.name === other.name && one.end < other.end;
-}
-
-function alarmReason(leader: NodeId): string {
-  return (
-    `As leader, node ${leader} found entries in its archive that the cluster lacks. This node issues no numbers until it has ` +
-    "read this cluster's history in its own archive and agrees. If every node stays closed, the disks were rolled back, or " +
-    "a copy of the cluster has written to the archive. Stop all nodes and any copy, and restore the archive with --replace. " +
-    "If you are sure that the other was a copy, restart the nodes with a new, empty BACKUP_TO instead."
-  );
 }
