@@ -24,21 +24,37 @@ export function collectLessOften(): void {
   // After many sequences are created, V8 would allocate each draw's short-lived objects in the old generation: 4 kB of
   // garbage that only a full collection frees.
   setFlagsFromString("--no-allocation-site-pretenuring");
-  let percent = growthPercent(oldSpaceBytes());
-  let recent: number[] = [];
-  setFlagsFromString(`--heap-growing-percent=${percent}`);
+  const growth = new HeapGrowth(oldSpaceBytes());
+  setFlagsFromString(`--heap-growing-percent=${growth.percent}`);
   new PerformanceObserver((list) => {
     if (!list.getEntries().some(isFullCollection)) return;
-    // The size is closest to the live size now. But V8 has already set the next limit with the previous percentage, so
-    // if the heap has grown, the next collection must start part of the way to that limit. 0 turns the trigger off.
-    const wanted = growthPercent(oldSpaceBytes());
-    const trigger = Math.round((wanted / percent) * 100);
-    setFlagsFromString(`--incremental-marking-hard-trigger=${trigger <= TRIGGER_PERCENT_MAX ? trigger : 0}`);
-    // What was allocated during marking survives, so a slow collection overstates the size. Use the smallest recent one.
-    recent = [...recent, wanted].slice(-RECENT_COLLECTIONS);
-    percent = Math.max(...recent);
-    setFlagsFromString(`--heap-growing-percent=${percent}`);
+    setFlagsFromString(`--incremental-marking-hard-trigger=${growth.collected(oldSpaceBytes())}`);
+    setFlagsFromString(`--heap-growing-percent=${growth.percent}`);
   }).observe({ entryTypes: ["gc"] });
+}
+
+/** Follows the old generation's size after each full collection, when it is closest to the live size. */
+export class HeapGrowth {
+  /** For the limit that V8 sets at the next full collection. */
+  percent: number;
+  #recent: number[] = [];
+
+  constructor(oldBytes: number) {
+    this.percent = growthPercent(oldBytes);
+  }
+
+  /**
+   * V8 has already set its limit with the previous percentage, so if the heap has grown, the next collection must start early.
+   * @returns at what percentage of the way to that limit; 0: at the limit
+   */
+  collected(oldBytes: number): number {
+    const wanted = growthPercent(oldBytes);
+    const trigger = Math.round((wanted / this.percent) * 100);
+    // What was allocated during marking survives, so a slow collection overstates the size. Use the smallest recent one.
+    this.#recent = [...this.#recent, wanted].slice(-RECENT_COLLECTIONS);
+    this.percent = Math.max(...this.#recent);
+    return trigger <= TRIGGER_PERCENT_MAX ? trigger : 0;
+  }
 }
 
 function isFullCollection(entry: PerformanceEntry): boolean {

@@ -1,9 +1,29 @@
 import { test } from "tap";
-import { growthPercent } from "../../../src/cli/serve/heap-growth.js";
+import { growthPercent, HeapGrowth } from "../../../src/cli/serve/heap-growth.js";
 
 const MEBIBYTE = 1024 * 1024;
 
 test("a small heap may grow fourfold between full collections, and a large one by a fifth", async (t) => {
   const percents = [0, 30, 48, 96, 160, 2000].map((mebibytes) => growthPercent(mebibytes * MEBIBYTE));
   t.same(percents, [300, 300, 300, 100, 20, 20]);
+});
+
+test("objects that survive only one collection don't lower the limit", async (t) => {
+  const growth = new HeapGrowth(48 * MEBIBYTE);
+  const after = (mebibytes: number) => [growth.collected(mebibytes * MEBIBYTE), growth.percent];
+  t.same([48, 96, 48].map(after), [
+    [0, 300],
+    [33, 300],
+    [0, 300],
+  ]);
+  t.same(
+    [96, 96, 96, 96].map(after),
+    [
+      [33, 300],
+      [33, 300],
+      [33, 100],
+      [0, 100],
+    ],
+    "a lasting size does",
+  );
 });
