@@ -7,6 +7,7 @@ import { Script } from "node:vm";
 import { crc32c } from "@node-rs/crc32";
 import { nodeBuild } from "./node-build.js";
 
+const build = nodeBuild();
 const CHECKSUM_BYTES = 4;
 const WRITABLE_BY_OTHERS = 0o022;
 
@@ -27,7 +28,6 @@ export function runCached<Exports>(url: URL, importMeta: ImportMeta): CachedScri
   const path = join(dirname(filename), "code-cache", `${process.version}-${process.arch}`);
   // V8 checks its own version and flags, but not the cached bytes, and only the length of the source. It also accepts
   // the code of another build with the same version, and then crashes.
-  const build = nodeBuild();
   const inputChecksum = crc32c(source, build && crc32c(build));
   const checksumOf = (code: Buffer) => crc32c(code, inputChecksum);
   const cachedData = build && readCache(path, checksumOf);
