@@ -189,7 +189,10 @@ t.test(
     ];
     t.match((await post("/sequences/plan", { sequences })).body, { sequences: [{ code: null }, { code: "CONFLICT" }] });
     await define("RE-{YYYY}-{SEQ:4}");
-    t.match(await define("RE-{SEQ:4}", {}, "B"), { status: 409, body: { detail: /B and INV .* RE-/ } });
+    t.match(await define("RE-{SEQ:4}", {}, "B"), {
+      status: 409,
+      body: { detail: /B and an earlier format of INV .* RE-/ },
+    });
     world.machine.flush();
     world.machine.reload();
     t.equal(

@@ -171,7 +171,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "current-formats",
     "a definition is only checked against the current formats of other sequences",
     "machine/queries/overlaps",
-    "await this.#issuedElsewhere(definition, known, numbers.prefixes())",
+    "await this.#issuedElsewhere(definition, known, numbers)",
     "undefined",
   ),
   {
