@@ -7,7 +7,8 @@ import { type OwnOutcomes, SESSION_MACHINE_ID } from "../../state-machine/replic
 import type { Forward, ForwardRejected, Transport } from "../../transport/transport.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver } from "../ports.js";
+import type { Clock, ReplicaObserver, Timers } from "../ports.js";
+import { BatchWindow, Pacer } from "./batching.js";
 import type { Gate } from "./gate.js";
 import type { Proposals } from "./proposals.js";
 
@@ -26,6 +27,9 @@ interface DispatcherOptions {
   readonly sessions: SessionKeeper;
   readonly transport: Pick<Transport, "send">;
   readonly clock: Clock;
+  readonly timers: Timers;
+  /** Requests a turn. */
+  readonly wake: () => void;
   readonly observer: Pick<ReplicaObserver, "entryPacked">;
   readonly level: Pick<ClusterLevel, "raiseDue" | "proposed">;
 }
@@ -35,6 +39,9 @@ export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #inbox = new Inbox();
   readonly #batchWindow = new BatchWindow();
+  readonly #pacer: Pacer;
+  /** Until this many commands wait, none can be packed before the turn that ends a write or a wait. */
+  #quietBelow = 0;
   #settledCount = 0;
   readonly #writer = new BinaryWriter();
   /** Each node's last registration that this leader packed, with its position. */
@@ -43,6 +50,25 @@ export class Dispatcher {
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
+    this.#pacer = new Pacer(options.timers, options.wake);
+  }
+
+  get #queuedCount(): number {
+    return this.#options.proposals.queuedCount + this.#inbox.commandCount;
+  }
+
+  /** Whether a turn could send or pack the waiting commands. */
+  get needsTurn(): boolean {
+    return this.#queuedCount >= this.#quietBelow;
+  }
+
+  /** Called before each turn's other calls. */
+  beginTurn(): void {
+    this.#quietBelow = 0;
+  }
+
+  stop(): void {
+    this.#pacer.cancel();
   }
 
   /** Allows an immediate resend, because messages to the previous leader or on the previous stream may be lost. */
@@ -114,17 +140,17 @@ export class Dispatcher {
     this.#settledCount = settledCount;
   }
 
-  /** Whether more commands are expected soon, so that the leader should wait a turn before it builds the entry. */
-  isGathering(now: number): boolean {
-    const { queuedCount } = this.#options.proposals;
-    return (queuedCount > 0 || !this.#inbox.isEmpty) && this.#batchWindow.waits(queuedCount, now);
+  /** Packs the waiting commands unless more are expected soon. Those that arrive during a write form the next entry. */
+  packWhenDue(core: RaftCore, now: number, isWriting: boolean): void {
+    const queued = this.#queuedCount;
+    this.#pacer.observe(core.commitIndex, queued);
+    if (isWriting) this.#quietBelow = Number.POSITIVE_INFINITY;
+    else if (this.#pacer.waits(queued, now)) this.#quietBelow = this.#pacer.enough;
+    else if (queued > 0 && this.#batchWindow.waits(this.#options.proposals.queuedCount, now)) this.#options.wake();
+    else this.#pack(core, now);
   }
 
-  /**
-   * Batches the waiting commands into one entry. Only called while no write is in flight, so commands that arrive
-   * during a write form the next entry (group commit).
-   */
-  pack(core: RaftCore, now: number): void {
+  #pack(core: RaftCore, now: number): void {
     const isFull = core.lastIndex - core.commitIndex >= LIMITS.uncommittedEntriesMax;
     if (isFull || !core.acceptsProposals) return;
     this.#raiseLevel(core, now);
@@ -148,6 +174,9 @@ export class Dispatcher {
     const payload = Batch.encode({ time: this.#options.clock.wall(), groups: packed }, this.#writer).finish();
     const position = core.propose([payload], now, new Set(groups.map(({ from }) => from)));
     invariant(position !== undefined, "a leader that accepts proposals must append them");
+    this.#pacer.packed({ index: position.index, commands }, now);
+    // This turn starts the entry's write.
+    this.#quietBelow = Number.POSITIVE_INFINITY;
     const [first] = groups;
     if (first?.registersSession === true) this.#registrations.set(first.from, { ...position, bytes: first.bytes });
     this.#options.observer.entryPacked({ index: position.index, commands, bytes: payload.length });
@@ -210,36 +239,6 @@ export class Dispatcher {
   }
 }
 
-/** The event loop turns to wait for callers' next requests. By then their sockets have been read. */
-const TURNS_MAX = 5;
-/** The longest wait for more callers, however few turns have passed. */
-const WAIT_MAX_MS = 2;
-
-/**
- * Callers often send their next request right after a response. An entry costs nearly the same whatever its size, so
- * the leader waits briefly for those requests before it builds the next one. A single caller never waits.
- */
-export class BatchWindow {
-  #expected = 0;
-  #turnsLeft = 0;
-  #until = Number.NEGATIVE_INFINITY;
-
-  /** @param now monotonic ms */
-  answered(callers: number, now: number): void {
-    if (callers === 0) return;
-    this.#expected = callers;
-    this.#turnsLeft = TURNS_MAX;
-    this.#until = now + WAIT_MAX_MS;
-  }
-
-  /** Whether the next entry should wait for another turn, with `queued` commands in it so far. */
-  waits(queued: number, now: number): boolean {
-    if (this.#turnsLeft === 0) return false;
-    this.#turnsLeft = queued >= this.#expected || now >= this.#until ? 0 : this.#turnsLeft - 1;
-    return this.#turnsLeft > 0;
-  }
-}
-
 /** A group that another node forwarded, waiting at the leader to be packed. */
 export interface ForwardedGroup {
   readonly from: NodeId;
@@ -255,8 +254,8 @@ export class Inbox {
   #groups: ForwardedGroup[] = [];
   #commandCount = 0;
 
-  get isEmpty(): boolean {
-    return this.#groups.length === 0;
+  get commandCount(): number {
+    return this.#commandCount;
   }
 
   /** Returns whether there was room. */

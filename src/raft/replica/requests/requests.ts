@@ -25,9 +25,9 @@ export class Requests {
   readonly #dispatcher: Dispatcher;
 
   constructor(context: ReplicaContext, membership: Membership, health: HealthChecks) {
-    const { gate, options, ports } = context;
+    const { gate, options, ports, scheduler } = context;
     const { nodeId, electionTimeoutMs, heartbeatMs } = options;
-    const { log, transport, clock, observer, randomness } = ports;
+    const { log, transport, clock, timers, observer, randomness } = ports;
     const { level } = membership;
     const firstId = randomness.uint32() * 2 ** 20 + 1;
     const proposals = new Proposals({ retryMs: 4 * electionTimeoutMs, firstId });
@@ -46,6 +46,8 @@ export class Requests {
       sessions,
       transport,
       clock,
+      timers,
+      wake: scheduler.wake,
       observer,
       level,
       gate,
@@ -69,16 +71,17 @@ export class Requests {
   }
 
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
-    const { lifecycle, gate } = this.#context;
+    const { lifecycle, gate, scheduler } = this.#context;
     const rejection = lifecycle.isServing ? gate.rejection : STOPPING;
     if (rejection === "") this.#proposals.submit(command, this.#accept(deadlineMs), waiter);
     else waiter.fail("NOT_EXECUTED", rejection, 1000);
+    if (this.#dispatcher.needsTurn) scheduler.wake();
   }
 
   read(deadlineMs: number, waiter: ReadWaiter): void {
     const { lifecycle, gate } = this.#context;
     const rejection = lifecycle.isStopped ? STOPPING : gate.staleness;
-    if (rejection === "") this.#reads.add(waiter, this.#accept(deadlineMs));
+    if (rejection === "") this.#reads.add(waiter, this.#acceptRead(deadlineMs));
     else waiter.fail(rejection);
   }
 
@@ -92,15 +95,19 @@ export class Requests {
       // Installing a snapshot opens the gate, but a result read from the replaced state may still be wrong.
       const ready = () => (ports.state.generation === generation ? resolve() : fail(reason));
       if (gate.rejectsReads || lifecycle.isStopped) fail(reason);
-      else this.#reads.addLocal({ ready, fail }, this.#accept(Number.POSITIVE_INFINITY));
+      else this.#reads.addLocal({ ready, fail }, this.#acceptRead(Number.POSITIVE_INFINITY));
     });
   }
 
-  /** Schedules the work for a new call, and returns its deadline. */
+  #acceptRead(waitMs: number): number {
+    this.#context.scheduler.wake();
+    return this.#accept(waitMs);
+  }
+
+  /** Starts watching a new call, and returns its deadline. */
   #accept(waitMs: number): number {
     const { scheduler, ports, options } = this.#context;
     scheduler.housekeeping.hasten();
-    scheduler.wake();
     return ports.clock.monotonic() + Math.min(waitMs, options.requestDeadlineMs);
   }
 
@@ -110,10 +117,11 @@ export class Requests {
   }
 
   /**
-   * If the node isn't serving, unsent commands fail as not executed. Those in flight complete once they are applied.
+   * Begins each turn. If the node isn't serving, unsent commands fail as not executed. Those in flight complete once they are applied.
    */
-  rejectIfClosed(): void {
+  beginTurn(): void {
     const { gate } = this.#context;
+    this.#dispatcher.beginTurn();
     if (gate.rejection !== "") this.#proposals.failQueued(gate.rejection);
     if (gate.rejectsReads) this.#reads.failAll(gate.rejection);
     if (this.#membership.service !== "refused") return;
@@ -152,15 +160,10 @@ export class Requests {
   }
 
   #propose(core: RaftCore, now: number, isWriting: boolean): void {
-    const { scheduler, gate } = this.#context;
     const dispatcher = this.#dispatcher;
-    if (gate.stopsPeers) dispatcher.rejectForStop(core);
-    if (this.#health.forbidsStamp(core, now)) {
-      dispatcher.rejectForSkew(core);
-    } else if (!isWriting) {
-      if (dispatcher.isGathering(now)) scheduler.wake();
-      else dispatcher.pack(core, now);
-    }
+    if (this.#context.gate.stopsPeers) dispatcher.rejectForStop(core);
+    if (this.#health.forbidsStamp(core, now)) dispatcher.rejectForSkew(core);
+    else dispatcher.packWhenDue(core, now, isWriting);
   }
 
   readCompleted(outcome: ReadOutcome, now: number): void {
@@ -200,6 +203,7 @@ export class Requests {
   }
 
   failAll(reason: string): void {
+    this.#dispatcher.stop();
     this.#proposals.failAll(reason);
     this.#reads.failAll(reason);
   }

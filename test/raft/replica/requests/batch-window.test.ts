@@ -1,5 +1,5 @@
 import t from "tap";
-import { BatchWindow } from "../../../../src/raft/replica/requests/dispatcher.js";
+import { BatchWindow } from "../../../../src/raft/replica/requests/batching.js";
 
 t.test("the leader briefly delays a batch so that callers that just got a response can add their next request", (t) => {
   const gathering = new BatchWindow();

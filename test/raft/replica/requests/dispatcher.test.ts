@@ -4,6 +4,7 @@ import { Gate } from "../../../../src/raft/replica/requests/gate.js";
 import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
 import type { Forward, ForwardRejected } from "../../../../src/raft/transport/transport.js";
 import { type Answer, VirtualCluster } from "../harness/virtual-cluster.js";
+import { NodeTime, VirtualTime } from "../harness/virtual-time.js";
 
 // Commands on their way into an entry, at leaders that cannot or may not take them.
 
@@ -159,6 +160,8 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
     proposals,
     sessions,
     clock: { monotonic: () => 0, wall: () => 0 },
+    timers: new NodeTime(new VirtualTime()),
+    wake: () => {},
     observer: { entryPacked: () => {} },
     level: { raiseDue: () => undefined, proposed: () => {} },
     transport: {

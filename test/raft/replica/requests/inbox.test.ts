@@ -22,7 +22,7 @@ t.test("a node's newer session registration replaces its queued one and keeps th
   t.same(taken(inbox), ["one registers again"]);
   t.same(taken(inbox), ["two draws"]);
   t.same(taken(inbox), ["three registers"]);
-  t.equal(inbox.isEmpty, true);
+  t.equal(inbox.commandCount, 0);
 });
 
 // Found by the simulator (seed 110003281): with a disk that takes seconds, each part is seconds more.
