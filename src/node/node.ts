@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { getHeapStatistics } from "node:v8";
 import type { Logger } from "pino";
 import type { ClusterKeys, KeySettings } from "../api/auth/api-keys.js";
@@ -52,12 +51,6 @@ import {
   registerTransportCounters,
 } from "./telemetry/metrics/scraped.js";
 import { startTracing } from "./tracing.js";
-
-/**
- * Loading the key filter slows draws, so the ports for callers open after it, or after this long. The node already votes
- * and replicates meanwhile.
- */
-const FILTER_WAIT_MS = 1000;
 
 export interface RunningNode {
   readonly backend: Backend;
@@ -117,7 +110,7 @@ async function startOn(
 ): Promise<RunningNode> {
   const { config, logger, security, fatal } = options;
   const { log, state } = stores;
-  const filterLoaded = new Promise<void>((resolve) => state.loadFilter(resolve));
+  state.loadFilter();
   const metrics = createMetrics();
   const sequence = new SequenceMachine(state, sequencesInMemory());
   const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderProblem));
@@ -163,7 +156,7 @@ async function startOn(
   const forPlugins = { mounted, stores, replica, numbers: inner };
   const servers = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
   const parts: Parts = { ...servers, transport, replica, backend: inner, membership, archiver, tracing };
-  await listen(parts, options, filterLoaded).catch(async (error: unknown) => {
+  await listen(parts, options).catch(async (error: unknown) => {
     await stopParts(parts, 0);
     throw error;
   });
@@ -224,11 +217,10 @@ function startNodeScrub({ config, logger, fatal }: SecuredOptions, stores: Store
 }
 
 /** @throws Error when a port is taken */
-async function listen(parts: Parts, { config, opens }: NodeOptions, filterLoaded: Promise<void>): Promise<void> {
+async function listen(parts: Parts, { config, opens }: NodeOptions): Promise<void> {
   const { replica, archiver, rest, grpc, workers, plugins } = parts;
   archiver?.start(replica);
   await replica.start();
-  await Promise.race([filterLoaded, sleep(FILTER_WAIT_MS, undefined, { ref: false })]);
   if (workers === undefined) {
     if (opens?.rest !== false) await rest.listenAt(config.host, config.port);
     if (opens?.grpc !== false) await grpc.listen(config.host, config.grpcPort);

@@ -55,9 +55,9 @@ export interface StateBuilder {
 export interface StateStore {
   /**
    * Starts loading the key filter (state/key-filter.ts) now instead of after the first lookup, and must precede that.
-   * Calls `done` once, also if the filter can't be loaded; lookups are correct in any case.
+   * Until it is loaded, lookups go to the disk.
    */
-  loadFilter(done: () => void): void;
+  loadFilter(): void;
   /** Overlay first, then a checkpoint in flight, then disk (synchronously). */
   get(key: string): Uint8Array | undefined;
   put(key: string, value: Uint8Array): void;

@@ -77,7 +77,6 @@ export class KeyFilter {
   #keysAdded = 0;
   /** Deleted keys stay in a Bloom filter, so it is loaded again after this many additions. */
   #reloadAt = 0;
-  #onLoaded: (() => void) | undefined;
 
   constructor(bytes: number) {
     this.#bytes = bytes;
@@ -96,11 +95,10 @@ export class KeyFilter {
     this.#keysAdded += 1;
   }
 
-  /** Loads an unused filter without waiting for a lookup. Calls `done` when loading has ended, even by a failure. */
-  load(openView: OpenView, done: () => void): void {
+  /** Loads an unused filter without waiting for a lookup. */
+  load(openView: OpenView): void {
     invariant(this.#state === "unused", "the key filter must be loaded before the first lookup");
     this.#state = "wanted";
-    this.#onLoaded = done;
     this.refresh(openView);
   }
 
@@ -120,13 +118,6 @@ export class KeyFilter {
     this.#state = "off";
     this.#bloom = undefined;
     for (const view of this.#views.splice(0)) view.close();
-    this.#loadingEnded();
-  }
-
-  #loadingEnded(): void {
-    const done = this.#onLoaded;
-    this.#onLoaded = undefined;
-    done?.();
   }
 
   #loadPage(): void {
@@ -134,7 +125,6 @@ export class KeyFilter {
     if (view === undefined) {
       this.#state = "complete";
       this.#reloadAt = this.#keysAdded + Math.max(this.#keysAdded, this.#bytes / 2);
-      this.#loadingEnded();
       return;
     }
     view.next(PAGE_BYTES, (failure, rows) => {

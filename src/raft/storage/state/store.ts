@@ -68,8 +68,8 @@ export class OverlayStateStore implements StateStore {
     return this.#checkpointing;
   }
 
-  loadFilter(done: () => void): void {
-    this.#filter.load((range) => this.openView(range), done);
+  loadFilter(): void {
+    this.#filter.load((range) => this.openView(range));
   }
 
   /** The caller must not modify the result. @throws StorageFailure DAMAGED */

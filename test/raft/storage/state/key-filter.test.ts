@@ -97,7 +97,7 @@ class Model {
     this.#inFlight = undefined;
     this.#present = new Set(this.#durable);
     this.#store = this.#open(this.#store.generation);
-    if (loadsAtStart) this.#store.loadFilter(() => {});
+    if (loadsAtStart) this.#store.loadFilter();
   }
 }
 
@@ -127,34 +127,29 @@ t.test("looking up a new document needs no disk read, unless the key filter fail
   }
 });
 
-t.test(
-  "a key filter preloaded at startup is used for the first lookup, and preloading completes even if a row is corrupt",
-  async (t) => {
-    const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
-    for (const isDamaged of [false, true]) {
-      const disk = new MemoryDisk();
-      const pending: (() => void)[] = [];
-      const open = () =>
-        openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
-      const before = open();
-      put(before, known, "1");
-      before.checkpoint(() => {});
-      while (pending.length > 0) pending.shift()?.();
-      await before.close();
-      if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
-      const store = open();
-      let ends = 0;
-      store.loadFilter(() => ends++);
-      while (pending.length > 0) pending.shift()?.();
-      const reads = t.capture(disk, "get", disk.get.bind(disk));
-      t.equal(store.get(fresh), undefined);
-      t.equal(textOf(store.get(known)), "1");
-      t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
-      await store.close();
-      t.equal(ends, 1);
-    }
-  },
-);
+t.test("a key filter preloaded at startup is used for the first lookup, unless a row is corrupt", async (t) => {
+  const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
+  for (const isDamaged of [false, true]) {
+    const disk = new MemoryDisk();
+    const pending: (() => void)[] = [];
+    const open = () =>
+      openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
+    const before = open();
+    put(before, known, "1");
+    before.checkpoint(() => {});
+    while (pending.length > 0) pending.shift()?.();
+    await before.close();
+    if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
+    const store = open();
+    store.loadFilter();
+    while (pending.length > 0) pending.shift()?.();
+    const reads = t.capture(disk, "get", disk.get.bind(disk));
+    t.equal(store.get(fresh), undefined);
+    t.equal(textOf(store.get(known)), "1");
+    t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
+    await store.close();
+  }
+});
 
 t.test("at 16 bits per key, the false positive rate is below 1 in 500, and deleted keys are dropped", async (t) => {
   const count = 32_768;
