@@ -29,7 +29,7 @@ import {
 import type { LogShape } from "./log.js";
 import { changeMembers, votersBehind } from "./membership.js";
 import { dropUnsentReplies, isStillValid, takeWrite } from "./persistence.js";
-import { adoptTerm, appendToLog } from "./roles.js";
+import { adoptTerm, appendToLog, becomeFollower } from "./roles.js";
 import { compactLog, installSnapshot, receiveInstallSnapshot } from "./snapshots.js";
 import { heldDeadline } from "./spare-peers.js";
 import {
@@ -388,6 +388,13 @@ export class RaftCore {
     const begun = role.name === "leader" && beginTransfer(this.#state, role, target);
     this.#end();
     return begun;
+  }
+
+  /** Makes a leader step down without a successor, as it would if it lost its majority. */
+  resign(now: number): void {
+    this.#begin(now);
+    if (this.#state.role.name === "leader") becomeFollower(this.#state, undefined, "resigned");
+    this.#end();
   }
 
   /** Returns the messages and events that are ready. On a leader, this ends the turn and replicates what is new. */

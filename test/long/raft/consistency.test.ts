@@ -518,3 +518,29 @@ t.test("an unreadable row stops the node before any caller requests it", async (
   cluster.time.until(() => damaged.failure !== undefined);
   t.match(damaged.failure, { code: "DAMAGED", message: /has a checksum mismatch/ });
 });
+
+for (const [from, to] of [
+  ["wrong", "right"],
+  ["right", "wrong"],
+] as const) {
+  t.test(
+    `a wrong leader resigns if a follower needs a snapshot, and the ${from} node can't reach the ${to} one`,
+    async (t) => {
+      const cluster = await clusterOf(3, SMALL);
+      const wrong = cluster.leader;
+      const [right, behind] = cluster.followers as [VirtualNode, VirtualNode];
+      await behind.crash();
+      new Load(cluster).run([wrong], 3000);
+      cluster.time.advance(1000);
+      miscount(cluster, wrong);
+      cluster.time.until(() => TIE.test(reasonOf(wrong)) && TIE.test(reasonOf(right)));
+      await behind.start();
+      cluster.time.advance(1000);
+      const ids = { wrong: wrong.id, right: right.id };
+      cluster.filter = (sender, receiver, messages) => (sender === ids[from] && receiver === ids[to] ? [] : messages);
+      t.match(trust(cluster, right), { outcome: "done" });
+      cluster.time.until(() => right.isReady && behind.isReady, 20_000);
+      t.equal(call(cluster, behind, "served again").failure, undefined);
+    },
+  );
+}

@@ -247,7 +247,11 @@ export class DiskGuard {
 /** How many election timeouts a reachable majority may stay without a leader before a node that is out campaigns. */
 const LAST_RESORT_TIMEOUTS = 10;
 
-/** Keeps a node that a majority contradicts from leading. */
+/** How many election timeouts a distrusted leader may block its followers, and then leaves the election to others. */
+const BLOCKING_TIMEOUTS = 3;
+const RESIGNED_TIMEOUTS = 5;
+
+/** Keeps a node that a majority contradicts from leading, and one in doubt from blocking the others. */
 export class Abstention {
   readonly #peers: PeerStatuses;
   readonly #electionTimeoutMs: number;
@@ -255,6 +259,9 @@ export class Abstention {
   #stuckSince: number | undefined;
   #attemptAt = Number.NEGATIVE_INFINITY;
   #attempts = 0;
+  /** In monotonic ms. */
+  #blockingSince: number | undefined;
+  #resignedAt = Number.NEGATIVE_INFINITY;
 
   constructor(peers: PeerStatuses, electionTimeoutMs: number) {
     this.#peers = peers;
@@ -262,8 +269,15 @@ export class Abstention {
   }
 
   /** Called in every turn, before the core ticks. */
-  watch(core: RaftCore, isOut: boolean, now: number): void {
-    core.abstains = isOut && !this.#isLastResort(core, now);
+  watch(core: RaftCore, state: { readonly isOut: boolean; readonly isDistrusted: boolean }, now: number): void {
+    const { isOut, isDistrusted } = state;
+    this.#blockingSince = isDistrusted && isBlocking(core) ? (this.#blockingSince ?? now) : undefined;
+    if (now - (this.#blockingSince ?? now) >= BLOCKING_TIMEOUTS * this.#electionTimeoutMs) {
+      core.resign(now);
+      this.#resignedAt = now;
+    }
+    const hasResigned = now - this.#resignedAt < RESIGNED_TIMEOUTS * this.#electionTimeoutMs;
+    core.abstains = (isOut && !this.#isLastResort(core, now)) || hasResigned;
     if (!isOut || core.roleName !== "leader" || now < this.#attemptAt) return;
     const successors = this.#peers.successors(core);
     const successor = successors[this.#attempts % successors.length];
@@ -281,6 +295,17 @@ export class Abstention {
     this.#stuckSince = isStuck ? (this.#stuckSince ?? now) : undefined;
     return now - (this.#stuckSince ?? now) >= LAST_RESORT_TIMEOUTS * this.#electionTimeoutMs;
   }
+}
+
+/**
+ * Whether a leader can only commit after sending a snapshot. A distrusted one sends none, yet the waiting follower's
+ * replies keep it in office, and keep that follower from voting for a node that could.
+ */
+function isBlocking(core: RaftCore): boolean {
+  const behind = core.votersBehind;
+  const voters = voterIds(core.configuration).length;
+  const needsSnapshot = behind.some((voter) => (core.matchIndexOf(voter) ?? 0) < core.baseIndex);
+  return needsSnapshot && voters - behind.length < majority(voters);
 }
 
 const STALLED = `The node's disk has not finished a write for more than ${LIMITS.diskStallMs / 1000} s.`;

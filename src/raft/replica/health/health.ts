@@ -115,7 +115,7 @@ export class Health implements ApplyObserver {
 
   /** Keeps a node with a divergent state from leading. Called in every turn, before the core ticks. */
   restrain(core: RaftCore, now: number): void {
-    this.#abstention.watch(core, this.#check.isOut, now);
+    this.#abstention.watch(core, { isOut: this.#check.isOut, isDistrusted: this.#context.gate.distrust !== "" }, now);
   }
 
   /** Whether this leader's clock is too skewed to stamp an entry. */
