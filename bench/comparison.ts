@@ -18,10 +18,10 @@ export interface Compared {
 }
 
 /** Runs a load, and measures the CPU time per number of these processes. */
-export async function withProcessorTime(
+export async function withProcessorTime<Outcome extends LoadOutcome>(
   pids: () => readonly number[],
-  load: () => Promise<LoadOutcome>,
-): Promise<Pick<Compared, "outcome" | "processorUsPerNumber">> {
+  load: () => Promise<Outcome>,
+): Promise<{ readonly outcome: Outcome } & Pick<Compared, "processorUsPerNumber">> {
   const before = processorSeconds(pids());
   const outcome = await load();
   const taken = processorSeconds(pids()) - before;

@@ -215,6 +215,7 @@ function freshSystems(
       return {
         grpc: { host, port: Number(port), call: getNext },
         goClient: { program: "folio", addresses: grpcAddresses(cluster) },
+        pids: pidsOf(cluster),
         count: (prefix) => generatedAt(cluster.rest(1), prefix),
         stop: () => cluster.stop(),
       };

@@ -1,5 +1,6 @@
 import type { ClientHttp2Session } from "node:http2";
 import { setTimeout as pause } from "node:timers/promises";
+import { withProcessorTime } from "./comparison.js";
 import type { Draws, GoClient, GoSystem } from "./go-load.js";
 import { spread } from "./grpc-frame.js";
 import { callOn, http2Load, sessionsTo } from "./http2-load.js";
@@ -27,11 +28,13 @@ export interface Arrivals {
   readonly answered: number;
   readonly failed: number;
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly p999: number; readonly max: number };
+  /** The servers' CPU time per number, summed over all nodes; NaN if unknown. */
+  readonly processorUsPerNumber: number;
   /** How a run's counter disagrees with what was acknowledged; "" when all agree. */
   readonly disagreement: string;
 }
 
-type FreshCluster = Required<Pick<RunningSystem, "grpc" | "goClient" | "count" | "stop">>;
+type FreshCluster = Required<Pick<RunningSystem, "grpc" | "goClient" | "pids" | "count" | "stop">>;
 
 /** A system that is started anew for each run, because a node at a low rate stays cold for a long time. */
 export interface FreshSystem {
@@ -75,6 +78,7 @@ export async function measureArrivals(systems: readonly FreshSystem[], options: 
 interface Run {
   readonly system: string;
   readonly outcome: ArrivalOutcome;
+  readonly processorUsPerNumber: number;
   readonly disagreement: string;
 }
 
@@ -83,12 +87,17 @@ async function runOnce(system: FreshSystem, plan: ArrivalPlan, { goClients, guar
   const { grpc, goClient } = cluster;
   const client = goClients.get(goClient.program);
   const measure = async (counter: string): Promise<Run> => {
-    const outcome = await (client === undefined
-      ? callAtRandom(grpc, grpc.call(counter, guard), plan)
-      : client.atRandom(goClient.addresses, counter, plan));
+    const { outcome, processorUsPerNumber } = await withProcessorTime(
+      () => cluster.pids,
+      () =>
+        client === undefined
+          ? callAtRandom(grpc, grpc.call(counter, guard), plan)
+          : client.atRandom(goClient.addresses, counter, plan),
+    );
     return {
       system: `${system.name}, ${client === undefined ? "node:http2" : "Go client"}`,
       outcome,
+      processorUsPerNumber,
       disagreement: disagreement(await cluster.count(counter), outcome),
     };
   };
@@ -110,13 +119,14 @@ async function runOnce(system: FreshSystem, plan: ArrivalPlan, { goClients, guar
 }
 
 export function summarize(runs: readonly Omit<Run, "system">[]): Omit<Arrivals, "system" | "ratePerSecond"> {
-  const median = (name: keyof Arrivals["latencyMs"]) =>
-    runs.map(({ outcome }) => outcome.latencyMs[name]).sort((a, b) => a - b)[runs.length >> 1] ?? Number.NaN;
+  const middle = (values: number[]) => values.sort((a, b) => a - b)[runs.length >> 1] ?? Number.NaN;
+  const median = (name: keyof Arrivals["latencyMs"]) => middle(runs.map(({ outcome }) => outcome.latencyMs[name]));
   const total = (name: "acknowledged" | "failed") => runs.reduce((sum, { outcome }) => sum + outcome[name], 0);
   return {
     answered: total("acknowledged"),
     failed: total("failed"),
     latencyMs: { p50: median("p50"), p99: median("p99"), p999: median("p999"), max: median("max") },
+    processorUsPerNumber: middle(runs.map((run) => run.processorUsPerNumber)),
     disagreement: runs.find((run) => run.disagreement !== "")?.disagreement ?? "",
   };
 }

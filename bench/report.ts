@@ -99,7 +99,8 @@ export function comparisonTable(compared: readonly Compared[]): string {
 }
 
 function arrivalsTable(cluster: "new" | "warm", arrivals: readonly Arrivals[]): string {
-  const rows = arrivals.map(({ system, ratePerSecond, failed, latencyMs: { p50, p99, p999, max }, disagreement }) => {
+  const rows = arrivals.map(({ system, ratePerSecond, failed, latencyMs, processorUsPerNumber, disagreement }) => {
+    const { p50, p99, p999, max } = latencyMs;
     const rival = system.replace("Folio", "etcd");
     const theirs = arrivals.find(
       (row) => rival !== system && row.system === rival && row.ratePerSecond === ratePerSecond,
@@ -107,10 +108,10 @@ function arrivalsTable(cluster: "new" | "warm", arrivals: readonly Arrivals[]): 
     const ratios =
       theirs === undefined ? [undefined, undefined] : [p50 / theirs.latencyMs.p50, p99 / theirs.latencyMs.p99];
     const figures = [p50, p99, p999, max, ...ratios].map((value) => decimal(value, 2));
-    return [system, ratePerSecond, ...figures, failed, disagreement || "agrees"];
+    return [system, ratePerSecond, ...figures, failed, decimal(processorUsPerNumber, 0), disagreement || "agrees"];
   });
   const latencies = ["p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 ÷ etcd", "p99 ÷ etcd"];
-  return plainTable([`at random, ${cluster} cluster`, "calls/s", ...latencies, "failed", "count"], rows);
+  return plainTable([`at random, ${cluster} cluster`, "calls/s", ...latencies, "failed", "CPU µs/number", "count"], rows);
 }
 
 function stockTable(stock: readonly StockChanges[]): string {

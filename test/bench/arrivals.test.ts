@@ -23,6 +23,7 @@ function countingSystem(drawsPerLoad: number) {
     start: async () => ({
       grpc: { host: "127.0.0.1", port: 0, call: getNext },
       goClient: { program: "folio", addresses: [] },
+      pids: [],
       count: async (counter) => counters.get(counter) ?? 0,
       stop: async () => counters.clear(),
     }),

@@ -98,7 +98,8 @@ t.test(
   (t) => {
     const run = (p50: number, p99: number, disagreement = "") => {
       const { outcome } = compared("Folio", 1, 100);
-      return { outcome: { ...outcome, latencyMs: { p50, p95: p99, p99, p999: p99, max: p99 } }, disagreement };
+      const latencyMs = { p50, p95: p99, p99, p999: p99, max: p99 };
+      return { outcome: { ...outcome, latencyMs }, processorUsPerNumber: 100 * p50, disagreement };
     };
     const steady = [
       { system: "Folio, Go client", ratePerSecond: 20, ...summarize([run(4, 90), run(9, 12, "LOST"), run(6, 10)]) },
@@ -107,7 +108,7 @@ t.test(
     ];
     t.match(
       formatTables({ ...results, steady })[0],
-      /Folio, Go client .* 20 .* 6\.00 .* 12\.00 .* 2\.00 .* 3\.00 .* LOST/,
+      /Folio, Go client .* 20 .* 6\.00 .* 12\.00 .* 2\.00 .* 3\.00 .* 600 .* LOST/,
     );
     t.end();
   },
