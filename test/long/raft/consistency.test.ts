@@ -541,6 +541,7 @@ for (const [from, to] of [
       t.match(trust(cluster, right), { outcome: "done" });
       cluster.time.until(() => right.isReady && behind.isReady, 20_000);
       t.equal(call(cluster, behind, "served again").failure, undefined);
+      t.ok(wrong.notices.some((notice) => notice.startsWith("This leader resigns")));
     },
   );
 }

@@ -250,10 +250,12 @@ const LAST_RESORT_TIMEOUTS = 10;
 /** How many election timeouts a distrusted leader may block its followers, and then leaves the election to others. */
 const BLOCKING_TIMEOUTS = 3;
 const RESIGNED_TIMEOUTS = 5;
+const RESIGNS = "This leader resigns: a follower needs a snapshot, and a node whose state is in doubt sends none.";
 
 /** Keeps a node that a majority contradicts from leading, and one in doubt from blocking the others. */
 export class Abstention {
   readonly #peers: PeerStatuses;
+  readonly #observer: ReplicaObserver;
   readonly #electionTimeoutMs: number;
   /** Since when a majority has been reachable without a leader, in monotonic ms. */
   #stuckSince: number | undefined;
@@ -263,8 +265,9 @@ export class Abstention {
   #blockingSince: number | undefined;
   #resignedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(peers: PeerStatuses, electionTimeoutMs: number) {
+  constructor(peers: PeerStatuses, observer: ReplicaObserver, electionTimeoutMs: number) {
     this.#peers = peers;
+    this.#observer = observer;
     this.#electionTimeoutMs = electionTimeoutMs;
   }
 
@@ -273,6 +276,7 @@ export class Abstention {
     const { isOut, isDistrusted } = state;
     this.#blockingSince = isDistrusted && isBlocking(core) ? (this.#blockingSince ?? now) : undefined;
     if (now - (this.#blockingSince ?? now) >= BLOCKING_TIMEOUTS * this.#electionTimeoutMs) {
+      this.#observer.notice("warn", RESIGNS);
       core.resign(now);
       this.#resignedAt = now;
     }

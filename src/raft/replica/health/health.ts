@@ -51,7 +51,7 @@ export class Health implements ApplyObserver {
     this.#clockAhead = new ClockAhead({ skewMaxMs, stampedAt: () => context.replicated.time, clock, observer });
     this.#slowDisk = new DiskGuard({ peers, observer, maxLagMs: 2 * electionTimeoutMs });
     this.#stalledDisk = new DiskStall(observer, context.gate);
-    this.#abstention = new Abstention(peers, electionTimeoutMs);
+    this.#abstention = new Abstention(peers, observer, electionTimeoutMs);
     this.alarm = new RollbackAlarm(context, peers, () => this.#reportSoon());
   }
 

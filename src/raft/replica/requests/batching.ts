@@ -38,8 +38,8 @@ const INTERVAL_MS = 4.5;
 const ENOUGH_COMMANDS = 16;
 
 /**
- * Spaces out small entries while callers overlap: while commands arrive before the previous entry has committed. A single
- * caller never overlaps. Nor does a wait help callers in a loop once all of them are back, so that ends it.
+ * Spaces out small entries while callers overlap: while commands arrive before the previous entry has committed. A caller
+ * with one request at a time never overlaps. Nor does a wait help callers in a loop once all are back, so that ends it.
  */
 export class Pacer {
   readonly #timers: Timers;

@@ -163,18 +163,23 @@ export class Dispatcher {
       bytes += group.bytes.length;
     }
     const room = { commands: LIMITS.entryCommandsMax - commands, bytes: LIMITS.entryBytesMax - bytes };
+    // What `#queuedCount` will show when all of these callers are back.
+    let expected = commands;
     if (groups[0]?.registersSession !== true && room.commands > 0 && room.bytes > 0) {
       const own = this.#packOwn(room, now);
       if (own !== undefined) {
         packed.push(own.bytes);
         commands += own.commandCount;
+        expected += own.requestCount;
       }
     }
     if (packed.length === 0) return;
     const payload = Batch.encode({ time: this.#options.clock.wall(), groups: packed }, this.#writer).finish();
     const position = core.propose([payload], now, new Set(groups.map(({ from }) => from)));
     invariant(position !== undefined, "a leader that accepts proposals must append them");
-    this.#pacer.packed({ index: position.index, commands }, now);
+    this.#pacer.packed({ index: position.index, commands: expected }, now);
+    // The entry was full, so waiting can't make the next one larger.
+    if (this.#queuedCount > 0) this.#pacer.cancel();
     // This turn starts the entry's write.
     this.#quietBelow = Number.POSITIVE_INFINITY;
     const [first] = groups;

@@ -55,7 +55,9 @@ interface Withheld extends Pick<Pending, "waiter" | "deadline"> {
 /** An encoded Group, ready to go into an entry. */
 export interface PackedGroup {
   readonly bytes: Uint8Array;
+  /** Counts each part of a transaction. */
   readonly commandCount: number;
+  readonly requestCount: number;
   readonly attempt: number;
 }
 
@@ -152,7 +154,7 @@ export class Proposals {
     const { id } = this.#attempt(pendings, now);
     const commands = taggedCommands(pendings);
     const group = Group.encode({ session, lowWater: this.#advanceLowWater(), commands }, this.#writer);
-    return { bytes: group.finish(), commandCount: commands.length, attempt: id };
+    return { bytes: group.finish(), commandCount: commands.length, requestCount: pendings.length, attempt: id };
   }
 
   #attempt(pendings: readonly Pending[], now: number): Attempt {

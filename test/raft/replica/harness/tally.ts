@@ -1,5 +1,10 @@
 import { indexKey } from "../../../../src/raft/state-machine/journal.js";
-import type { Applied, CommandContext, Machine } from "../../../../src/raft/state-machine/state-machine.js";
+import type {
+  Applied,
+  CommandContext,
+  Machine,
+  PrepareResult,
+} from "../../../../src/raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 
 /** A machine as small as can be: every command adds a line, and its result is the line's number. */
@@ -33,6 +38,10 @@ export class TallyMachine implements Machine {
     this.#state.put(`m7/line/${indexKey(this.#count)}`, payload);
     const result = this.miscounts ? this.#count + 1000 : this.#count;
     return { result, record: new TextEncoder().encode(String(result)) };
+  }
+
+  prepare(): PrepareResult {
+    return { verdict: "acts", output: "" };
   }
 
   /** Corrupts a row without a command. */

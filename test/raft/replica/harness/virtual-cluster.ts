@@ -5,7 +5,7 @@ import type { ReplicaOptions } from "../../../../src/raft/replica/options.js";
 import type { ReplicaObserver, SnapshotTransferred, StateDivergence } from "../../../../src/raft/replica/ports.js";
 import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { Machine } from "../../../../src/raft/state-machine/state-machine.js";
+import type { CommandPart, Machine } from "../../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
@@ -171,10 +171,11 @@ export class VirtualNode {
     return answer;
   }
 
-  propose(line: string, deadlineMs = 10_000): Answer {
+  propose(line: string, deadlineMs = 10_000, joined?: readonly CommandPart[]): Answer {
     const answer: Answer = { result: undefined, failure: undefined };
     this.#waiting.add(answer);
-    this.replica?.propose({ machine: 7, payload: new TextEncoder().encode(line) }, deadlineMs, {
+    const command = { machine: 7, payload: new TextEncoder().encode(line), ...(joined && { joined }) };
+    this.replica?.propose(command, deadlineMs, {
       settle: (result) => {
         this.#waiting.delete(answer);
         if (result instanceof OperatingFailure) answer.failure = result.code;

@@ -1,11 +1,16 @@
 import t from "tap";
+import type { CommandPart } from "../../../../src/raft/state-machine/state-machine.js";
+import { TallyMachine } from "../harness/tally.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /** How long a draw takes in a virtual cluster that doesn't wait, at most. */
 const UNPACED_MS = 1.5;
+const SECOND_MACHINE = 8;
 
 async function started(size = 3): Promise<VirtualCluster> {
-  const cluster = await new VirtualCluster(size).start();
+  const cluster = new VirtualCluster(size);
+  cluster.machines = (state) => [Object.assign(new TallyMachine(state), { id: SECOND_MACHINE })];
+  await cluster.start();
   cluster.untilReady();
   cluster.time.advance(1000);
   cluster.leader.packed = [];
@@ -13,14 +18,14 @@ async function started(size = 3): Promise<VirtualCluster> {
 }
 
 /** Callers that send their next command as soon as they have a result, and start at different times. */
-function loop({ time }: VirtualCluster, nodes: readonly VirtualNode[], forMs: number): number[] {
+function loop({ time }: VirtualCluster, nodes: readonly VirtualNode[], forMs: number, joined?: CommandPart[]) {
   const waits: number[] = [];
   const end = time.now + forMs;
   const call = (node: VirtualNode, answer?: Answer, since = 0) => {
     if (answer !== undefined && answer.result === undefined) time.schedule(0.01, () => call(node, answer, since));
     else if (time.now < end) {
       if (answer !== undefined) waits.push(time.now - since);
-      call(node, node.propose("line"), time.now);
+      call(node, node.propose("line", 10_000, joined), time.now);
     }
   };
   for (const [place, node] of nodes.entries()) time.schedule(0.3 * place, () => call(node));
@@ -69,6 +74,23 @@ for (const callers of [2, 4, 8]) {
     t.ok(Math.max(...waits) < 2 * UNPACED_MS, `${Math.max(...waits)} ms`);
   });
 }
+
+t.test("callers in a loop don't wait for each part of their transactions", async (t) => {
+  const cluster = await started();
+  const waits = loop(cluster, Array(3).fill(cluster.leader), 100, [
+    { machine: SECOND_MACHINE, payload: Buffer.from("part") },
+  ]);
+  t.ok(Math.max(...waits) < 2 * UNPACED_MS, `${Math.max(...waits)} ms`);
+});
+
+t.test("commands that didn't fit into an entry don't wait", async (t) => {
+  const { leader, time } = await started();
+  const since = time.now;
+  const answers = Array.from({ length: 8 }, () => leader.propose("x".repeat(40_000)));
+  time.until(() => answers.every(({ result }) => result !== undefined), 100);
+  t.equal(leader.packed.length, 8);
+  t.ok(time.now - since < 8 * UNPACED_MS, `${time.now - since} ms`);
+});
 
 for (const role of ["leader", "follower"]) {
   t.test(`overlapping commands from a ${role} share entries that are 4.5 ms apart`, async (t) => {
