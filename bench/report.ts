@@ -111,7 +111,10 @@ function arrivalsTable(cluster: "new" | "warm", arrivals: readonly Arrivals[]): 
     return [system, ratePerSecond, ...figures, failed, decimal(processorUsPerNumber, 0), disagreement || "agrees"];
   });
   const latencies = ["p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 ÷ etcd", "p99 ÷ etcd"];
-  return plainTable([`at random, ${cluster} cluster`, "calls/s", ...latencies, "failed", "CPU µs/number", "count"], rows);
+  return plainTable(
+    [`at random, ${cluster} cluster`, "calls/s", ...latencies, "failed", "CPU µs/number", "count"],
+    rows,
+  );
 }
 
 function stockTable(stock: readonly StockChanges[]): string {

@@ -135,8 +135,16 @@ restore() {
     *) source=/backups/$source ;;
   esac
   # Without --data-dir: after an earlier restore it would be compared with that folder, which a running node has locked.
-  folio_restore "$@" --dry-run
-  [ -z "$is_dry_run" ] || exit 0
+  preview=$(folio_restore "$@" --dry-run)
+  case "$is_dry_run $* " in
+    yes*) exec printf '%s\n' "$preview" ;;
+    # The nodes still draw, so the figures of this preview would differ from the one that is applied.
+    *' --safety-distance'[\ =]'auto '*)
+      printf '%s\n' "$preview" | grep -v -e distance
+      echo "The safety distance is calculated once the nodes have stopped. To choose a number instead, see --dry-run."
+      ;;
+    *) printf '%s\n' "$preview" ;;
+  esac
   if [ -z "$answer" ]; then
     printf 'This stops all nodes and replaces their data with this backup. Type "yes": ' >&2
     read -r answer || true

@@ -76,6 +76,7 @@ export interface ClusterView {
   readonly archive?: ArchiveView | undefined;
   /** Present while new series skip the safety distance of a restore. */
   readonly skipping?: { readonly time: number; readonly distance: number } | undefined;
+  readonly isRestoredFromArchive?: boolean;
 }
 
 /** The archive as one node sees it. */

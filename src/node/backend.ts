@@ -32,7 +32,7 @@ const SEEDING = "The cluster is still creating its initial sequences.";
 const DISK_FULL = "The node's disk is almost full. The node will stop if a write fails.";
 
 /** The cluster-wide values in the state. */
-type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup" | "skipping">;
+type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup" | "skipping" | "isRestoredFromArchive">;
 
 /** The API's view of a node: the sequence machine's typed commands and queries, over the replica. */
 export class NodeBackend implements Backend {
@@ -219,6 +219,7 @@ export class NodeBackend implements Backend {
       lastBackup: this.#clusterFacts.lastBackup,
       archive: this.#archive?.(),
       skipping: this.#clusterFacts.skipping,
+      isRestoredFromArchive: this.#clusterFacts.isRestoredFromArchive === true,
     };
   }
 }

@@ -16,8 +16,6 @@ import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { SEQUENCES_KEPT } from "../sequence/machine/tables/sequence-cache.js";
 import { NodeAdministration, noteMemberChange } from "./administration.js";
-import { Archiver } from "./archive/archiver.js";
-import { openTarget } from "./archive/target.js";
 import { NodeBackend } from "./backend.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { logZone, Seeder, seedCommand } from "./bootstrap/seeder.js";
@@ -33,6 +31,9 @@ import { namedPeers, ownPeerAddress, probeNamedPeers } from "./join/peers.js";
 import { requirePorts } from "./join/port-check.js";
 import { type NodeSecurity, openSecurity } from "./join/tls.js";
 import { PLUGINS } from "./plugins/registry.js";
+import { Archiver } from "./recovery/archive/archiver.js";
+import { openTarget } from "./recovery/archive/target.js";
+import { fillPlaceholders } from "./recovery/placeholders.js";
 import { buildReplica, buildTransport, type NodeOptions, type SecuredOptions } from "./replica.js";
 import { caughtUp } from "./replica-calls.js";
 import { logSecurityWarnings } from "./security-warnings.js";
@@ -51,6 +52,9 @@ import {
   registerTransportCounters,
 } from "./telemetry/metrics/scraped.js";
 import { startTracing } from "./tracing.js";
+
+const RESTORED_WITHOUT_ARCHIVE =
+  "This cluster was restored from an archive, but BACKUP_TO isn't set. Unless it is a drill, set it, or the next restore repeats its numbers.";
 
 export interface RunningNode {
   readonly backend: Backend;
@@ -190,18 +194,21 @@ async function startOn(
 async function createArchiver(
   { config, logger, archiveLimits = {} }: NodeOptions,
   state: StateStore,
-  { tables }: SequenceMachine,
+  sequence: SequenceMachine,
 ): Promise<Archiver | undefined> {
-  if (config.archive === undefined) return undefined;
+  if (config.archive === undefined) {
+    if (sequence.isRestoredFromArchive) logger.warn(RESTORED_WITHOUT_ARCHIVE);
+    return undefined;
+  }
   return new Archiver({
     nodeId: config.nodeId,
     target: await openTarget(config.archive),
     keepMs: config.archiveKeepDays * 24 * HOUR_MS,
     state,
-    restore: () => tables.restore(),
+    restore: () => sequence.tables.restore(),
     clock: systemClock,
     timers: systemTimers,
-    notice: (level, message, details = {}) => logger[level](details, message),
+    notice: (level, message, details = {}) => logger[level](details, fillPlaceholders(message, config)),
     limits: archiveLimits,
   });
 }

@@ -7,7 +7,6 @@ import { systemClock, systemRandomness, systemTimers } from "../raft/system-cloc
 import type { PeerSecurity } from "../raft/transport/grpc/tls.js";
 import { GrpcTransport } from "../raft/transport/grpc/transport.js";
 import type { PeerAddress } from "../raft/transport/transport.js";
-import type { ArchiveLimits } from "./archive/limits.js";
 import type { NodeConfig } from "./config/config.js";
 import { addressAt } from "./config/parsers.js";
 import type { ClaimedStore } from "./data-dir/identity.js";
@@ -15,6 +14,8 @@ import type { Stores } from "./data-dir/stores.js";
 import { namedPeers, ownPeerAddress } from "./join/peers.js";
 import type { NodeSecurity } from "./join/tls.js";
 import type { Plugin } from "./plugins/plugin.js";
+import type { ArchiveLimits } from "./recovery/archive/limits.js";
+import { fillPlaceholders } from "./recovery/placeholders.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 import { ReplicaTelemetry } from "./telemetry/metrics/replica-observer.js";
 import type { LineCounts } from "./telemetry/metrics/scraped.js";
@@ -119,7 +120,7 @@ export function buildReplica(
       clock: systemClock,
       timers: systemTimers,
       randomness: systemRandomness,
-      observer: new ReplicaTelemetry(metrics.replica, logger),
+      observer: new ReplicaTelemetry(metrics.replica, logger, (message) => fillPlaceholders(message, config)),
       memberChangeStarted,
       bootstrapVeto,
       fatal,

@@ -10,7 +10,7 @@ import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness
 import { getJson, HOST, statusOf } from "../cluster/harness/real-cluster.js";
 import { restoreFirstNode } from "../cluster/harness/restore.js";
 import { until } from "../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../node/archive/archived-node.js";
+import { archiveWorld, drawAndStop } from "../node/recovery/archive/archived-node.js";
 
 /** The first release with an archive. */
 const ARCHIVE_LEVEL = 9;

@@ -1,17 +1,21 @@
-import { EXCEPTIONS } from "../node/archive/operators/blocks.js";
-import { OPERATOR_MUTANTS } from "../node/archive/operators/mutants.js";
+import { EXCEPTIONS } from "../node/recovery/operators/blocks.js";
+import { OPERATOR_MUTANTS } from "../node/recovery/operators/mutants.js";
 import { withMutatedModule } from "./mutants/mirror.js";
 import { type Options, seedsOf } from "./options.js";
 
-type OperatorsModule = typeof import("../node/archive/operators/run.js");
+type OperatorsModule = typeof import("../node/recovery/operators/run.js");
 type Print = (line: string) => void;
 
 /** `--operators`: plays histories of backups, drills and restores. Returns the exit code. */
 export async function runOperators(options: Options, print: Print): Promise<number> {
-  if (options.mutant === undefined) return playSeeds(options, print, await import("../node/archive/operators/run.js"));
+  if (![undefined, 1, 3].includes(options.nodes)) {
+    print("--operators needs --nodes 1 or 3.");
+    return 1;
+  }
+  if (options.mutant === undefined) return playSeeds(options, print, await import("../node/recovery/operators/run.js"));
   const mutant = OPERATOR_MUTANTS.find(({ bug }) => bug === options.mutant);
   if (mutant !== undefined) {
-    return withMutatedModule(mutant, "test/node/archive/operators/run.js", (subject: OperatorsModule) =>
+    return withMutatedModule(mutant, "test/node/recovery/operators/run.js", (subject: OperatorsModule) =>
       playSeeds(options, print, subject),
     );
   }
@@ -24,7 +28,8 @@ async function playSeeds(options: Options, print: Print, subject: OperatorsModul
   const events = new Map<string, number>();
   const total = { histories: 0, failures: 0 };
   for (const seed of seedsOf(options)) {
-    const played = await subject.playHistory(seed);
+    const script = { seed, nodes: options.nodes === 3 ? 3 : 1 } as const;
+    const played = await subject.playHistory(script);
     total.histories++;
     for (const exception of exceptions) {
       exception.histories += played.repeats.has(exception.name) ? 1 : 0;
@@ -32,7 +37,7 @@ async function playSeeds(options: Options, print: Print, subject: OperatorsModul
     }
     for (const [name, count] of played.tally) events.set(name, count + (events.get(name) ?? 0));
     if (played.failure !== undefined) print(`seed ${seed}: FAILED: ${played.failure}`);
-    if (played.failure !== undefined && options.shrink) print(await subject.shrinkHistory(seed));
+    if (played.failure !== undefined && options.shrink) print(await subject.shrinkHistory(script));
     else if (options.seed !== undefined) print(subject.describeHistory(played));
     if (played.failure === undefined) continue;
     total.failures++;

@@ -32,7 +32,11 @@ export function simulateCommand(simulate: (options: Options) => Promise<void>): 
         .default(1)
         .conflicts(["seed", "mutant", "mutants"]),
     )
-    .option("--nodes <count>", "the number of initial nodes; by default the seed decides", count)
+    .option(
+      "--nodes <count>",
+      "the number of initial nodes; by default the seed decides, and --operators has one",
+      count,
+    )
     .option("--shrink", "minimize a failing run while keeping the same violation", false)
     .option("--trace [file]", "print a single seed's trace, or write it to a file")
     .option("--mutants", "plant each known bug in a copy of the code, and report which checker catches it", false)
@@ -45,7 +49,7 @@ export function simulateCommand(simulate: (options: Options) => Promise<void>): 
     .addOption(
       new Option("--operators", "check random histories of backups, drills, rollbacks and restores")
         .default(false)
-        .conflicts(["jobs", "nodes", "trace", "mutants", "model"]),
+        .conflicts(["jobs", "trace", "mutants", "model"]),
     )
     .option("--keep-going", "do not stop at the first failing seed", false)
     .action(simulate);

@@ -36,6 +36,8 @@ restore:
   file: ""
   # The time up to which the archive is replayed; "": its end.
   until: ""
+  # Instead of that: the last log entry to replay, if a restore asks for --until-entry.
+  untilEntry: null
   # The id of the history to restore, from `folio archive`; "": the only current one.
   cluster: ""
   # false: the backup's API keys are revoked.

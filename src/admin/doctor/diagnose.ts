@@ -232,6 +232,16 @@ function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
   return [{ about: CLUSTER, problem, remedy, alert: "FolioArchiveBehind" }, ...findings];
 }
 
+/** Not a finding, since a drill must run without an archive. */
+export function archiveNotes(reports: readonly NodeReport[]): readonly string[] {
+  const clusters = reports.filter(hasCluster).map(({ cluster }) => cluster);
+  const isUnarchived = clusters.every(({ archive }) => archive === undefined);
+  if (!isUnarchived || !clusters.some((cluster) => cluster.restored_from_archive === true)) return [];
+  return [
+    "this cluster was restored from an archive, but has no BACKUP_TO. Unless it is a drill, set that on every node, or the next restore repeats its numbers",
+  ];
+}
+
 function checkSkipping({ skipping }: Cluster): readonly Finding[] {
   if (skipping === undefined) return [];
   const count = skipping.distance > 0 ? skipping.distance : "the lost";

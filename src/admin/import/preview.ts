@@ -1,6 +1,6 @@
+import { shellWord } from "../../lib/shell-word.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { ListRole, NumberList } from "../number-lists/number-list.js";
-import { shellWord } from "../number-lists/question.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { abridge } from "../spreadsheet/rows.js";
 import type { Repeated, SeriesList } from "./group-by-series.js";

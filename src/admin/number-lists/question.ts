@@ -1,3 +1,4 @@
+import { shellWord } from "../../lib/shell-word.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
 import type { DateOrder } from "./parse-date.js";
@@ -52,12 +53,6 @@ export function answerFlags(answer: Answer): string {
     return value === false ? [`--no-${flag}`] : [value].flat().map((one) => `--${flag} ${shellWord(String(one))}`);
   });
   return flags.join(" ");
-}
-
-/** Quotes text from a list so that it stays text if it is pasted into a shell. */
-export function shellWord(text: string): string {
-  if (/^[\p{L}\p{N}=._/-]+$/u.test(text)) return text;
-  return /["$`\\!]/.test(text) ? `'${text.replaceAll("'", "'\\''")}'` : `"${text}"`;
 }
 
 /** A column that could serve a role. */

@@ -73,6 +73,9 @@ const response = Type.Object({
       },
     ),
   ),
+  restored_from_archive: Type.Optional(
+    Type.Boolean({ description: "Present if the last restore or recovery read an archive" }),
+  ),
   nodes: Type.Array(
     Type.Object({
       id: Type.Integer(),
@@ -169,6 +172,7 @@ export const GET_CLUSTER = defineEndpoint({
       ...(view.skipping && {
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
+      ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
       nodes: view.nodes.map((member) => memberJson(isOwner ? member : { ...member, ...NO_ADDRESSES })),
       // Callers expect these fields, with or without the plugin that sets them.
       serves_orders: false,

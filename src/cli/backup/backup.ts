@@ -2,20 +2,15 @@ import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { FolioError } from "../../client/error.js";
-import { invariant } from "../../lib/assert.js";
-import { scanProgress } from "../../raft/state-machine/journal.js";
-import { readSnapshotFile } from "../../raft/storage/snapshot/file.js";
-import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
+import { backupPaths, pruneBackups, sweepPartials, verifyBackup } from "../../node/recovery/backup-folder.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
-import { asCommandFailure } from "../base/file-errors.js";
 import { count, period } from "../base/option-values.js";
 import { exitWithSignal, stopSignals } from "../base/signals.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
-import { backupPaths, pruneBackups, sweepPartials } from "./backup-folder.js";
-import { notice } from "./new-cluster.js";
+import { asFailure, notice } from "./terminal.js";
 
 const PATH = "/cluster/backup";
 
@@ -49,10 +44,6 @@ export function backupCommand(): Command {
   });
 }
 
-function asFailure(error: unknown): never {
-  throw asCommandFailure(error);
-}
-
 /** Adds a backup to the folder, and deletes older ones only if the new one is good. */
 async function backUpInto(folder: string, options: BackupOptions): Promise<void> {
   const { good, stale } = backupPaths(folder, Date.now());
@@ -61,7 +52,9 @@ async function backUpInto(folder: string, options: BackupOptions): Promise<void>
   const { report, header, mayBeStale } = await backUp(good, options, stale).catch(asFailure);
   const { keep } = options;
   const removed =
-    keep === undefined || mayBeStale ? 0 : await pruneBackups(folder, { path: good, header }, keep).catch(asFailure);
+    keep === undefined || mayBeStale
+      ? 0
+      : await pruneBackups(folder, { path: good, header }, keep, notice).catch(asFailure);
   writeRecord(options.output, { ...report, removed }, CSV_COLUMNS.backup);
 }
 
@@ -135,19 +128,12 @@ async function reportToCluster(body: { index: number; bytes: number }, options: 
 /** Writes the chunks to the file and verifies them on the way. @throws SnapshotDamaged */
 async function receive(chunks: AsyncIterable<Uint8Array>, file: FileHandle, title: string) {
   const progress = new Progress({ title });
-  let header: SnapshotHeader | undefined;
-  let size = { rows: 0, bytes: 0 };
-  for await (const part of readSnapshotFile(writeThrough(chunks, file, progress))) {
-    if (part.kind === "header") header = part.header;
-    else if (part.kind === "end") size = part;
-    else {
-      progress.rows(part.rows.length);
-      progress.reached(scanProgress(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
-    }
-  }
+  const verified = await verifyBackup(writeThrough(chunks, file, progress), (rows, share) => {
+    progress.rows(rows);
+    progress.reached(share);
+  });
   progress.done({ isResult: true });
-  invariant(header !== undefined, "a snapshot must begin with its header");
-  return { header, ...size };
+  return verified;
 }
 
 async function* writeThrough(

@@ -1,8 +1,9 @@
 import { mkdir } from "node:fs/promises";
 import { CommandFailure } from "../../admin/errors.js";
-import { exitCode } from "../../admin/exit-code.js";
+import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
-import { ChoiceNeeded, RecoveryRefused } from "../../node/recovery/stores.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../node/recovery/errors.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
 
@@ -26,7 +27,8 @@ export function asCommandFailure(error: unknown): unknown {
   if (error instanceof StorageFailure && error.code === "FOREIGN") {
     return new CommandFailure(exitCode.conflict, error.message);
   }
-  if (error instanceof StorageFailure || error instanceof SnapshotDamaged) {
+  if (error instanceof OperatingFailure) return new CommandFailure(exitCodeOf(error.code), error.message);
+  if (error instanceof StorageFailure || error instanceof SnapshotDamaged || error instanceof ArchiveFailure) {
     return new CommandFailure(exitCode.unexpected, error.message);
   }
   if (!(error instanceof Error)) return error;

@@ -1,7 +1,7 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
 import { auditPage, findTenants, get, pages, type Reader } from "../../admin/audit-reader.js";
-import { diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
+import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
@@ -11,13 +11,13 @@ import { FolderFailure } from "../../lib/atomic-file.js";
 import { readClaim } from "../../node/data-dir/identity.js";
 import { onMirror } from "../../node/data-dir/mirror.js";
 import { checkStores } from "../../node/data-dir/stores.js";
+import { ChoiceNeeded, RecoveryRefused } from "../../node/recovery/errors.js";
+import { findOwner, requireStores, requireUnused } from "../../node/recovery/folders.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
-import { findOwner } from "../backup/lost-member.js";
 import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
-import { requireStores, requireUnused } from "../base/data-dir.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
@@ -51,7 +51,7 @@ export function doctorCommand(): Command {
       const reports = await probeNodes(options);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const serves = reports.some(({ cluster }) => cluster?.healthy);
-      const notes: string[] = serves ? await tenantNotes(options) : [];
+      const notes = [...archiveNotes(reports), ...(serves ? await tenantNotes(options) : [])];
       const numberFindings = serves
         ? [
             ...(await numbersIssuedTwice(options, notes)),
@@ -190,7 +190,7 @@ async function checkFiles(about: string): Promise<readonly Finding[]> {
     // A running node has already read its files, and keeps checking them.
     if (await isInUse(about)) return [];
   } catch (error) {
-    if (!(error instanceof CommandFailure)) throw error;
+    if (!(error instanceof ChoiceNeeded)) throw error;
     return [
       { about, problem: error.message, remedy: "check --data-dir, or replace the node's data: folio repair --rejoin" },
     ];
@@ -220,7 +220,7 @@ async function isInUse(dataDir: string): Promise<boolean> {
     await requireUnused(dataDir);
     return false;
   } catch (error) {
-    if (error instanceof CommandFailure && error.exitCode === exitCode.conflict) return true;
+    if (error instanceof RecoveryRefused) return true;
     throw error;
   }
 }

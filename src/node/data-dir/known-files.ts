@@ -1,5 +1,5 @@
 import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { CLAIM, isStoreName } from "./identity.js";
 import { MARKS } from "./markers.js";
 
@@ -7,6 +7,9 @@ import { MARKS } from "./markers.js";
 export const SET_ASIDE = "set-aside-";
 /** The prefix of the folders in which a restore keeps the data that it replaced. */
 export const BEFORE_RESTORE = "before-restore-";
+
+/** Stands for the data directory in responses that need no key. */
+export const DATA_DIR = "<data-dir>";
 
 /** The newest folder of replaced data; undefined if there is none. */
 export function findReplacedData(dataDir: string): string | undefined {
@@ -21,7 +24,7 @@ export function replacedDataVeto(dataDir: string): string {
   const folder = findReplacedData(dataDir);
   if (folder === undefined) return "";
   return (
-    `${folder} holds data from before a restore, so this node waits for the restored cluster instead of creating one. ` +
+    `${DATA_DIR}/${basename(folder)} holds data from before a restore, so this node waits for the restored cluster instead of creating one. ` +
     "If the restore didn't finish, run it again. To start again from 1, move that folder elsewhere"
   );
 }

@@ -4,7 +4,7 @@ import { createFile, syncDirectory, writeFileAtomic } from "../../lib/atomic-fil
 import { damaged } from "../../raft/storage/corruption.js";
 import { namesIn } from "../../raft/storage/leveldb/disk.js";
 import { StorageFailure } from "../../raft/storage/log-store.js";
-import type { PlanKeeper, RecoveryPlan } from "../recovery/plan.js";
+import type { PlanKeeper, RecoveryPlan } from "./recovery-plan.js";
 
 /** Marks stores that are being restored, from before their creation until they are complete. */
 const RESTORING = "restoring";

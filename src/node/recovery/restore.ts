@@ -1,250 +1,243 @@
-import type { Position } from "../../raft/core/types.js";
-import { NEWEST_LEVEL } from "../../raft/state-machine/feature-levels.js";
-import { readHeader } from "../../raft/state-machine/header.js";
-import { ReplicatedState } from "../../raft/state-machine/replicated-state.js";
-import type { SnapshotHeader } from "../../raft/storage/snapshot/header.js";
-import type { SnapshotPart } from "../../raft/storage/snapshot/stream.js";
-import type { StateBuilder, StateRow, StateStore } from "../../raft/storage/state-store.js";
-import { mountMachines } from "../state-machines.js";
-import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
-import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
-import {
-  DISTANCE_MAX,
-  type LaterHistory,
-  proposeDistance,
-  type Reach,
-  type ReplacedData,
-  type RestorePoint,
-  readReaches,
-  recentRate,
-  seriesId,
-} from "./issued.js";
-import { assertPlausible } from "./known-series.js";
-import { ChoiceNeeded, RecoveryRefused, rowsOf, type Stores } from "./stores.js";
+import { instantText } from "../../lib/time.js";
+import { ChoiceNeeded } from "./errors.js";
+import { describeNewCluster, type NewClusterReport, type StartingNode } from "./new-cluster.js";
+import type { RecoveryPorts } from "./ports.js";
+import type { RestorePoint } from "./rebuild/issued.js";
+import { noProposal, type RestoredCluster, type RestoreReport, restoreStores } from "./rebuild/restore-stores.js";
+import type { SourceOptions } from "./rebuild/sources.js";
+import type { Stores } from "./rebuild/stores.js";
+import { readIdentity, readReplaced } from "./replaced-data.js";
+import { describeBackup, openSource, type Source } from "./source.js";
 
-export interface RestoreReport extends Omit<RecoveryReport, "before"> {
-  readonly backup: SnapshotHeader;
-  /** The cluster time of the newest restored entry, in ms since the epoch. */
-  readonly time: number;
-  /** Up to this time, every number is either restored or skipped. */
-  readonly knownUntil: number;
-  readonly rows: number;
-  readonly bytes: number;
-  /** Numbers per second of the busiest sequence, shortly before `knownUntil`. */
-  readonly rate: number;
-  /** undefined if the archive has a hole, which may hide any number of draws. */
-  readonly proposedDistance: number | undefined;
+/** The argument and the options of `folio restore`. */
+export interface RestoreOrder extends Partial<StartingNode>, SourceOptions {
+  readonly source: string;
+  readonly safetyDistance?: number | "auto";
+  /** A list also names the folders of other nodes. */
+  readonly replace?: true | readonly string[];
+  readonly compareWith?: readonly string[];
+  readonly keepKeys?: true;
+}
+
+export interface Preview {
+  /** With the API's field names. */
+  readonly facts: Awaited<ReturnType<typeof describeSource>>["facts"];
+  /** Sentences that help to choose a safety distance. */
+  readonly advice: readonly string[];
+}
+
+/** An archive was verified, but the operator hasn't chosen a safety distance yet. */
+export class DistanceNeeded extends ChoiceNeeded {
+  constructor(
+    message: string,
+    readonly preview: Preview,
+  ) {
+    super(message);
+  }
+}
+
+export interface Restored extends NewClusterReport {
+  readonly node: StartingNode;
   readonly safetyDistance: number;
+  readonly backup: ReturnType<typeof describeRestored>;
+  readonly archive: Source["archive"];
+  /** The folders that now hold old data. */
+  readonly moved: readonly string[];
+  /** The remaining ways to issue a number twice. */
+  readonly warning: string;
 }
 
-export interface RestoreSource {
-  /** A backup's parts in order, as from readSnapshotFile. */
-  readonly parts: AsyncIterable<SnapshotPart>;
-  /** The entries after the backup. */
-  readonly log?: AsyncIterable<ArchivedEntries> | undefined;
+/** Verifies and describes what `restore` would restore, and changes nothing. */
+export async function previewRestore(ports: RecoveryPorts, order: RestoreOrder): Promise<Preview> {
+  const source = await openSource(ports, order.source, order);
+  return describeSource(ports, source, order).finally(() => source.close());
 }
 
-export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pick<RestoreSource, "log"> {
-  /** auto: the proposal. trial: any distance that passes the checks, for a dry run. */
-  readonly safetyDistance: number | "auto" | "trial";
-  /** Finds `later` once the backup is loaded. */
-  readonly readLater?: (loaded: LoadedState) => Promise<LaterHistory | undefined>;
-  /** By default all keys are revoked, because one that was revoked after the backup would work again. */
-  readonly keepsKeys?: boolean;
-  /** Reads the data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
-  readonly readReplaced?: (after: RestorePoint) => Promise<readonly ReplacedData[]>;
-}
-
-/** The state that a restore or recovery starts from. */
-export interface LoadedState {
-  readonly state: StateStore;
-  /** The clusters that its log has belonged to, oldest first. */
-  readonly clusterIds: readonly string[];
-  /** The position and time of its newest entry. A survivor's state may not have applied it yet. */
-  readonly point: { readonly index: number; readonly time: number };
-}
-
-export function restorePointOf({ state, clusterIds, point }: LoadedState): RestorePoint {
-  const restore = mountMachines(state).sequence.tables.restore();
-  const appliedIndex = readHeader(state).applied.index;
-  return { ...point, history: { clusterId: clusterIds.at(-1) ?? "", restore, appliedIndex, state } };
-}
-
-export const NO_PROPOSAL =
-  "nothing was changed: pass a number for --safety-distance, because auto can't account for numbers that are missing from the archive";
-
-/** Greater than every key of the state. */
-const AFTER_ALL_KEYS = "\x7f";
-
-/**
- * Creates a one-node cluster from a backup. Sequences continue where the backup ends, or a safety distance further, and
- * the old cluster's sessions are closed.
- *
- * One log write activates the backup, and the skipping follows. No node may start from stores where this failed or was
- * interrupted, so the caller must remove them, or mark them until this returns.
- *
- * @param stores new and empty
- * @throws RecoveryRefused, and what `loadState` throws
- */
-export async function restore(
-  stores: Stores,
-  parts: RestoreSource["parts"],
-  cluster: RestoredCluster,
-): Promise<RestoreReport> {
-  const { log, state } = stores;
-  if (!log.recovery.empty || !(await isEmpty(state))) {
-    throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
-  }
-  const { header, position, configuration, time, rows, bytes } = await loadState(state, { parts, log: cluster.log });
-  const { now } = cluster;
-  const loaded = { state, clusterIds: [header.clusterId], point: { index: position.index, time } };
-  const replaced = (await cluster.readReplaced?.(restorePointOf(loaded))) ?? [];
-  const later = cluster.later ?? (await cluster.readLater?.(loaded));
-  const knownUntil = Math.max(time, later?.time ?? 0);
-  const rate = Math.max(recentRate(state, { index: position.index, time }), later?.rate ?? 0);
-  const known = replaced.length > 0 ? [...(await readReaches(state)), ...(later?.reaches ?? [])] : [];
-  const shortfall = findShortfall(state, replaced, known);
-  const estimate = Math.min(DISTANCE_MAX, (shortfall?.slots ?? 0) + proposeDistance(rate, now - knownUntil));
-  const proposedDistance = later?.hasHole === true ? undefined : estimate;
-  if (cluster.safetyDistance === "auto" && proposedDistance === undefined) throw new ChoiceNeeded(NO_PROPOSAL);
-  const safetyDistance = typeof cluster.safetyDistance === "number" ? cluster.safetyDistance : estimate;
-  if (shortfall !== undefined && shortfall.slots > safetyDistance) throw shortfallError(shortfall);
-  if (safetyDistance > 0 || inheritsSkips(later, replaced)) assertPlausible({ from: time, to: now });
-  const when = new Date(time).toISOString();
-  const done = await continueAlone(
-    stores,
-    { ...cluster, safetyDistance, later },
-    {
-      knownUntil: time,
-      safetyDistance,
-      from: header.clusterId,
-      predecessors: [header.clusterId, ...(later?.clusters ?? [])],
-      end: position,
-      term: Math.max(position.term, header.currentTerm) + 1,
-      base: { position, configuration, keepsTail: false, stateGeneration: state.generation },
-      by: "restore",
-      replaced,
-      isArchived: cluster.log !== undefined,
-      revokesKeys: cluster.keepsKeys !== true,
-      reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
-    },
-  );
-  return { backup: header, time, knownUntil, rows, bytes, rate, proposedDistance, safetyDistance, ...done };
-}
-
-function inheritsSkips(later: LaterHistory | undefined, replaced: readonly ReplacedData[]): boolean {
-  return (later?.skippings ?? []).length > 0 || replaced.some(({ skipping }) => skipping !== undefined);
-}
-
-interface Shortfall {
-  readonly folder: string;
-  readonly reach: Reach;
-  /** The safety distance that would cover it. */
-  readonly slots: number;
-}
-
-/** Finds the series of the replaced data that is furthest ahead of what the restore knows. */
-function findShortfall(
-  state: StateStore,
-  replaced: readonly ReplacedData[],
-  known: readonly Reach[],
-): Shortfall | undefined {
-  const { tables } = mountMachines(state).sequence;
-  const highest = new Map<string, number>();
-  for (const reach of known) highest.set(seriesId(reach), Math.max(reach.highest, highest.get(seriesId(reach)) ?? 0));
-  let worst: Shortfall | undefined;
-  for (const { folder, reaches } of replaced) {
-    for (const reach of reaches) {
-      const definition = tables.sequence(reach.prefix)?.definition;
-      const from = highest.get(seriesId(reach)) ?? (definition && definition.start - definition.step);
-      const slots = from === undefined ? reach.slots : Math.ceil((reach.highest - from) / (definition?.step ?? 1));
-      if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
-    }
-  }
-  return worst;
-}
-
-function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {
-  const series = [prefix, period, scopeKey].filter((part) => part !== "").join(" ");
-  return new RecoveryRefused(
-    `Nothing was changed: in ${folder}, ${series} has reached ${highest}, and this restore would issue some of those numbers again. ` +
-      `Set --safety-distance to at least ${slots}, or to auto.`,
-  );
-}
-
-/**
- * Fills an empty state from a backup and the entries after it, and checkpoints it.
- * @throws RecoveryRefused, SnapshotDamaged, DigestMismatch and errors of the source; StorageFailure if the store fails
- */
-export async function loadState(state: StateStore, { parts, log }: RestoreSource) {
-  const builder = await beginBuild(state);
-  const { header, ...size } = await build(builder, parts).catch(async (error: unknown) => {
-    await new Promise<void>((resolve) => builder.abandon(resolve));
-    throw error;
+/** Creates a one-node cluster from an archive or a backup. If it fails, the folders are unchanged. */
+export async function restore(ports: RecoveryPorts, order: RestoreOrder): Promise<Restored> {
+  const { node, missing } = await findNode(ports, order);
+  const source = await openSource(ports, order.source, order).catch((error: unknown) => {
+    const isAlso = node === undefined && error instanceof ChoiceNeeded;
+    throw isAlso ? new ChoiceNeeded(`${missingOptions(missing)}. Also, ${error.message}`) : error;
   });
-  state.adopt(builder);
-  const replicated = new ReplicatedState(state, Object.values(mountMachines(state)));
-  requireAt(replicated.applied, header);
-  if (log !== undefined) await applyArchived(state, replicated, log);
-  const { applied: position, time, configuration = header.configuration } = replicated;
-  return { header, position, configuration, time, ...size };
+  try {
+    const lacksDistance = source.archive !== undefined && order.safetyDistance === undefined;
+    if (node === undefined) throw new ChoiceNeeded(missingOptions(lacksDistance ? [...missing, DISTANCE] : missing));
+    if (!lacksDistance) return await restoreInto(ports, source, node, order);
+    const { obstacle, ...preview } = await describeSource(ports, source, order);
+    const advice = "nothing was changed: add --safety-distance auto to accept the suggested value, or pass a number";
+    throw new DistanceNeeded(obstacle === undefined ? advice : noProposal(obstacle), preview);
+  } finally {
+    source.close();
+  }
 }
 
-async function isEmpty(state: StateStore): Promise<boolean> {
-  for await (const _ of rowsOf(state, { gte: "", lt: AFTER_ALL_KEYS })) return false;
-  return true;
+const DISTANCE = "--safety-distance <count>";
+
+function missingOptions(options: readonly string[]): string {
+  const what = options.length === 1 ? "this option is" : "these options are";
+  return `nothing was changed, because ${what} missing: ${options.join(" ")}`;
 }
 
-function beginBuild(state: StateStore): Promise<StateBuilder> {
-  return new Promise((resolve, reject) => {
-    state.build(state.generation + 1, (failure, builder) => {
-      if (builder === undefined) reject(failure);
-      else resolve(builder);
+/** The node that the cluster starts with. The data that it replaces supplies its id and address. */
+async function findNode(ports: RecoveryPorts, order: RestoreOrder) {
+  const { dataDir, replace } = order;
+  const isComplete = order.nodeId !== undefined && order.address !== undefined;
+  const old = dataDir === undefined || replace === undefined || isComplete ? {} : await readIdentity(ports, dataDir);
+  const { nodeId = old.nodeId, address = old.address } = order;
+  const options = { "--data-dir <folder>": dataDir, "--node-id <id>": nodeId, "--address <host:port>": address };
+  const missing = Object.entries(options).flatMap(([option, value]) => (value === undefined ? [option] : []));
+  const isKnown = dataDir !== undefined && nodeId !== undefined && address !== undefined;
+  return { node: isKnown ? { dataDir, nodeId, address } : undefined, missing };
+}
+
+/** Restores into a folder that is deleted afterwards, unless checking a file's checksums answers all that was asked. */
+async function describeSource(ports: RecoveryPorts, source: Source, order: RestoreOrder) {
+  const verified = await source.verify();
+  const compared = await comparedFolders(ports, order);
+  if (verified !== undefined && order.safetyDistance !== "auto" && compared.length === 0) {
+    return { facts: verified, advice: [], obstacle: undefined };
+  }
+  const { safetyDistance = "auto" } = order;
+  const build = await prepare(ports, source, order, { compared, safetyDistance, isTrial: true });
+  const { file, report } = await build({ nodeId: 1, address: "localhost:7070" }, ports.folders.inScratch);
+  const { proposal } = report;
+  const facts = {
+    ...describeBackup(file, report.backup),
+    ...source.archive,
+    newest_entry_at: instantText(report.time),
+    numbers_per_second: Number(report.rate.toPrecision(3)),
+    proposed_safety_distance: proposal?.distance ?? null,
+    newest_entry: report.index,
+    known_until: instantText(report.knownUntil),
+    distance_if_stopped: proposal?.ifStopped ?? null,
+    outgrown_formats: proposal?.outgrown ?? [],
+  };
+  return { facts, advice: distanceAdvice(report), obstacle: report.obstacle };
+}
+
+function distanceAdvice({ proposal, obstacle, knownUntil }: RestoreReport): readonly string[] {
+  if (proposal === undefined) {
+    return [
+      `No safety distance is proposed, because ${obstacle}. Pass more than any sequence has drawn since the newest entry.`,
+    ];
+  }
+  const { distance, ifStopped, outgrown } = proposal;
+  const when = instantText(knownUntil);
+  const stopped = `If all nodes stopped at ${when}, --safety-distance ${ifStopped} is enough. Any draws after that time would then repeat.`;
+  return [
+    `--safety-distance auto skips ${distance} numbers in every series, which is enough if the cluster has kept drawing until now.`,
+    ...(ifStopped < distance ? [stopped] : []),
+    ...(outgrown.length > 0 ? [outgrownWarning(outgrown)] : []),
+  ];
+}
+
+function outgrownWarning(formats: readonly string[]): string {
+  return `With auto, the counters of these formats outgrow their width or pass their maximum: ${formats.join(", ")}.`;
+}
+
+async function restoreInto(
+  ports: RecoveryPorts,
+  source: Source,
+  node: StartingNode,
+  order: RestoreOrder,
+): Promise<Restored> {
+  const { folders } = ports;
+  const { dataDir } = node;
+  const isReplacing = order.replace !== undefined;
+  await (isReplacing ? folders.requireUnused(dataDir) : folders.requireFillable(dataDir));
+  await source.verify();
+  // Verifying may have taken minutes.
+  if (!isReplacing) await folders.requireFillable(dataDir);
+  const { safetyDistance = 0 } = order;
+  const compared = await comparedFolders(ports, order);
+  const build = await prepare(ports, source, order, { compared, safetyDistance });
+  let moved: readonly string[] = [];
+  const { file, report } = await (isReplacing
+    ? build(node, async (run) => {
+        const replaced = await folders.replace(node, otherFolders(ports, order), run);
+        moved = replaced.moved;
+        return replaced.result;
+      })
+    : build(node, (run) => folders.fill(node, run), dataDir));
+  const { outgrown = [] } = report.proposal ?? {};
+  if (safetyDistance === "auto" && outgrown.length > 0) ports.notice(outgrownWarning(outgrown));
+  const backup = describeRestored(file, report);
+  return {
+    ...describeNewCluster(ports, report, { ...node, source: source.archive?.location }),
+    node,
+    safetyDistance: report.safetyDistance,
+    backup,
+    archive: source.archive,
+    moved,
+    warning: repeatWarning(report, backup.may_be_stale),
+  };
+}
+
+function otherFolders({ files }: RecoveryPorts, { replace, dataDir = "" }: RestoreOrder): readonly string[] {
+  if (typeof replace !== "object") return [];
+  const folders = new Set(replace.map((folder) => files.absolute(folder)));
+  if (dataDir !== "") folders.delete(files.absolute(dataDir));
+  return [...folders];
+}
+
+/** @throws ChoiceNeeded if a folder that was named doesn't exist: a typo must not turn the comparison off */
+async function comparedFolders(ports: RecoveryPorts, order: RestoreOrder): Promise<readonly string[]> {
+  const { files } = ports;
+  const { dataDir, replace, compareWith = [] } = order;
+  const folders = [...otherFolders(ports, order), ...compareWith];
+  for (const folder of folders) {
+    if (!(await files.isFolder(folder))) throw new ChoiceNeeded(`nothing was changed: folder ${folder} does not exist`);
+  }
+  if (dataDir === undefined || !(await files.isFolder(dataDir))) return folders;
+  return replace !== undefined || ports.folders.replacedDataIn(dataDir) !== undefined ? [dataDir, ...folders] : folders;
+}
+
+type InStores = (run: (stores: Stores) => Promise<RestoreReport>) => Promise<RestoreReport>;
+
+/** @returns the restore itself. It may ask for new stores several times, if objects of an archive turn out to be unusable. */
+async function prepare(
+  ports: RecoveryPorts,
+  source: Source,
+  { keepKeys }: RestoreOrder,
+  {
+    compared,
+    ...distance
+  }: { readonly compared: readonly string[] } & Pick<RestoredCluster, "safetyDistance" | "isTrial">,
+) {
+  // Loading may take minutes, so a running node is reported first.
+  for (const folder of compared) await ports.folders.requireUnused(folder);
+  return ({ nodeId, address }: Omit<StartingNode, "dataDir">, inStores: InStores, filling?: string) =>
+    source.load(async ({ parts, log }, file) => {
+      const cluster = {
+        nodeId,
+        address,
+        clusterId: ports.newClusterId(),
+        now: ports.clock.wall(),
+        holdsLevel: ports.holdsLevel,
+        keepsKeys: keepKeys === true,
+        ...distance,
+        log,
+        readLater: source.later,
+        readReplaced: (after: RestorePoint) => readReplaced(ports, { folders: compared, filling }, after),
+      };
+      return { file, report: await inStores((stores) => restoreStores(stores, parts, cluster)) };
     });
-  });
 }
 
-/** Reads the whole backup into the builder. */
-async function build(
-  builder: StateBuilder,
-  parts: AsyncIterable<SnapshotPart>,
-): Promise<{ header: SnapshotHeader; rows: number; bytes: number }> {
-  let header: SnapshotHeader | undefined;
-  for await (const part of parts) {
-    if (part.kind === "header") {
-      header = part.header;
-      if (header.level > NEWEST_LEVEL) {
-        throw new RecoveryRefused(
-          `The backup needs feature level ${header.level}, but this version of Folio only supports levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
-        );
-      }
-      if (header.configuration.clusterId === "") {
-        throw new RecoveryRefused(
-          "The backup is from a cluster that never committed anything: start a new cluster instead.",
-        );
-      }
-    } else if (part.kind === "rows") await add(builder, part.rows);
-    else if (header !== undefined) {
-      await new Promise<void>((resolve, reject) => {
-        builder.finish((failure) => (failure === undefined ? resolve() : reject(failure)));
-      });
-      return { header, rows: part.rows, bytes: part.bytes };
-    }
-  }
-  throw new RecoveryRefused("The backup is incomplete: its header or final chunk is missing.");
+function describeRestored(file: string, { backup, time, rows, bytes }: RestoreReport) {
+  return { ...describeBackup(file, backup), newest_entry_at: instantText(time), rows, bytes };
 }
 
-function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
-  return new Promise((resolve, reject) => {
-    builder.add(rows, (failure) => (failure === undefined ? resolve() : reject(failure)));
-  });
-}
-
-/** Checks that the rows belong to the entry that the header names. */
-function requireAt(applied: Position, { position }: SnapshotHeader): void {
-  if (applied.index === position.index && applied.term === position.term) return;
-  throw new RecoveryRefused(
-    `The backup's header refers to entry ${position.index} of term ${position.term}, but ` +
-      `its rows are at entry ${applied.index} of term ${applied.term}.`,
+function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, isStale: boolean): string {
+  const stale = isStale ? " The backup may be stale: its node could not confirm that it was up to date." : "";
+  const missing =
+    safetyDistance > 0
+      ? `and will be issued again if there were more than ${safetyDistance}`
+      : "and will be issued again, because --safety-distance is 0";
+  // Not the time of the backup itself: a node that was cut off lacks draws from before then.
+  return (
+    `Unless this is a drill, stop all nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
+    `${stale} Numbers drawn after ${instantText(knownUntil)}, its newest entry, are not in the backup ${missing}.`
   );
 }

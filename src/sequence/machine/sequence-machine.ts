@@ -88,13 +88,19 @@ export class SequenceMachine implements Machine {
     return this.tables.settings()?.timeZone ?? "";
   }
 
-  /** The newest verified backup; undefined if none was reported. */
   /** The last restore, while new series skip its safety distance. */
   get skipping(): { readonly time: number; readonly distance: number } | undefined {
     const restore = this.tables.restore();
     return isSkipping(restore) ? { time: restore.time, distance: totalDistance(restore) } : undefined;
   }
 
+  /** Whether the last restore or recovery read an archive. It then recorded its data's end, and that cluster's in the archive. */
+  get isRestoredFromArchive(): boolean {
+    const [own, ...others] = this.tables.restore()?.ends ?? [];
+    return others.some(({ clusterId }) => clusterId === own?.clusterId);
+  }
+
+  /** The newest verified backup; undefined if none was reported. */
   get lastBackup(): LastBackup | undefined {
     return this.tables.lastBackup();
   }

@@ -1,8 +1,7 @@
 import { mkdirSync } from "node:fs";
 import t from "tap";
-import { type LostMember, requireLost } from "../../../src/cli/backup/lost-member.js";
-import { rejoinSteps } from "../../../src/cli/backup/repair.js";
 import { writeClaim } from "../../../src/node/data-dir/identity.js";
+import { type LostMember, rejoinSteps, requireLost } from "../../../src/node/recovery/repair.js";
 import type { Member } from "../../../src/raft/core/types.js";
 import { type Description, PeerCallFailure, type PeerCalls } from "../../../src/raft/transport/transport.js";
 import { folio } from "../harness/command-line.js";

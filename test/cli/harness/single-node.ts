@@ -5,7 +5,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
-import { survey } from "../../../src/node/recovery/inspect.js";
+import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
 import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateView } from "../../../src/raft/storage/state-store.js";

@@ -142,6 +142,8 @@ t.test(
       resources.find(({ metadata }) => ["folio-restore", undefined].includes(metadata.name))?.spec?.template?.spec;
     const installed = render({ backups, restore });
     t.match(jobOf(installed)?.containers, [{ args }]);
+    const upToEntry = render({ backups, restore: { ...restore, untilEntry: 12_345_678 } });
+    t.match(jobOf(upToEntry)?.containers, [{ args: args.toSpliced(-1, 0, "--until-entry=12345678") }]);
     const preview = render({ backups, restore: { ...restore, preview: true } });
     t.match(jobOf(preview)?.containers, [{ args: [...args, "--dry-run"] }]);
 

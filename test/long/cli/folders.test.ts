@@ -4,8 +4,14 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
-import { asideOrder, requireEmpty, requireStores, requireUnused, setAside } from "../../../src/cli/base/data-dir.js";
 import { makeFolders } from "../../../src/lib/atomic-file.js";
+import {
+  asideOrder,
+  requireEmpty,
+  requireStores,
+  requireUnused,
+  setAside,
+} from "../../../src/node/recovery/folders.js";
 import { backUp, leave } from "../../cli/harness/single-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { once } from "../../cluster/harness/wait.js";

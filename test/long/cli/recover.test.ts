@@ -1,10 +1,9 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { nextSteps } from "../../../src/cli/backup/new-cluster.js";
 import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
-import { survey } from "../../../src/node/recovery/inspect.js";
-import { writeLog } from "../../../src/node/recovery/stores.js";
+import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
+import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { draw, leave, soloNode } from "../../cli/harness/single-node.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
@@ -69,20 +68,6 @@ t.test(
     t.ok(next >= 15, `the next counter, ${next}, is above every number that may have been drawn`);
     await node.stop(1000);
     t.notOk(readdirSync(dataDir).includes("recovering"));
-  },
-);
-
-t.test(
-  "`folio recover` tells the operator to keep the old voters in PEERS, so the node can detect any that are still running",
-  (t) => {
-    const others = [
-      { id: 3, address: "c:7" },
-      { id: 1, address: "a:7" },
-    ];
-    const steps = nextSteps({ nodeId: 2, dataDir: "data", address: "b:7", others });
-    t.match(steps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data folio node");
-    t.match(steps, "list the new members instead of the old in this node's PEERS");
-    t.end();
   },
 );
 

@@ -6,12 +6,12 @@ import t, { type Test } from "tap";
 import type { Cluster } from "../../../src/admin/responses.js";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
-import { openTarget } from "../../../src/node/archive/target.js";
 import { parseArchive } from "../../../src/node/config/parsers.js";
+import { openTarget } from "../../../src/node/recovery/archive/target.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
-import { checkTarget } from "../../node/archive/target-contract.js";
+import { checkTarget } from "../../node/recovery/archive/target-contract.js";
 import { BUCKET, seaweed, withoutSeaweed } from "../../support/seaweedfs.js";
 
 const LOST_MS_MAX = 2000;

@@ -7,9 +7,9 @@ import {
   nameSegment,
   readCatalog,
   readSegment,
-} from "../../../src/node/archive/layout.js";
-import { openTarget } from "../../../src/node/archive/target.js";
-import { proposeDistance } from "../../../src/node/recovery/issued.js";
+} from "../../../src/node/recovery/archive/layout.js";
+import { openTarget } from "../../../src/node/recovery/archive/target.js";
+import { proposeDistance } from "../../../src/node/recovery/rebuild/proposal.js";
 import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
 import { folio } from "../../cli/harness/command-line.js";
 import {
@@ -18,7 +18,7 @@ import {
   drawAndStop,
   instantBetween,
   PROVENANCE,
-} from "../../node/archive/archived-node.js";
+} from "../../node/recovery/archive/archived-node.js";
 
 async function flipByte(path: string): Promise<void> {
   const bytes = await readFile(path);
@@ -117,10 +117,10 @@ t.test("a damaged or missing segment is reported by name, and --until restores t
   await rm(victim);
   const missing = await world.restore(world.archive, "new", "--safety-distance", "100");
   t.match(missing, { code: 1, stderr: /the entries after \d+ are missing/ });
-  const time = /--until (\S+Z)/.exec(missing.stderr)?.[1] ?? "";
-  const guessed = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "auto");
+  const entry = /add --until-entry (\d+)/.exec(missing.stderr)?.[1] ?? "";
+  const guessed = await world.restore(world.archive, "new", "--until-entry", entry, "--safety-distance", "auto");
   t.match(guessed, { code: 2, stderr: /pass a number for --safety-distance/ });
-  const partial = await world.restore(world.archive, "new", "--until", time, "--safety-distance", "100");
+  const partial = await world.restore(world.archive, "new", "--until-entry", entry, "--safety-distance", "100");
   t.match(partial, { code: 0, stderr: /part of the archive is unreadable/ });
   t.ok((await drawAndStop(world, "new", 1)) > 100);
 });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { ArchivedCluster, mount, UPKEEP_MS } from "../../node/archive/archived-cluster.js";
+import { ArchivedCluster, mount, UPKEEP_MS } from "../../node/recovery/archive/archived-cluster.js";
 import {
   alarmed,
   archiveOf,
@@ -9,7 +9,7 @@ import {
   healthy,
   LOST,
   servesEverything,
-} from "../../node/archive/rolled-back.js";
+} from "../../node/recovery/archive/rolled-back.js";
 import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 import type { Objects } from "../../simulation/engine/memory-target.js";
 

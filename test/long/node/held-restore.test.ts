@@ -8,7 +8,7 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
 import { HOST } from "../../cluster/harness/real-cluster.js";
-import { type ArchiveWorld, archiveWorld, drawAndStop } from "../../node/archive/archived-node.js";
+import { type ArchiveWorld, archiveWorld, drawAndStop } from "../../node/recovery/archive/archived-node.js";
 
 // Restores at level 9, which records no positions.
 

@@ -1,13 +1,13 @@
 import { cp } from "node:fs/promises";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { type ArchivedReplica, Archiver } from "../../../src/node/archive/archiver.js";
-import type { ArchiveTarget } from "../../../src/node/archive/layout.js";
+import { type ArchivedReplica, Archiver } from "../../../src/node/recovery/archive/archiver.js";
+import type { ArchiveTarget } from "../../../src/node/recovery/archive/layout.js";
 import type { Closure } from "../../../src/raft/replica/requests/gate.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../node/archive/archived-node.js";
-import { NO_PEERS } from "../../node/archive/scripted-node.js";
+import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../node/recovery/archive/archived-node.js";
+import { NO_PEERS } from "../../node/recovery/archive/scripted-node.js";
 
 // A number that the archive knows is never issued again, whichever way the operator continues.
 

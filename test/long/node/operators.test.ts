@@ -1,30 +1,40 @@
 import t from "tap";
-import { OPERATOR_MUTANTS } from "../../node/archive/operators/mutants.js";
-import { playHistory } from "../../node/archive/operators/run.js";
+import { OPERATOR_MUTANTS } from "../../node/recovery/operators/mutants.js";
+import { playHistory, type Script } from "../../node/recovery/operators/run.js";
 import { withMutatedModule } from "../../simulation/mutants/mirror.js";
 
-type OperatorsModule = typeof import("../../node/archive/operators/run.js");
+type OperatorsModule = typeof import("../../node/recovery/operators/run.js");
 
 const HISTORIES_MAX = 300;
 /** Where the search for each fault starts: at a seed that shows it. After a change to the steps, it goes on from there. */
 const FROM: Readonly<Record<string, number>> = {
-  "drill-wins": 15,
-  "wrong-place": 9,
-  "drill-prunes": 18,
-  hiccup: 16,
-  hole: 4,
-  "copy-stops": 54,
+  "drill-wins": 11,
+  "wrong-place": 3,
+  "drill-prunes": 22,
+  hiccup: 12,
+  hole: 1,
+  "copy-stops": 17,
   "both-given-up": 7,
+  "until-jump": 32,
+  "lone-stop": 3,
 };
 
-t.test("the documented guarantees hold in 100 random histories of operator actions", async (t) => {
-  const failures: string[] = [];
-  for (let seed = 1; seed <= 100; seed++) {
-    const { failure } = await playHistory(seed);
-    if (failure !== undefined) failures.push(`seed ${seed}: ${failure}`);
-  }
-  t.same(failures, []);
-});
+for (const [nodes, count] of [
+  [1, 100],
+  [3, 20],
+] as const) {
+  t.test(
+    `the documented guarantees hold in ${count} random histories of operators with ${nodes} node(s)`,
+    async (t) => {
+      const failures: string[] = [];
+      for (let seed = 1; seed <= count; seed++) {
+        const { failure } = await playHistory({ seed, nodes });
+        if (failure !== undefined) failures.push(`seed ${seed}: ${failure}`);
+      }
+      t.same(failures, []);
+    },
+  );
+}
 
 const RARE_HISTORIES = {
   "a restore skips what the old nodes drew behind a copy's recorded end": 10118,
@@ -38,24 +48,25 @@ const RARE_HISTORIES = {
 };
 
 for (const [title, seed] of Object.entries(RARE_HISTORIES)) {
-  t.test(title, async (t) => t.equal((await playHistory(seed)).failure, undefined));
+  t.test(title, async (t) => t.equal((await playHistory({ seed, nodes: 1, isPlain: true })).failure, undefined));
 }
 
 for (const mutant of OPERATOR_MUTANTS) {
   t.test(`the operator histories detect the bug when ${mutant.name}`, async (t) => {
     const from = FROM[mutant.bug] ?? 1;
-    const found = await withMutatedModule(mutant, "test/node/archive/operators/run.js", (mutated: OperatorsModule) =>
-      findFailure(mutated, from),
+    const found = await withMutatedModule(mutant, "test/node/recovery/operators/run.js", (mutated: OperatorsModule) =>
+      findFailure(mutated, { seed: from, nodes: mutant.bug === "lone-stop" ? 3 : 1 }),
     );
     t.ok(found !== undefined, found ?? "no history fails");
   });
 }
 
 /** Finds a history that only fails with the fault. */
-async function findFailure(mutated: OperatorsModule, from: number): Promise<string | undefined> {
-  for (let seed = from; seed < from + HISTORIES_MAX; seed++) {
-    const { failure } = await mutated.playHistory(seed);
-    if (failure !== undefined && (await playHistory(seed)).failure === undefined) return `seed ${seed}: ${failure}`;
+async function findFailure(mutated: OperatorsModule, first: Script): Promise<string | undefined> {
+  for (let { seed } = first; seed < first.seed + HISTORIES_MAX; seed++) {
+    const script = { ...first, seed };
+    const { failure } = await mutated.playHistory(script);
+    if (failure !== undefined && (await playHistory(script)).failure === undefined) return `seed ${seed}: ${failure}`;
   }
   return undefined;
 }

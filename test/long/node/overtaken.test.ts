@@ -1,5 +1,5 @@
 import t from "tap";
-import { mount } from "../../node/archive/archived-cluster.js";
+import { mount } from "../../node/recovery/archive/archived-cluster.js";
 import {
   alarmed,
   archiveOf,
@@ -12,7 +12,7 @@ import {
   rolledBack,
   servesEverything,
   started,
-} from "../../node/archive/rolled-back.js";
+} from "../../node/recovery/archive/rolled-back.js";
 import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 t.test("a leader whose entry differs from the archive's last one stops all nodes", async (t) => {

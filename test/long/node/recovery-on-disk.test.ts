@@ -2,13 +2,13 @@ import { cp, mkdir, mkdtemp, readdir, rm, truncate, writeFile } from "node:fs/pr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { fillStores } from "../../../src/node/data-dir/fill-stores.js";
 import { planKeeperIn } from "../../../src/node/data-dir/markers.js";
 import { openStores as openNodeStores, openToRecover } from "../../../src/node/data-dir/stores.js";
-import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
-import { survey } from "../../../src/node/recovery/inspect.js";
-import { restore } from "../../../src/node/recovery/restore.js";
-import { checkpoint, writeLog } from "../../../src/node/recovery/stores.js";
+import { fillStores } from "../../../src/node/recovery/fill-stores.js";
+import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
+import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
+import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
+import { checkpoint, writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.js";
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
 import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
@@ -93,7 +93,7 @@ t.test("on LevelDB, numbering continues through a restore, a second loss and a r
   const parts = await backedUp(join(folder, "old"));
   const target = join(folder, "new");
   const fresh = await openStores(target);
-  const { end } = await restore(fresh, inOrder(parts), CLUSTER);
+  const { end } = await restoreStores(fresh, inOrder(parts), CLUSTER);
   await close(fresh);
 
   const started = await openStores(target);
@@ -134,7 +134,7 @@ t.test("if the log is lost but the state store exists, the log isn't recreated a
   const folder = await temporaryFolder(t);
   const parts = await backedUp(join(folder, "first"));
   const restored = await openStores(join(folder, "later"));
-  await restore(restored, inOrder(parts), CLUSTER);
+  await restoreStores(restored, inOrder(parts), CLUSTER);
   await close(restored);
   for (const [generation, state] of [
     ["first", "state"],
@@ -163,7 +163,7 @@ t.test("the state store isn't deleted when the log has lost everything except it
   const dataDir = await temporaryFolder(t);
   const parts = await backedUp(join(dataDir, "old"));
   const restored = await openStores(dataDir);
-  await restore(restored, inOrder(parts), CLUSTER);
+  await restoreStores(restored, inOrder(parts), CLUSTER);
   const { storeId } = restored.log;
   await close(restored);
   await rm(join(dataDir, "log"), { recursive: true });
@@ -216,7 +216,7 @@ t.test("a partly restored data directory is rejected, and the interrupted restor
     const notices: string[] = [];
     const place = { dataDir, nodeId: 1, notice: (message: string) => notices.push(message) };
     const fill = async (stores: OpenStores) => {
-      const { end } = await restore(stores, inOrder(parts), CLUSTER);
+      const { end } = await restoreStores(stores, inOrder(parts), CLUSTER);
       await then();
       return end;
     };
@@ -273,7 +273,7 @@ t.test(
     const folder = await temporaryFolder(t);
     const parts = await backedUp(join(folder, "old"));
     const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
-    await fillStores(place, (fresh) => restore(fresh, inOrder(parts), CLUSTER));
+    await fillStores(place, (fresh) => restoreStores(fresh, inOrder(parts), CLUSTER));
     const stores = await openToRecover(place);
     const knownUntil = survey(stores, 1).newestTime;
     const { log, state } = stores;

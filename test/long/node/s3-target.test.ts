@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import t from "tap";
-import { listSegments, nameFull, nameSegment, prune, readCatalog } from "../../../src/node/archive/layout.js";
-import { withRetries } from "../../../src/node/archive/store.js";
+import { listSegments, nameFull, nameSegment, prune, readCatalog } from "../../../src/node/recovery/archive/layout.js";
+import { withRetries } from "../../../src/node/recovery/archive/store.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { archiveWorld, drawAndStop } from "../../node/archive/archived-node.js";
-import { DIRECTORY_BUCKET, mockS3, refuse } from "../../node/archive/mock-s3.js";
-import { checkTarget } from "../../node/archive/target-contract.js";
+import { archiveWorld, drawAndStop } from "../../node/recovery/archive/archived-node.js";
+import { DIRECTORY_BUCKET, mockS3, refuse } from "../../node/recovery/archive/mock-s3.js";
+import { checkTarget } from "../../node/recovery/archive/target-contract.js";
 
 /** Longer than any other request may be silent. */
 const ASSEMBLY_MS = 6500;
@@ -95,13 +95,13 @@ t.test("pruning leaves locked objects for later, but reports other refusals", as
     refusals++;
     return refuse(response, 403, "AccessDenied", "Access Denied because object protected by object lock.");
   };
-  await prune(target, await cluster(), 6000);
+  await prune(target, await cluster(), { keepMs: 4000, now: 10_000 });
   t.match((await cluster()).fulls, [{ index: 1500 }, { index: 5000 }]);
   t.match(await listSegments(target, ID, 0), [{ first: 1600 }, { first: 2500 }, { first: 3500 }, { first: 5100 }]);
   t.equal(refusals, 2, "pruning stops at the first locked segment");
 
   hooks.intercept = ({ method }, response) => method === "DELETE" && refuse(response, 403, "AccessDenied", "Denied");
-  await t.rejects(prune(target, await cluster(), 6000), /Denied/);
+  await t.rejects(prune(target, await cluster(), { keepMs: 4000, now: 10_000 }), /Denied/);
 });
 
 t.test("a repeated write of a locked object succeeds only if the object is there", async (t) => {

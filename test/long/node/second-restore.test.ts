@@ -2,7 +2,7 @@ import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { Drawn } from "../../../src/sequence/result.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { archiveWorld, drawAndStop, instantBetween } from "../../node/archive/archived-node.js";
+import { archiveWorld, drawAndStop, instantBetween } from "../../node/recovery/archive/archived-node.js";
 import { Cluster, readArchive, restoreBackup } from "../../node/recovery/memory-cluster.js";
 import { batch, configure, counters, DAY_MS, draw, NOBODY, NOVEMBER, NOWHERE } from "../../sequence/world.js";
 

@@ -9,9 +9,9 @@ import {
   drawAndStop,
   instantBetween,
   shiftClock,
-} from "../../node/archive/archived-node.js";
+} from "../../node/recovery/archive/archived-node.js";
 
-// Drills, copies and moved locations, with the real commands. test/node/archive/operators combines them at random.
+// Drills, copies and moved locations, with the real commands. test/node/recovery/operators combines them at random.
 
 const NO_DISTANCE = ["--safety-distance", "0"];
 
@@ -155,7 +155,7 @@ t.test("a node that was restored from an old location waits until a restore has 
 
   await world.restore(world.archive, "new", "--safety-distance", "10");
   const behind = await world.start("new", moved);
-  await behind.waitsWith(/goes further than the restore .* again with BACKUP_TO set and --replace/);
+  await behind.waitsWith(/goes further than the restore .* run `folio restore <archive> --replace/);
   await behind.stop();
   t.match(await restoreWith(world, moved.BACKUP_TO, world.archive, "new", "--replace", "--safety-distance", "15"), {
     code: 0,
@@ -189,7 +189,9 @@ t.test(
     await rm(join(world.archive, (await world.objects()).filter((name) => name.endsWith(".log")).at(-2) ?? ""));
     const [listed] = await histories(world.archive);
     t.match(listed, { is_complete: false });
-    const time = /--until (\S+Z)/.exec((await world.restore(world.archive, "new", ...NO_DISTANCE)).stderr)?.[1] ?? "";
+    const time =
+      /--until-entry \d+ \((\S+Z)\)/.exec((await world.restore(world.archive, "new", ...NO_DISTANCE)).stderr)?.[1] ??
+      "";
     t.match(listed, { restorable_until: time });
 
     const shown = await world.restore(world.archive, "new", "--until", time);
@@ -217,7 +219,7 @@ t.test(
     await cp(aside.BACKUP_TO, world.archive, { recursive: true });
 
     const stopped = await world.start("production");
-    await stopped.waitsWith(/`folio restore .* --replace`.* a new, empty BACKUP_TO/);
+    await stopped.waitsWith(/`folio restore .* --replace .*`.* a new, empty BACKUP_TO/);
     await stopped.stop();
     t.match(await world.restore(world.archive, "new", ...NO_DISTANCE), { code: 0, stderr: /a copy of the cluster/ });
     const restored = await world.start("new");

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../../node/archive/archived-node.js";
+import { archiveWorld, drawAndStop } from "../../node/recovery/archive/archived-node.js";
 
 /** A node without a cluster only stops once its own requests have timed out. */
 const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };
@@ -72,7 +72,7 @@ t.test(
     const options = ["--data-dir", world.path("snapshot"), "--node-id", "1", "--safety-distance", "100", "--yes"];
     t.match(await folio(["recover", "--new-cluster", ...options]), { code: 0 });
     const uninformed = await world.start("snapshot", IMPATIENT);
-    await uninformed.waitsWith(/goes further than the restore .* again with BACKUP_TO set/);
+    await uninformed.waitsWith(/goes further than the restore .* run `folio restore <archive> --replace/);
     await uninformed.stop();
     t.match(await folio(["recover", "--new-cluster", ...options], { BACKUP_TO: world.archive }), { code: 0 });
     t.equal(await drawAndStop(world, "snapshot", 1), 206);

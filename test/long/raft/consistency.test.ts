@@ -1,5 +1,5 @@
 import t from "tap";
-import { possibleLoss, survey } from "../../../src/node/recovery/inspect.js";
+import { possibleLoss, survey } from "../../../src/node/recovery/rebuild/inspect.js";
 import { savedSuspicion } from "../../../src/raft/replica/health/state-check.js";
 import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";

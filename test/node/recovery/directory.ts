@@ -1,5 +1,5 @@
-import type { PlanKeeper, RecoveryPlan } from "../../../src/node/recovery/plan.js";
-import { writeLog } from "../../../src/node/recovery/stores.js";
+import type { PlanKeeper, RecoveryPlan } from "../../../src/node/data-dir/recovery-plan.js";
+import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import { RaftCore } from "../../../src/raft/core/raft.js";
 import type { Configuration, Entry } from "../../../src/raft/core/types.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
@@ -26,8 +26,10 @@ export class Directory {
   readonly logDisk = new MemoryDisk("log");
   readonly stateDisks = new MemoryStateDisks("state");
   readonly storeId: string;
+  readonly nodeId: number;
 
-  constructor(storeId = "1".repeat(32)) {
+  constructor(storeId = "1".repeat(32), nodeId = NODE_ID) {
+    this.nodeId = nodeId;
     this.storeId = storeId;
   }
 
@@ -37,7 +39,7 @@ export class Directory {
 
   /** A snapshot of the disks, which may be in use. */
   copy(): Directory {
-    const copy = new Directory(this.storeId);
+    const copy = new Directory(this.storeId, this.nodeId);
     const copyRows = (from: MemoryDisk | undefined, to: MemoryDisk) =>
       to.apply((from?.rows({ gte: "", lt: "\xff" }) ?? []).map(([key, value]) => ({ type: "put", key, value })));
     copyRows(this.logDisk, copy.logDisk);
@@ -62,10 +64,10 @@ export class Directory {
   }
 
   #open(defer: (callback: () => void) => void): OpenStores {
-    const log = openMemoryLogStore({ disk: this.logDisk, nodeId: NODE_ID, randomId: () => this.storeId, defer });
+    const log = openMemoryLogStore({ disk: this.logDisk, nodeId: this.nodeId, randomId: () => this.storeId, defer });
     const { storeId } = log;
     const generation = log.recovery.stateGeneration;
-    const state = openMemoryStateStore({ disk: this.stateDisks, generation, nodeId: NODE_ID, storeId, defer });
+    const state = openMemoryStateStore({ disk: this.stateDisks, generation, nodeId: this.nodeId, storeId, defer });
     return { log, state };
   }
 

@@ -1,17 +1,17 @@
-import { type Archive, markLineage } from "../../../src/node/archive/histories.js";
-import { markUpTo, nameFull, readCatalog } from "../../../src/node/archive/layout.js";
-import { recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
+import { type Archive, markLineage } from "../../../src/node/recovery/archive/histories.js";
+import { markUpTo, nameFull, readCatalog } from "../../../src/node/recovery/archive/layout.js";
+import { recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
 import {
   type LaterHistory,
   type ReplacedData,
   type RestorePoint,
   readReaches,
   readSkipping,
-} from "../../../src/node/recovery/issued.js";
-import { readLater } from "../../../src/node/recovery/later-history.js";
-import { OfflineNode } from "../../../src/node/recovery/offline-node.js";
-import { loadState, restore } from "../../../src/node/recovery/restore.js";
-import { rowsOf, writeLog } from "../../../src/node/recovery/stores.js";
+} from "../../../src/node/recovery/rebuild/issued.js";
+import { readLater } from "../../../src/node/recovery/rebuild/later-history.js";
+import { OfflineNode } from "../../../src/node/recovery/rebuild/offline-node.js";
+import { loadState, restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
+import { rowsOf, writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import type { Configuration, Position } from "../../../src/raft/core/types.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
@@ -146,7 +146,12 @@ interface Options {
 export async function restoreBackup(backup: Backup, options: Options, replaced?: Backup) {
   const readReplaced = async (after: RestorePoint) => (replaced === undefined ? [] : [await readData(replaced, after)]);
   const stores = new Directory().open();
-  const { end } = await restore(stores, partsOf(backup), { ...options, nodeId: 1, address: ADDRESS, readReplaced });
+  const { end } = await restoreStores(stores, partsOf(backup), {
+    ...options,
+    nodeId: 1,
+    address: ADDRESS,
+    readReplaced,
+  });
   return new Cluster(options.clusterId, stores, end);
 }
 

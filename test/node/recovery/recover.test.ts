@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import t from "tap";
 import { JournalBlock } from "../../../src/generated/folio/log/v1/log.js";
-import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/force-new-cluster.js";
-import { possibleLoss, survey } from "../../../src/node/recovery/inspect.js";
-import { RecoveryRefused, writeLog } from "../../../src/node/recovery/stores.js";
+import { RecoveryRefused } from "../../../src/node/recovery/errors.js";
+import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
+import { possibleLoss, survey } from "../../../src/node/recovery/rebuild/inspect.js";
+import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import { type Configuration, NO_HISTORY } from "../../../src/raft/core/types.js";
 import { journalKey, readJournal } from "../../../src/raft/state-machine/journal.js";
 import { LogWriter } from "../../raft/state-machine/sequence-node.js";

@@ -1,10 +1,10 @@
 import t from "tap";
-import type { NewCluster } from "../../../src/node/recovery/force-new-cluster.js";
-import { survey } from "../../../src/node/recovery/inspect.js";
-import { readReaches } from "../../../src/node/recovery/issued.js";
-import { restore } from "../../../src/node/recovery/restore.js";
-import type { SkippedSeries } from "../../../src/node/recovery/safety-distance.js";
-import { RecoveryRefused } from "../../../src/node/recovery/stores.js";
+import { RecoveryRefused } from "../../../src/node/recovery/errors.js";
+import type { NewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
+import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
+import { readReaches } from "../../../src/node/recovery/rebuild/issued.js";
+import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
+import type { SkippedSeries } from "../../../src/node/recovery/rebuild/safety-distance.js";
 import type { Entry } from "../../../src/raft/core/types.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
@@ -134,7 +134,7 @@ t.test("an API key that was revoked after the backup was taken stays revoked aft
   for (const keepsKeys of [false, true]) {
     const directory = new Directory();
     const stores = directory.open();
-    const { revoked } = await restore(stores, partsOf(bytes), { ...CLUSTER, keepsKeys });
+    const { revoked } = await restoreStores(stores, partsOf(bytes), { ...CLUSTER, keepsKeys });
     t.same(revoked, keepsKeys ? [] : ["erp", "till"]);
     await close(stores);
     const ring = new SequenceMachine(directory.open().state).tables.keyRing();
@@ -152,7 +152,7 @@ t.test("a restored cluster continues from its backup, with one member and no old
   ]);
   const directory = new Directory();
   const stores = directory.open();
-  const report = await restore(stores, partsOf(await backupOf(old)), CLUSTER);
+  const report = await restoreStores(stores, partsOf(await backupOf(old)), CLUSTER);
   const configuration = {
     clusterId: "facade",
     members: [{ id: 1, kind: "voter", storeId: directory.storeId, address: "here:7070" }],
@@ -221,7 +221,7 @@ t.test(
     const directory = new Directory();
     const stores = directory.open();
     const bytes = await backupOf(old);
-    const report = await restore(stores, partsOf(bytes), {
+    const report = await restoreStores(stores, partsOf(bytes), {
       ...CLUSTER,
       safetyDistance: 10,
       now: NOVEMBER + 2 * DAY_MS,
@@ -266,7 +266,7 @@ t.test("the audit trail records the skipped range and the reason", async (t) => 
   const old = oldCluster([batch("SG", 5)]);
   const directory = new Directory();
   const stores = directory.open();
-  const report = await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
+  const report = await restoreStores(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
   const { machine, replicated } = replicatedOf(stores);
   const reading = {
     pause: () => Promise.resolve(),
@@ -298,7 +298,7 @@ t.test(
     const old = oldCluster([configure("INV", { template: "%s%d-%04d" }), batch("INV", 3), batch("SG", 3)]);
     const directory = new Directory();
     const stores = directory.open();
-    await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
+    await restoreStores(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 1000 });
     const results = await goOn(stores, [
       reset("SG", 3),
       draw("SG"),
@@ -321,7 +321,7 @@ t.test(
 t.test("a number from before a restore isn't reused if it is released afterwards", async (t) => {
   const old = oldCluster([configure("INV", { gapPolicy: "reuse" }), batch("INV", 3)], 9);
   const stores = new Directory().open();
-  await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10 });
+  await restoreStores(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10 });
   const giveBack = (counter: number) => release({ prefix: "INV", counter, date: "2026-11-20" });
   const results = await goOn(stores, [giveBack(2), draw("INV"), giveBack(14), draw("INV")]);
   const drawn = { kind: "drawn", ranges: [{ first: 14 }] };
@@ -344,7 +344,7 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
   t.test(`after a restore has lost ${lost}, ${source} keeps a new series from repeating its numbers`, async (t) => {
     const backedUp = [configure("INV", { template: "OLD-{SEQ}" }), batch("INV", 50)];
     const archive = new Directory().open();
-    const { end } = await restore(
+    const { end } = await restoreStores(
       archive,
       partsOf(await backupOf(oldCluster([...backedUp, ...draws, batch("INV", 3)], 9))),
       CLUSTER,
@@ -353,7 +353,11 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
     await close(archive);
     const later = isArchived ? { clusters: [], reaches, time: NOVEMBER, rate: 0 } : undefined;
     const stores = new Directory().open();
-    await restore(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
+    await restoreStores(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), {
+      ...CLUSTER,
+      safetyDistance,
+      later,
+    });
     t.match((await goOn(stores, [...RENAME, draw("INV")])).at(-1), { kind: "drawn", ranges: [{ first: next }] });
     await close(stores);
   });
@@ -370,12 +374,12 @@ async function restoreWithArchive(backedUp: readonly Command[], lost: readonly C
   const whole = oldCluster([...backedUp, ...lost], 9);
   const rejected = whole.results.find((result) => (result as CommandResult).kind === "refused");
   if (rejected !== undefined) throw new Error(`a command was rejected: ${JSON.stringify(rejected)}`);
-  const { end } = await restore(archive, partsOf(await backupOf(whole)), CLUSTER);
+  const { end } = await restoreStores(archive, partsOf(await backupOf(whole)), CLUSTER);
   const reaches = await readWholeJournal(archive.state, end.index);
   await close(archive);
   const later = { clusters: [], reaches, time: NOVEMBER, rate: 0 };
   const stores = new Directory().open();
-  await restore(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
+  await restoreStores(stores, partsOf(await backupOf(oldCluster(backedUp, 9))), { ...CLUSTER, safetyDistance, later });
   return stores;
 }
 
@@ -464,7 +468,7 @@ t.test(
   "a restore repeats no number of the data that it replaces, even if that has changed its start since",
   async (t) => {
     const old = new Directory().open();
-    await restore(
+    await restoreStores(
       old,
       partsOf(await backupOf(oldCluster([batch("INV", 500), configure("INV", { start: 1000 })], 9))),
       CLUSTER,
@@ -473,7 +477,7 @@ t.test(
     const readReplaced = async () => [{ folder: "data", reaches, issued: reaches }];
     await close(old);
     const stores = new Directory().open();
-    await restore(stores, partsOf(await backupOf(oldCluster([], 9))), {
+    await restoreStores(stores, partsOf(await backupOf(oldCluster([], 9))), {
       ...CLUSTER,
       safetyDistance: 100,
       readReplaced,
@@ -486,7 +490,7 @@ t.test(
 t.test("timestamps don't go backwards if the local clock is earlier than the backup's time", async (t) => {
   const old = oldCluster([draw("SG")]);
   const stores = new Directory().open();
-  await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 5, now: NOVEMBER - DAY_MS });
+  await restoreStores(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 5, now: NOVEMBER - DAY_MS });
   t.equal(replicatedOf(stores).replicated.time, NOVEMBER);
   await close(stores);
 });
@@ -497,7 +501,7 @@ t.test(
     const old = oldCluster([configure("DAY", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" }), draw("DAY")]);
     const stores = new Directory().open();
     const now = NOVEMBER - 30 * DAY_MS;
-    const report = await restore(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10, now });
+    const report = await restoreStores(stores, partsOf(await backupOf(old)), { ...CLUSTER, safetyDistance: 10, now });
     t.same(report.series.map(brief).sort(), ["DAY 2026-10-21  (new): 1-10 10", "DAY 2026-11-20 : 2-11 10"]);
     await close(stores);
   },
@@ -512,7 +516,7 @@ t.test("a damaged or truncated backup leaves the directory empty", async (t) => 
     flipped.writeUInt8(flipped.readUInt8(place) ^ 0x10, place);
     for (const wrong of [flipped, bytes.subarray(0, place)]) {
       const stores = directory.open();
-      await t.rejects(restore(stores, partsOf(wrong), CLUSTER), SnapshotDamaged);
+      await t.rejects(restoreStores(stores, partsOf(wrong), CLUSTER), SnapshotDamaged);
       await close(stores);
       const after = directory.open();
       t.ok(after.log.recovery.empty);
@@ -521,7 +525,7 @@ t.test("a damaged or truncated backup leaves the directory empty", async (t) => 
     }
   }
   const stores = directory.open();
-  t.match(await restore(stores, partsOf(bytes), CLUSTER), { end: { index: 8 } });
+  t.match(await restoreStores(stores, partsOf(bytes), CLUSTER), { end: { index: 8 } });
   await close(stores);
 });
 
@@ -529,10 +533,10 @@ t.test("a restore into a non-empty directory is rejected", async (t) => {
   const bytes = await backupOf(oldCluster([draw("SG")]));
   const directory = new Directory();
   const stores = directory.open();
-  await restore(stores, partsOf(bytes), CLUSTER);
+  await restoreStores(stores, partsOf(bytes), CLUSTER);
   await close(stores);
   const again = directory.open();
-  await t.rejects(restore(again, partsOf(bytes), CLUSTER), /is not empty/);
+  await t.rejects(restoreStores(again, partsOf(bytes), CLUSTER), /is not empty/);
   t.match(survey(again, 1), { configuration: { clusterId: "facade" } });
   await close(again);
 });
@@ -541,11 +545,11 @@ t.test("a restore rejects a backup whose rows don't match its header or whose ti
   const old = oldCluster([draw("SG")]);
   const other = { rows: old.rows, log: oldCluster([draw("SG"), draw("SG")]).log };
   const stores = new Directory().open();
-  await t.rejects(restore(stores, partsOf(await backupOf(other)), CLUSTER), RecoveryRefused);
+  await t.rejects(restoreStores(stores, partsOf(await backupOf(other)), CLUSTER), RecoveryRefused);
   await close(stores);
   const next = new Directory().open();
   const tooFar = { ...CLUSTER, safetyDistance: 1, now: Date.UTC(2060, 0) };
-  await t.rejects(restore(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
+  await t.rejects(restoreStores(next, partsOf(await backupOf(old)), tooFar), /Correct the clock first/);
   await close(next);
 });
 
@@ -559,7 +563,7 @@ t.test("a restore without a distance checks the clock if it inherits skips", asy
   for (const [name, source] of Object.entries(sources)) {
     const stores = new Directory().open();
     const cluster = { ...CLUSTER, ...source, safetyDistance: 0, now: Date.UTC(2060, 0) };
-    await t.rejects(restore(stores, partsOf(bytes), cluster), /Correct the clock first/, name);
+    await t.rejects(restoreStores(stores, partsOf(bytes), cluster), /Correct the clock first/, name);
     await close(stores);
   }
 });
@@ -571,13 +575,13 @@ t.test("a restore killed at any point leaves an empty directory or a complete cl
     const directory = new Directory();
     const { stores, death } = directory.openUntil(work);
     const cluster = { ...CLUSTER, safetyDistance: 10 };
-    const outcome = await Promise.race([death, restore(stores, partsOf(bytes), cluster).then(() => "done")]);
+    const outcome = await Promise.race([death, restoreStores(stores, partsOf(bytes), cluster).then(() => "done")]);
     directory.crash(work % 2 === 0 ? "lost" : "durable");
     const after = directory.open();
     if (after.log.recovery.empty) {
       seen.add(`${outcome} empty`);
       t.match(
-        await restore(after, partsOf(bytes), cluster),
+        await restoreStores(after, partsOf(bytes), cluster),
         { end: { index: 12 } },
         `a second restore succeeds after ${work}`,
       );

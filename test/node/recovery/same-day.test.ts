@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { root } from "../../docs/page.js";
-import { archiveWorld } from "../archive/archived-node.js";
+import { archiveWorld } from "./archive/archived-node.js";
 
 // Runs the last commands of docs/operations/disasters.md.
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { currentClusters } from "../../../src/node/archive/histories.js";
+import { currentClusters } from "../../../src/node/recovery/archive/histories.js";
 import { draw, NOVEMBER } from "../../sequence/world.js";
 import { archiveOf, type Backup, Cluster, readArchive, recoverSurvivor, restoreBackup } from "./memory-cluster.js";
 

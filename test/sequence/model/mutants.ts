@@ -179,7 +179,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     name: "a restore only skips in the series that it knows",
     patches: [
       {
-        file: "src/node/recovery/safety-distance.js",
+        file: "src/node/recovery/rebuild/safety-distance.js",
         find: "distance: options.distance + earlier.distance",
         replace: "distance: 0",
       },
@@ -189,7 +189,11 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     bug: "archive-ignored",
     name: "a restore ignores archived numbers of series that it can't advance",
     patches: [
-      { file: "src/node/recovery/safety-distance.js", find: "isCovered ? NO_FLOOR : highest", replace: "NO_FLOOR" },
+      {
+        file: "src/node/recovery/rebuild/safety-distance.js",
+        find: "isCovered ? NO_FLOOR : highest",
+        replace: "NO_FLOOR",
+      },
     ],
   },
   mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "&& hasRoom", ""),

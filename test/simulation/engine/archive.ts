@@ -1,5 +1,5 @@
 import { setImmediate as drainMicrotasks } from "node:timers/promises";
-import { type ArchivedReplica, Archiver } from "../../../src/node/archive/archiver.js";
+import { type ArchivedReplica, Archiver } from "../../../src/node/recovery/archive/archiver.js";
 import {
   ArchiveDamaged,
   type ArchiveTarget,
@@ -7,10 +7,11 @@ import {
   markUpTo,
   readCatalog,
   readSegment,
-} from "../../../src/node/archive/layout.js";
-import { DigestMismatch } from "../../../src/node/recovery/apply-archived.js";
-import { ArchiveBroken, loadArchived } from "../../../src/node/recovery/archived-log.js";
-import { loadState } from "../../../src/node/recovery/restore.js";
+} from "../../../src/node/recovery/archive/layout.js";
+import { DigestMismatch } from "../../../src/node/recovery/rebuild/apply-archived.js";
+import { ArchiveBroken, loadArchived } from "../../../src/node/recovery/rebuild/archived-log.js";
+import { WHOLE_HISTORY } from "../../../src/node/recovery/rebuild/cut.js";
+import { loadState } from "../../../src/node/recovery/rebuild/restore-stores.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
 import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
@@ -198,7 +199,7 @@ export class SimulatedArchive {
       });
     try {
       const index = last ?? cluster.end.index;
-      const link = await loadArchived(target, cluster, { until: undefined, warn: report }, async (source) => {
+      const link = await loadArchived(target, cluster, { cut: WHOLE_HISTORY, warn: report }, async (source) => {
         const restored = state();
         await loadState(restored, source);
         return journalLink(restored, index);

@@ -52,10 +52,10 @@ export class EventQueue {
     return event;
   }
 
-  /** The next event, with the time set to its own; undefined when nothing will ever happen again. */
+  /** The next event, with the time set to its own unless it is late; undefined when nothing will ever happen again. */
   take(): SimulatedEvent | undefined {
     const event = this.#pop();
-    if (event !== undefined) this.#nowMs = event.atMs;
+    if (event !== undefined) this.advanceTo(event.atMs);
     return event;
   }
 

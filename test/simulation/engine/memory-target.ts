@@ -1,4 +1,4 @@
-import type { ArchiveTarget, Bytes } from "../../../src/node/archive/layout.js";
+import type { ArchiveTarget, Bytes } from "../../../src/node/recovery/archive/layout.js";
 
 export type Objects = Map<string, Buffer>;
 /** Carries out a call to the store, at some time or never. */

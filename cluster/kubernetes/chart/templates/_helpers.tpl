@@ -142,6 +142,7 @@ env:
 {{- if not (kindIs "invalid" $restore.safetyDistance) }}
 {{- $_ := set $set "safetyDistance" (toJson $restore.safetyDistance | trimAll "\"") }}
 {{- end }}
+{{- with $restore.untilEntry }}{{ $_ := set $set "untilEntry" (toJson .) }}{{ end }}
 {{- range $name := list "file" "until" "cluster" "keepKeys" }}
 {{- with get $restore $name }}{{ $_ := set $set $name (toString . | trimPrefix "/backups/") }}{{ end }}
 {{- end }}

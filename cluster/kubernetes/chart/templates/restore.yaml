@@ -17,12 +17,12 @@
 {{- if $isApplied }}
 {{- fail (printf "The last restore used the same restore values, and they apply once. Choose a new restore.safetyDistance, or add --set restore=null to restore nothing. %s" $again) }}
 {{- end }}
-{{- range $value := list "file" "until" "cluster" "keepKeys" }}
+{{- range $value := list "file" "until" "untilEntry" "cluster" "keepKeys" }}
 {{- if and (get $restore $value) (eq (get $restore $value) (get $restored $value)) }}
 {{- fail (printf "restore.%s is left from the last restore, and restore values apply once. Add --set restore.%[1]s=null. %s" $value $again) }}
 {{- end }}
 {{- end }}
-{{- range $value := list "until" "cluster" }}
+{{- range $value := list "until" "untilEntry" "cluster" }}
 {{- if and (get $restore $value) $restore.file }}
 {{- fail (printf "restore.%s needs the archive, but restore.file names a file; expected only one of them" $value) }}
 {{- else if and (get $restore $value) (not $.Values.backups.to) }}
@@ -89,6 +89,9 @@ spec:
             - --output=table
             {{- with $restore.until }}
             - {{ printf "--until=%s" . | quote }}
+            {{- end }}
+            {{- with $restore.untilEntry }}
+            - --until-entry={{ . }}
             {{- end }}
             {{- with $restore.cluster }}
             - --cluster={{ . }}

@@ -7,8 +7,11 @@ import type { ReplicaMetrics } from "./replica.js";
 export class ReplicaTelemetry implements ReplicaObserver {
   readonly #metrics: ReplicaMetrics;
   readonly #logger: Logger;
+  readonly #forLog: (message: string) => string;
 
-  constructor(metrics: ReplicaMetrics, logger: Logger) {
+  /** @param forLog adds what a message leaves out because responses show it too */
+  constructor(metrics: ReplicaMetrics, logger: Logger, forLog = (message: string) => message) {
+    this.#forLog = forLog;
     this.#metrics = metrics;
     this.#logger = logger;
   }
@@ -58,7 +61,7 @@ export class ReplicaTelemetry implements ReplicaObserver {
   }
 
   notice(level: "info" | "warn" | "error", message: string, details?: Readonly<Record<string, unknown>>): void {
-    this.#logger[level](details === undefined ? {} : { details }, message);
+    this.#logger[level](details === undefined ? {} : { details }, this.#forLog(message));
   }
 }
 

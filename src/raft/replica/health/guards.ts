@@ -7,6 +7,9 @@ import { LIMITS } from "../options.js";
 import type { Clock, ReplicaObserver } from "../ports.js";
 import type { Gate } from "../requests/gate.js";
 
+/** A delayed message makes its sender's clock look late, but not by this much. */
+const WARNED_SKEW_MIN_MS = 30_000;
+
 interface SkewGuardOptions {
   readonly nodeId: NodeId;
   readonly skewMaxMs: number;
@@ -27,6 +30,8 @@ export class SkewGuard {
   /** The term and the local clock offset (wall minus monotonic) at the last check. */
   #watchedTerm = 0;
   #watchedWallMs = 0;
+  /** The local clock offset when a majority of the voters' clocks last agreed with it. */
+  #agreedWallMs = Number.POSITIVE_INFINITY;
 
   constructor(options: SkewGuardOptions) {
     this.#options = options;
@@ -54,7 +59,8 @@ export class SkewGuard {
     this.#watchedWallMs = at.wall - at.now;
     if (core.leader !== undefined && core.leader !== this.#options.nodeId) this.#attempts.clear();
     const voters = voterIds(core.configuration);
-    const offsetMs = core.roleName === "leader" ? this.#clocks.medianOffset(this.#options.nodeId, voters, at) : 0;
+    if (this.#isAgreed(voters, at)) this.#agreedWallMs = this.#watchedWallMs;
+    const offsetMs = core.roleName === "leader" ? this.#offsetOfOthers(voters, at) : 0;
     const isSkewed = Math.abs(offsetMs) > this.#options.skewMaxMs;
     if (isSkewed !== this.#isSkewed) {
       this.#isSkewed = isSkewed;
@@ -76,6 +82,39 @@ export class SkewGuard {
     if (successor === undefined || !core.transferLeadership(successor, at.now)) return;
     this.#attempts.set(successor, attemptsOf(successor) + 1);
   }
+
+  #isAgreed(voters: readonly NodeId[], at: Moment): boolean {
+    const { nodeId, skewMaxMs } = this.#options;
+    const offsets = voters.map((voter) => (voter === nodeId ? 0 : this.#clocks.offsetOf(voter, at)));
+    return offsets.filter((ms) => ms !== undefined && Math.abs(ms) <= skewMaxMs).length >= majority(voters.length);
+  }
+
+  /**
+   * The median favours the leader in a tie. But if its clock has jumped ahead, and a majority agrees with what it would
+   * show without the jump, the jump is the error. A backward jump stamps nothing in the future, so it does no harm.
+   */
+  #offsetOfOthers(voters: readonly NodeId[], at: Moment): number {
+    const { nodeId, skewMaxMs } = this.#options;
+    const jumpMs = at.wall - at.now - this.#agreedWallMs;
+    const hasJumped = jumpMs > skewMaxMs && this.#isAgreed(voters, { now: at.now, wall: at.wall - jumpMs });
+    return hasJumped ? -jumpMs : this.#clocks.medianOffset(nodeId, voters, at);
+  }
+
+  /** The leader names a member whose clock is clearly wrong; "" if there is none. */
+  warning(core: RaftCore, at: Moment): string {
+    if (core.roleName !== "leader") return "";
+    for (const { id } of core.configuration.members) {
+      const offsetMs = this.#clocks.offsetOf(id, at) ?? 0;
+      if (Math.abs(offsetMs) <= Math.max(WARNED_SKEW_MIN_MS, this.#options.skewMaxMs)) continue;
+      const side = offsetMs > 0 ? "ahead of" : "behind";
+      return `Node ${id}'s clock is ${describeSpan(Math.abs(offsetMs))} ${side} the leader's. Correct the one that is wrong.`;
+    }
+    return "";
+  }
+}
+
+function describeSpan(ms: number): string {
+  return ms >= 2 * DAY_MS ? `${Math.round(ms / DAY_MS)} days` : `${Math.round(ms / 1000)} s`;
 }
 
 interface Sample {
@@ -182,9 +221,8 @@ export class ClockAhead {
   get warning(): string {
     const { aheadMs } = this;
     if (aheadMs <= this.#toleranceMs) return "";
-    const far = aheadMs >= 2 * DAY_MS ? `${Math.round(aheadMs / DAY_MS)} days` : `${Math.round(aheadMs / 1000)} s`;
     return (
-      `The cluster's clock is ${far} ahead of this node's, so new numbers get future dates. ` +
+      `The cluster's clock is ${describeSpan(aheadMs)} ahead of this node's, so new numbers get future dates. ` +
       "Correct the clocks on all nodes, then run `folio clock set-back`."
     );
   }

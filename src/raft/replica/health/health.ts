@@ -168,7 +168,9 @@ export class Health implements ApplyObserver {
   view(progress: Progress): ReplicaView {
     const membership = this.#membership;
     const timeAheadMs = this.#clockAhead.aheadMs;
-    const warning = this.#clockAhead.warning || membership.warning;
+    const { clock } = this.#context.ports;
+    const skew = membership.core && this.#skew.warning(membership.core, { now: clock.monotonic(), wall: clock.wall() });
+    const warning = this.#clockAhead.warning || membership.warning || (skew ?? "");
     const self = { ...this.#selfReport(progress), level: membership.level.current, timeAheadMs, warning };
     return membership.core === undefined ? nonMemberView(self) : buildView(membership.core, self, membership);
   }
@@ -191,6 +193,7 @@ export class Health implements ApplyObserver {
       return "The node has not heard from the leader recently.";
     if (isFetching) return "The node is too far behind and is fetching a snapshot.";
     if (!hasSession) return this.#noSessionReason(core);
+    if (gate.unreadiness !== "") return gate.unreadiness;
     const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
     return lacksVote ? "The node has caught up, and is waiting to become a voter." : "";
   }

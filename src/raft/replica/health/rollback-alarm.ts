@@ -10,9 +10,9 @@ const HANDOVER_AFTER_MS = 2 * LIMITS.statusIntervalMs;
 
 const RESTORE =
   "This node issues no numbers until it has read this cluster's history in its own archive and agrees. If every node stays " +
-  "closed, the disks were rolled back, or a copy of the cluster has written to the archive. Stop all nodes and any copy, and " +
-  "restore the archive with --replace. If you are sure that the other was a copy, restart the nodes with a new, empty " +
-  "BACKUP_TO instead.";
+  "closed, the disks were rolled back, or a copy of the cluster has written to the archive. Stop any copy, stop all nodes, " +
+  "and run `folio restore <archive> --replace --data-dir <data-dir> --safety-distance auto` on one of them. If you are sure " +
+  "that the other was a copy, restart the nodes with a new, empty BACKUP_TO instead.";
 const MOUNT =
   "This node doesn't find them at the same location, so it issues no numbers. Check that the archive is mounted, and follow " +
   "that node's advice. If you deleted those entries on purpose, stop all nodes and then start them again.";

@@ -98,6 +98,22 @@ export class ForeignClusters {
     );
   }
 
+  /** Why a node that its own cluster has removed can't rejoin; "" unless its peers only belong to other clusters. */
+  get strayReason(): string {
+    const own = this.#options.clusterId();
+    if (this.#foreignClustersText(own) === "" || [...this.#clusterIds.values()].includes(own)) return "";
+    return (
+      `This node's data belongs to cluster ${own}, which has removed it, and its peers now belong to another cluster. ` +
+      "A restart doesn't help. To join that cluster, stop this node and start it with an empty data folder. With Compose, delete its volume."
+    );
+  }
+
+  /** Only the log names the peers' addresses. */
+  logStray(): void {
+    const reason = this.strayReason;
+    if (reason !== "") this.#notice("error", `${this.#foreignClustersText(this.#options.clusterId())}. ${reason}`);
+  }
+
   serviceState(core: RaftCore, now: number): ServiceState {
     this.#openedAt ??= now;
     const others = this.#foreignClustersText(this.#options.clusterId());

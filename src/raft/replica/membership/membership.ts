@@ -118,7 +118,12 @@ export class Membership {
   /** Why the node isn't a member or rejects calls, in a sentence; "" while it serves. */
   get reason(): string {
     const { reason } = this.#bootstrap;
-    return reason || this.#stopReason || this.#serviceState().reason;
+    if (reason !== "") return (this.#isRemoved && this.#foreignClusters.strayReason) || reason;
+    return this.#stopReason || this.#serviceState().reason;
+  }
+
+  get #isRemoved(): boolean {
+    return this.#identities.membershipState().kind === "removed";
   }
 
   /** Whether this node's membership lets it serve requests, hold them or reject them. */
@@ -234,6 +239,7 @@ export class Membership {
   noteCluster(address: string, clusterId: string): void {
     this.#foreignClusters.noteCluster(address, clusterId);
     if (clusterId === "") return;
+    if (this.#isRemoved) this.#foreignClusters.logStray();
     const helloChanged = this.#identities.noteExistingCluster();
     this.#bootstrap.settle();
     if (helloChanged) this.#sendHelloToAll();

@@ -17,6 +17,8 @@ export interface Closure {
   readonly reason: string;
   /** The whole cluster may lack entries that once committed, so only local reads are served. */
   readonly isStale?: true;
+  /** The node isn't ready during this pause, which may well end in a rejection. */
+  readonly isUnready?: true;
   /** While this node leads, it also rejects the commands that other nodes forward. */
   readonly stopsPeers?: boolean;
 }
@@ -54,9 +56,14 @@ export class Gate {
     return this.#strictest === undefined;
   }
 
-  /** Why commands are rejected and the node isn't ready; "" if they are accepted. */
+  /** Why commands are rejected; "" if they are accepted. */
   get rejection(): string {
     return this.#strictest === undefined || this.#strictest.scope === "pause" ? "" : this.#strictest.reason;
+  }
+
+  /** Why the node isn't ready; "" if the gate allows that. */
+  get unreadiness(): string {
+    return this.rejection || ([...this.#closures.values()].find(({ isUnready }) => isUnready)?.reason ?? "");
   }
 
   /** Why everything derived from this node's state is withheld; "" if it isn't. */

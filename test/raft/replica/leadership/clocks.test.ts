@@ -80,3 +80,58 @@ t.test(
     t.equal(watch.medianOffset(1, [1, 2, 3], at), 8000, "two peers outvote the leader's clock");
   },
 );
+
+async function twoOfThree() {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const { leader } = cluster;
+  const [follower, stopped] = cluster.followers as [VirtualNode, VirtualNode];
+  await stopped.crash();
+  cluster.time.advance(8000);
+  const failures = () => {
+    const answers = [leader, follower].map((node) => node.propose("draw"));
+    cluster.time.until(() => answers.every(({ result, failure }) => result !== undefined || failure !== undefined));
+    return answers.flatMap(({ failure }) => failure ?? []);
+  };
+  return { cluster, leader, follower, failures };
+}
+
+t.test("with one follower down, a leader whose clock jumps ahead hands over before it stamps", async (t) => {
+  const { cluster, leader, follower, failures } = await twoOfThree();
+  leader.time.wallOffsetMs = 40 * 24 * HOUR_MS;
+  failures();
+  cluster.time.advance(3000);
+  t.equal(cluster.leader, follower);
+  t.same(failures(), []);
+  t.ok(newestTime(cluster) <= soundWall(leader), "no entry has a future timestamp");
+});
+
+for (const [whose, jumpMs] of [
+  ["leader", -HOUR_MS],
+  ["follower", -HOUR_MS],
+  ["follower", HOUR_MS],
+] as const) {
+  t.test(`with one follower down, a jump of the ${whose}'s clock by ${jumpMs} ms stops no draw`, async (t) => {
+    const nodes = await twoOfThree();
+    nodes[whose].time.wallOffsetMs = jumpMs;
+    for (let second = 0; second < 6; second++) {
+      t.same(nodes.failures(), []);
+      nodes.cluster.time.advance(1000);
+    }
+    t.equal(nodes.cluster.leader, nodes.leader);
+  });
+}
+
+t.test("the leader names a member whose clock is wrong, until it is corrected", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const wrong = cluster.followers[0] as VirtualNode;
+  const warningWith = (offsetMs: number) => {
+    wrong.time.wallOffsetMs = offsetMs;
+    cluster.time.advance(5000);
+    return cluster.leader.replica?.view().warning;
+  };
+  t.match(warningWith(40 * 24 * HOUR_MS), `Node ${wrong.id}'s clock is 40 days ahead of the leader's.`);
+  t.match(warningWith(-180_000), `Node ${wrong.id}'s clock is 180 s behind the leader's.`);
+  t.equal(warningWith(0), "");
+});

@@ -346,3 +346,25 @@ t.test("a single voter with followers keeps serving when it sees another cluster
   cluster.time.advance(5000);
   t.ok(cluster.nodes.every(({ isReady }) => isReady));
 });
+
+t.test("a removed node whose peers belong to a new cluster names its foreign data and the cure", async (t) => {
+  const cluster = new VirtualCluster(3);
+  cluster.options = { autoRejoin: true };
+  await cluster.start();
+  cluster.untilReady();
+  const removed = cluster.followers[0] as VirtualNode;
+  cluster.changed({ kind: "remove", nodeId: removed.id });
+  cluster.time.advance(2000);
+  for (const node of cluster.nodes) await node.crash();
+  await removed.start();
+  cluster.time.advance(2000);
+  t.match(removed.replica?.view().reason, /was removed from the cluster/);
+  removed.replica?.noteCluster("node-9:7070", "new");
+  const cure = /another cluster\. A restart doesn't help\. .* an empty data folder/;
+  t.match(removed.replica?.view().reason, cure);
+  t.notMatch(removed.replica?.view().reason, "node-9");
+  t.match(removed.notices.at(-1), cure);
+  t.match(removed.notices.at(-1), "node-9:7070 belongs to cluster new");
+  removed.replica?.noteCluster("node-8:7070", removed.replica.clusterId);
+  t.match(removed.replica?.view().reason, /was removed from the cluster/, "its own cluster still exists");
+});

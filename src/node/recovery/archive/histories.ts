@@ -1,0 +1,166 @@
+import type { LogIndex } from "../../../raft/core/types.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { HistoryEnd, Restore } from "../../../sequence/state/state.js";
+import {
+  type ArchivedCluster,
+  type ArchiveTarget,
+  type Catalog,
+  type JournalMark,
+  markAt,
+  markContinued,
+  markCovered,
+  markRetired,
+} from "./layout.js";
+
+// How the histories in an archive relate to each other, and to a node's data. The witness and a restore ask the same
+// questions here, so a restore skips exactly what its node would otherwise wait for.
+
+/** An open archive, and what it held when it was opened. */
+export interface Archive {
+  readonly target: ArchiveTarget;
+  readonly catalog: Catalog;
+}
+
+export type RestoreRecord = Pick<Restore, "time" | "predecessors" | "ends">;
+
+/** What a node has applied. */
+export interface History {
+  readonly clusterId: string;
+  readonly restore: RestoreRecord | undefined;
+  readonly appliedIndex: LogIndex;
+  readonly state: Pick<StateStore, "get">;
+}
+
+type Position = Pick<JournalMark, "index" | "entryHash">;
+
+/**
+ * Whether the node has applied the marked entry. Only the same entry with another journal hash means that the node or
+ * the archive's writer computed wrong results. The comparison between nodes settles which, and stopping here would
+ * let one faulty leader stop a healthy cluster.
+ */
+export function hasApplied({ state, appliedIndex }: History, mark: Position): boolean {
+  return mark.index <= appliedIndex && markAt(state, mark.index)?.entryHash === mark.entryHash;
+}
+
+export function endAt(clusterId: string, { index, entryHash }: Position): HistoryEnd {
+  return { clusterId, index, entryHash };
+}
+
+export function endsAt({ id, end }: ArchivedCluster, seen: HistoryEnd): boolean {
+  return id === seen.clusterId && end.index === seen.index && end.entryHash === seen.entryHash;
+}
+
+/** A history that ends earlier than it was seen has lost objects, or was seen at another location. */
+function endsWithin(cluster: ArchivedCluster, seen: HistoryEnd): boolean {
+  return endsAt(cluster, seen) || (cluster.id === seen.clusterId && cluster.end.index < seen.index);
+}
+
+/** Whether one of the node's restores recorded an end that the cluster hasn't passed. */
+export function hasRecorded(history: History, cluster: ArchivedCluster): boolean {
+  // If the journal has that whole history, it also shows whether a shorter one is part of it.
+  const isOtherBranch = (seen: HistoryEnd) => hasApplied(history, seen) && !hasApplied(history, cluster.end);
+  return (history.restore?.ends ?? []).some((seen) => endsWithin(cluster, seen) && !isOtherBranch(seen));
+}
+
+/** The time of the oldest state that the archive has of a cluster, in ms since the epoch. */
+export function firstTime({ fulls, end }: ArchivedCluster): number {
+  return fulls[0]?.mark.time ?? end.time;
+}
+
+/** Whether a cluster came from a restore that kept or skipped numbers of the other one. */
+export function follows({ predecessors, ends }: ArchivedCluster, otherId: string): boolean {
+  return predecessors.includes(otherId) || ends.some(({ clusterId }) => clusterId === otherId);
+}
+
+/**
+ * A successor only replaces a cluster that still ends where the restore saw it. An earlier end doesn't count either:
+ * the restore may have seen a copy of that cluster, and names don't show whether both are one branch.
+ */
+export function replaces(successor: ArchivedCluster, other: ArchivedCluster): boolean {
+  const seen = successor.ends.filter(({ clusterId }) => clusterId === other.id);
+  if (seen.length > 0) return seen.some((end) => endsAt(other, end));
+  // Below level 10, a marker has no position.
+  return successor.predecessors.includes(other.id) && other.end.time <= firstTime(successor);
+}
+
+/** The clusters that took over from this one, without those that an operator gave up. */
+export function successorsOf({ clusters }: Catalog, cluster: ArchivedCluster): readonly ArchivedCluster[] {
+  return clusters.filter((other) => !other.isRetired && replaces(other, cluster));
+}
+
+/** The clusters whose numbers must be continued: neither replaced nor given up. Normally there is at most one. */
+export function currentClusters(catalog: Catalog): readonly ArchivedCluster[] {
+  return catalog.clusters.filter((cluster) => !cluster.isRetired && successorsOf(catalog, cluster).length === 0);
+}
+
+const ID_START_MIN = 4;
+
+/** The only cluster whose id starts with this text. */
+export function findCluster({ clusters }: Catalog, start: string): ArchivedCluster | undefined {
+  const found = clusters.filter(({ id }) => id.startsWith(start));
+  return found.length === 1 && start.length >= ID_START_MIN ? found[0] : undefined;
+}
+
+export function describeCluster({ id, end }: ArchivedCluster): string {
+  return `${id} (up to ${new Date(end.time).toISOString()})`;
+}
+
+/** Writes the markers that say which histories this node's cluster continues, unless the archive has them. */
+export async function markLineage(
+  target: ArchiveTarget,
+  { clusterId, restore, state }: History,
+  clusters: readonly ArchivedCluster[],
+): Promise<void> {
+  const own = clusters.find(({ id }) => id === clusterId);
+  const written = new Set(own?.ends.map(endId));
+  // Below level 9, only the journal shows a restore.
+  const inJournal = clusters.filter(
+    ({ id, end }) => id !== clusterId && markAt(state, end.index)?.journalHash === end.journalHash,
+  );
+  const recorded = restore?.ends ?? [];
+  // A survivor or a backup file may have had entries that never reached the archive.
+  const earlier = recorded.length === 0 ? [] : inJournal.map(({ id, end }) => endAt(id, end));
+  // Positions go first, since times would be compared without them.
+  for (const end of [...recorded, ...earlier]) {
+    if (!written.has(endId(end))) await markCovered(target, clusterId, end);
+    written.add(endId(end));
+  }
+  // A predecessor in another location gets a marker too, which tells a restore from there that both are related.
+  for (const id of new Set([...(restore?.predecessors ?? []), ...inJournal.map((cluster) => cluster.id)])) {
+    if (id !== clusterId && own?.predecessors.includes(id) !== true) await markContinued(target, clusterId, id);
+  }
+}
+
+export function endId({ clusterId, index, entryHash }: HistoryEnd): string {
+  return `${clusterId}-${index}-${entryHash}`;
+}
+
+/** The histories and the backup file that `folio start-afresh` would give up. */
+export interface Retirement {
+  readonly clusters: readonly ArchivedCluster[];
+  readonly backupFile: string | undefined;
+  /** The kept cluster, if it was given up earlier. */
+  readonly revived: ArchivedCluster | undefined;
+}
+
+/** Plans to give up everything but the kept cluster and those that it replaces. */
+export function planRetirement({ clusters, backupFile }: Catalog, keptId = ""): Retirement {
+  const kept = clusters.find(({ id }) => id === keptId);
+  const isKept = (cluster: ArchivedCluster) => kept !== undefined && (cluster === kept || replaces(kept, cluster));
+  const others = clusters.filter((cluster) => !cluster.isRetired && !isKept(cluster));
+  // Oldest first, so that an interrupted run leaves the newest cluster in force.
+  others.sort((a, b) => a.predecessors.length - b.predecessors.length);
+  return { clusters: others, backupFile, revived: kept?.isRetired === true ? kept : undefined };
+}
+
+/** Deletes no backup and no log. */
+export async function retire(target: ArchiveTarget, { clusters, backupFile, revived }: Retirement): Promise<void> {
+  // This goes first, so that an interrupted run doesn't let empty nodes count from 1.
+  if (revived !== undefined) {
+    await target.remove(revived.id, revived.retirements);
+    const left = (await target.list(revived.id)).files.find((name) => revived.retirements.includes(name));
+    if (left !== undefined) throw new Error(`${revived.id}/${left} can't be deleted`);
+  }
+  for (const cluster of clusters) await markRetired(target, cluster);
+  if (backupFile !== undefined) await markRetired(target, backupFile);
+}

@@ -1,0 +1,445 @@
+import { createHash, hash } from "node:crypto";
+import { JournalBlock } from "../../../generated/folio/log/v1/log.js";
+import type { Entry, LogIndex } from "../../../raft/core/types.js";
+import { indexKey, journalKey } from "../../../raft/state-machine/journal.js";
+import { checkRecord, decodeEntry, encodeRecord } from "../../../raft/storage/log/record.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { HistoryEnd } from "../../../sequence/state/state.js";
+
+// The names and formats of the archive's objects: README.md in this folder.
+
+export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+/** The names directly inside a folder, sorted. */
+export interface Listing {
+  readonly files: readonly string[];
+  readonly folders: readonly string[];
+}
+
+/** A store of objects. Keys use "/", and "" is the root folder. Every call rejects if the store can't be reached. */
+export interface ArchiveTarget {
+  /** The folder or URL, for messages. */
+  readonly name: string;
+  /** A folder below the root that doesn't exist is empty. */
+  list(folder: string): Promise<Listing>;
+  size(key: string): Promise<number>;
+  read(key: string): AsyncIterable<Uint8Array>;
+  /** The object appears whole and durable, or not at all. */
+  write(key: string, bytes: Bytes): Promise<void>;
+  remove(folder: string, names: readonly string[]): Promise<void>;
+  close(): void;
+}
+
+/** An object isn't what was written, or one is missing. The message names it. */
+export class ArchiveDamaged extends Error {
+  override readonly name = "ArchiveDamaged";
+}
+
+/** The store's retention rules don't allow deleting an object yet. */
+export class ObjectLocked extends Error {
+  override readonly name = "ObjectLocked";
+}
+
+/** Identifies a block of the journal, and with it the whole history up to there. */
+export interface JournalMark {
+  readonly index: LogIndex;
+  /** The block's time, in ms since the epoch. */
+  readonly time: number;
+  /** The start of the block's hash, which covers every earlier command and its result. */
+  readonly journalHash: string;
+  /** The start of the hash of the block's log entry alone. */
+  readonly entryHash: string;
+}
+
+/** A copy of the whole state, in the format of `folio backup`. */
+export interface FullBackup {
+  readonly key: string;
+  /** The last entry that it reflects. */
+  readonly index: LogIndex;
+  /** By its writer's clock, in ms since the epoch. */
+  readonly takenAt: number;
+  readonly mark: JournalMark;
+}
+
+/** Consecutive committed entries, up to the one that the mark names. */
+export interface Segment {
+  readonly key: string;
+  readonly first: LogIndex;
+  /** The segments before this one have every entry after this index. */
+  readonly base: LogIndex;
+  readonly mark: JournalMark;
+}
+
+/** What the archive has of one cluster. */
+export interface ArchivedCluster {
+  readonly id: string;
+  /** The clusters that it was restored or recovered from. */
+  readonly predecessors: readonly string[];
+  /** The histories whose numbers its restores kept or skipped, and where they ended then. */
+  readonly ends: readonly HistoryEnd[];
+  /** Oldest first. */
+  readonly fulls: readonly FullBackup[];
+  readonly lastSegment: Segment | undefined;
+  /** The newest block that any of its objects covers. */
+  readonly end: JournalMark;
+  /** An operator gave it up, and it has archived nothing since. */
+  readonly isRetired: boolean;
+  /** The names of the markers that say so. */
+  readonly retirements: readonly string[];
+}
+
+export interface Catalog {
+  readonly clusters: readonly ArchivedCluster[];
+  /** The newest file of `folio backup` in the root folder, unless an operator gave it up. */
+  readonly backupFile: string | undefined;
+}
+
+const CLUSTER_ID = /^[0-9a-f]{32}$/;
+const MARK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
+const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${MARK}\.backup$`);
+const SEGMENT_NAME = new RegExp(String.raw`^${MARK}-(\d{1,16})-(\d{1,16})\.log$`);
+const CONTINUES = "continues-";
+const COVERS = /^covers-([0-9a-f]{32})-(\d{1,16})-([0-9a-f]{16})$/;
+const RETIRED = "retired-";
+const BACKUP_FILE = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
+const DAY_MS = 86_400_000;
+
+/** The mark of the block at exactly this index; undefined if that entry left none. */
+export function markAt(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+  const bytes = state.get(journalKey(index));
+  if (bytes === undefined) return undefined;
+  const { time, payload } = JournalBlock.decode(bytes);
+  const journalHash = hash("sha256", bytes, "hex").slice(0, 32);
+  return { index, time, journalHash, entryHash: hash("sha256", payload, "hex").slice(0, 16) };
+}
+
+/** The mark of the newest block up to `index`. Only elections and membership changes leave no block. */
+export function markUpTo(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+  for (let at = index; at > 0; at--) {
+    const mark = markAt(state, at);
+    if (mark !== undefined) return mark;
+  }
+  return undefined;
+}
+
+function formatMark({ index, time, journalHash, entryHash }: JournalMark): string {
+  return `${indexKey(index)}-${time}-${journalHash}-${entryHash}`;
+}
+
+function parseMark([index, time, journalHash = "", entryHash = ""]: readonly (string | undefined)[]): JournalMark {
+  return { index: Number(index), time: Number(time), journalHash, entryHash };
+}
+
+export function nameFull(clusterId: string, nodeId: number, full: Omit<FullBackup, "key">): FullBackup {
+  const name = `${indexKey(full.index)}-${full.takenAt}-${nodeId}-${formatMark(full.mark)}.backup`;
+  return { ...full, key: `${clusterId}/full/${name}` };
+}
+
+/** Two levels of folders keep every listing short: one per million entries, and one per thousand. */
+export function nameSegment(clusterId: string, segment: Omit<Segment, "key">): Segment {
+  const { mark, first, base } = segment;
+  const digits = indexKey(mark.index);
+  const folder = `${clusterId}/log/${digits.slice(0, 10)}/${digits.slice(10, 13)}`;
+  return { ...segment, key: `${folder}/${formatMark(mark)}-${first}-${base}.log` };
+}
+
+async function listFulls(target: ArchiveTarget, clusterId: string): Promise<readonly FullBackup[]> {
+  const { files } = await target.list(`${clusterId}/full`);
+  return files.flatMap((name) => {
+    const [, index, takenAt, ...mark] = FULL_NAME.exec(name) ?? [];
+    if (index === undefined) return [];
+    return [
+      { key: `${clusterId}/full/${name}`, index: Number(index), takenAt: Number(takenAt), mark: parseMark(mark) },
+    ];
+  });
+}
+
+async function listSegmentsIn(target: ArchiveTarget, folder: string): Promise<Segment[]> {
+  const { files } = await target.list(folder);
+  return files.flatMap((name) => {
+    const [, ...fields] = SEGMENT_NAME.exec(name) ?? [];
+    if (fields.length === 0) return [];
+    return [{ key: `${folder}/${name}`, first: Number(fields[4]), base: Number(fields[5]), mark: parseMark(fields) }];
+  });
+}
+
+/** Yields the folders that may hold segments ending after `after`, each with the highest index that it could hold. */
+async function* segmentFolders(
+  target: ArchiveTarget,
+  clusterId: string,
+  { after, isReversed }: { readonly after: LogIndex; readonly isReversed: boolean },
+): AsyncGenerator<{ readonly folder: string; readonly highest: LogIndex }> {
+  const numbered = async (folder: string) => {
+    const names = (await target.list(folder)).folders.filter((name) => /^\d+$/.test(name));
+    return isReversed ? names.reverse() : names;
+  };
+  for (const millions of await numbered(`${clusterId}/log`)) {
+    if (Number(`${millions}999999`) <= after) continue;
+    for (const thousands of await numbered(`${clusterId}/log/${millions}`)) {
+      const highest = Number(`${millions}${thousands}999`);
+      if (highest > after) yield { folder: `${clusterId}/log/${millions}/${thousands}`, highest };
+    }
+  }
+}
+
+/** Yields the segments that end after this index, one folder at a time. */
+export async function* segmentsByFolder(target: ArchiveTarget, clusterId: string, after: LogIndex) {
+  for await (const { folder } of segmentFolders(target, clusterId, { after, isReversed: false })) {
+    yield (await listSegmentsIn(target, folder)).filter(({ mark }) => mark.index > after);
+  }
+}
+
+/** The segments that end after this index, ordered by their ends. They may overlap. */
+export async function listSegments(target: ArchiveTarget, clusterId: string, after: LogIndex): Promise<Segment[]> {
+  const segments: Segment[] = [];
+  for await (const more of segmentsByFolder(target, clusterId, after)) segments.push(...more);
+  return segments;
+}
+
+async function findLastSegment(target: ArchiveTarget, clusterId: string): Promise<Segment | undefined> {
+  for await (const { folder } of segmentFolders(target, clusterId, { after: 0, isReversed: true })) {
+    const last = (await listSegmentsIn(target, folder)).at(-1);
+    if (last !== undefined) return last;
+  }
+  return undefined;
+}
+
+/** Finds out which clusters the archive has and where each ends, from names alone. */
+export async function readCatalog(target: ArchiveTarget): Promise<Catalog> {
+  const root = await target.list("");
+  const clusters = await Promise.all(
+    root.folders.filter((name) => CLUSTER_ID.test(name)).map((id) => readCluster(target, id)),
+  );
+  const newest = root.files.findLast((name) => BACKUP_FILE.test(name));
+  return {
+    clusters: clusters.filter((cluster) => cluster !== undefined),
+    backupFile: root.files.includes(`${RETIRED}${newest}`) ? undefined : newest,
+  };
+}
+
+async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedCluster | undefined> {
+  const [{ files }, fulls, lastSegment] = await Promise.all([
+    target.list(id),
+    listFulls(target, id),
+    findLastSegment(target, id),
+  ]);
+  const ofFull = fulls.at(-1)?.mark;
+  const end = (lastSegment?.mark.index ?? 0) > (ofFull?.index ?? 0) ? lastSegment?.mark : ofFull;
+  if (end === undefined) return undefined;
+  const predecessors = files
+    .filter((name) => name.startsWith(CONTINUES))
+    .map((name) => name.slice(CONTINUES.length))
+    .filter((name) => CLUSTER_ID.test(name));
+  const ends = files.flatMap((name) => {
+    const [, clusterId, index, entryHash = ""] = COVERS.exec(name) ?? [];
+    return clusterId === undefined ? [] : [{ clusterId, index: Number(index), entryHash }];
+  });
+  // The end moves back if objects are deleted.
+  const retirements = files.filter(
+    (name) => name.startsWith(RETIRED) && Number(name.slice(RETIRED.length)) >= end.index,
+  );
+  return { id, predecessors, ends, fulls, lastSegment, end, isRetired: retirements.length > 0, retirements };
+}
+
+/** Whether the object that ended the cluster's history is still there. */
+export async function hasEnd(target: ArchiveTarget, { fulls, lastSegment, end }: ArchivedCluster): Promise<boolean> {
+  const { key = "" } = (lastSegment?.mark === end ? lastSegment : fulls.at(-1)) ?? {};
+  const slash = key.lastIndexOf("/");
+  return (await target.list(key.slice(0, slash))).files.includes(key.slice(slash + 1));
+}
+
+const LISTINGS_AT_ONCE = 16;
+
+/** An object of a cluster, in a walk from its first full backup to its end. */
+export interface Step {
+  readonly object: Segment | FullBackup;
+  /** Judged by names, a restore can get here. */
+  readonly isRestorable: boolean;
+}
+
+/** Yields all segments in the order of their ends, and each full backup that the objects before it don't lead to. */
+export async function* walk(target: ArchiveTarget, { id, fulls, end }: ArchivedCluster): AsyncGenerator<Step> {
+  const [first, ...later] = fulls;
+  if (first === undefined) return;
+  let reached = Number.NEGATIVE_INFINITY;
+  const restartAt = function* (backups: readonly FullBackup[]) {
+    for (const full of backups) {
+      if (full.mark.index > reached) yield { object: full, isRestorable: true };
+      reached = Math.max(reached, full.index);
+    }
+  };
+  yield* restartAt([first]);
+  for await (const segments of listAhead(target, id, first.mark.index)) {
+    // A cluster that is still running adds segments.
+    for (const segment of segments.filter(({ mark }) => mark.index > first.mark.index && mark.index <= end.index)) {
+      const passed = later.splice(0, later.findLastIndex(({ mark }) => mark.index < segment.mark.index) + 1);
+      if (segment.first > reached + 1) yield* restartAt(passed);
+      const isRestorable = segment.first <= reached + 1;
+      if (isRestorable) reached = Math.max(reached, segment.mark.index);
+      yield { object: segment, isRestorable };
+    }
+  }
+  yield* restartAt(later);
+}
+
+/** A week of a busy cluster has thousands of folders, so a command lists several at once. */
+async function* listAhead(target: ArchiveTarget, clusterId: string, after: LogIndex): AsyncGenerator<Segment[]> {
+  const folders: string[] = [];
+  for await (const { folder } of segmentFolders(target, clusterId, { after, isReversed: false })) folders.push(folder);
+  for (let at = 0; at < folders.length; at += LISTINGS_AT_ONCE) {
+    yield* await Promise.all(folders.slice(at, at + LISTINGS_AT_ONCE).map((folder) => listSegmentsIn(target, folder)));
+  }
+}
+
+/** The stretches of a cluster's history that a restore can end in, judged by names. Each starts with a full backup. */
+export async function restorableRanges(target: ArchiveTarget, cluster: ArchivedCluster) {
+  const ranges: { readonly first: JournalMark; last: JournalMark }[] = [];
+  for await (const { object, isRestorable } of walk(target, cluster)) {
+    const range = "first" in object ? ranges.at(-1) : undefined;
+    if (range === undefined) ranges.push({ first: object.mark, last: object.mark });
+    else if (isRestorable) range.last = object.mark;
+  }
+  return ranges;
+}
+
+const NESTED_LISTINGS_MAX = 50;
+
+/** The folders directly below the root that hold an archive. */
+export async function findNestedArchives(target: ArchiveTarget): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const folder of (await target.list("")).folders.slice(0, NESTED_LISTINGS_MAX)) {
+    // It may be another user's, such as lost+found.
+    const { folders = [] } = (await target.list(folder).catch(() => undefined)) ?? {};
+    if (folders.some((name) => CLUSTER_ID.test(name))) found.push(folder);
+  }
+  return found;
+}
+
+const note = (text: string) => [Buffer.from(`${text}\n`)];
+
+export function markContinued(target: ArchiveTarget, clusterId: string, predecessor: string): Promise<void> {
+  return target.write(`${clusterId}/${CONTINUES}${predecessor}`, note(`Restored or recovered from ${predecessor}.`));
+}
+
+export function markCovered(target: ArchiveTarget, clusterId: string, end: HistoryEnd): Promise<void> {
+  const text = note(`Keeps or skips the numbers of ${end.clusterId} up to entry ${end.index}.`);
+  return target.write(`${clusterId}/covers-${end.clusterId}-${end.index}-${end.entryHash}`, text);
+}
+
+/** @param what a cluster, or the name of a backup file */
+export function markRetired(target: ArchiveTarget, what: ArchivedCluster | string): Promise<void> {
+  const key = typeof what === "string" ? `${RETIRED}${what}` : `${what.id}/${RETIRED}${what.end.index}`;
+  return target.write(key, note("Given up with `folio start-afresh`."));
+}
+
+/** A longer step between two full backups may be a jump of the clock, which must not age the backups. */
+const STEP_MAX_MS = 2 * DAY_MS;
+
+/** The newest full backup that is at least this old. Its age is the sum of the steps between the later ones and now. */
+function newestOlderThan(fulls: readonly FullBackup[], keepMs: number, now: number): FullBackup | undefined {
+  let [ageMs, next] = [0, now];
+  for (const full of fulls.toReversed()) {
+    ageMs += Math.min(STEP_MAX_MS, Math.max(0, next - full.takenAt));
+    if (ageMs >= keepMs) return full;
+    next = full.takenAt;
+  }
+  return undefined;
+}
+
+/**
+ * Deletes what no restore within the last `keepMs` needs: everything before the newest full backup that is older.
+ * Also deletes what interrupted full backups left behind.
+ */
+export async function prune(
+  target: ArchiveTarget,
+  { id, fulls }: ArchivedCluster,
+  { keepMs, now }: { readonly keepMs: number; readonly now: number },
+): Promise<void> {
+  const oldestKept = newestOlderThan(fulls, keepMs, now);
+  const { index: newestIndex = 0, takenAt: newestTime = 0 } = fulls.at(-1) ?? {};
+  const outdated = (await target.list(`${id}/full`)).files.filter((name) => {
+    const [index, takenAt] = name.split("-", 2).map(Number) as [number, number];
+    if (name.endsWith(".partial")) return index <= newestIndex && Math.abs(takenAt - newestTime) > DAY_MS;
+    return FULL_NAME.test(name) && index < (oldestKept?.index ?? 0);
+  });
+  // Locks expire oldest first, so whatever follows a locked object is left for a later run.
+  const remove = async (folder: string, names: readonly string[]) => {
+    try {
+      if (names.length > 0) await target.remove(folder, names);
+      return true;
+    } catch (error) {
+      if (error instanceof ObjectLocked) return false;
+      throw error;
+    }
+  };
+  // Full backups go first, so that each one that remains still has its log.
+  await remove(`${id}/full`, outdated);
+  if (oldestKept === undefined) return;
+  for await (const { folder, highest } of segmentFolders(target, id, { after: 0, isReversed: false })) {
+    const { files } = await target.list(folder);
+    // The segment that ends with the backup stays, since a leader may continue from it.
+    const covered = files.filter((name) => Number.parseInt(name, 10) < oldestKept.mark.index);
+    if (!(await remove(folder, covered)) || highest >= oldestKept.index) return;
+  }
+}
+
+const TITLE = Buffer.from("folio log 1\n");
+const LENGTH_BYTES = 4;
+const CHECKSUM_BYTES = 32;
+/** A segment holds a few megabytes, or one larger entry. */
+const SEGMENT_BYTES_MAX = 64 * 1_048_576;
+
+/** The checksum covers the key, so a segment that was renamed or copied over another one fails it. */
+function checksum(key: string, body: Uint8Array): Buffer {
+  return createHash("sha256").update(key).update(body).digest();
+}
+
+/** A title line, each entry as a log record prefixed with its length, and a SHA-256. */
+export function encodeSegment(key: string, entries: readonly Entry[]): Buffer {
+  const parts: Buffer[] = [TITLE];
+  for (const entry of entries) {
+    const record = encodeRecord(entry, 0);
+    const length = Buffer.allocUnsafe(LENGTH_BYTES);
+    length.writeUInt32BE(record.length);
+    parts.push(length, record);
+  }
+  const bytes = Buffer.concat([...parts, Buffer.alloc(CHECKSUM_BYTES)]);
+  checksum(key, bytes.subarray(0, -CHECKSUM_BYTES)).copy(bytes, bytes.length - CHECKSUM_BYTES);
+  return bytes;
+}
+
+/** @throws ArchiveDamaged, or the target's error */
+export async function readSegment(target: ArchiveTarget, { key, first, mark }: Segment): Promise<Entry[]> {
+  const location = `${target.name}/${key}`;
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of target.read(key)) {
+    length += chunk.length;
+    if (length > SEGMENT_BYTES_MAX) throw new ArchiveDamaged(`${location} is damaged: it is larger than any segment`);
+    chunks.push(chunk);
+  }
+  const bytes = Buffer.concat(chunks);
+  const body = bytes.subarray(0, -CHECKSUM_BYTES);
+  if (!checksum(key, body).equals(bytes.subarray(-CHECKSUM_BYTES))) {
+    throw new ArchiveDamaged(`${location} is damaged: its checksum doesn't match`);
+  }
+  if (!body.subarray(0, TITLE.length).equals(TITLE)) {
+    throw new ArchiveDamaged(`${location} has a format that this version of Folio can't read`);
+  }
+  const entries: Entry[] = [];
+  for (let at = TITLE.length; at < body.length; ) {
+    const end = at + LENGTH_BYTES + body.readUInt32BE(at);
+    entries.push(
+      decodeEntry(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, location), location),
+    );
+    at = end;
+  }
+  if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${location} doesn't end at entry ${mark.index}`);
+  return entries;
+}
+
+/** Describes a target's error. Node's error for a host with several addresses has no message. */
+export function describeFailure(error: unknown): string {
+  const { message, code, name } = Object(error) as NodeJS.ErrnoException;
+  return (message || code || name || String(error)).replace(/\.$/, "");
+}

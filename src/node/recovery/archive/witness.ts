@@ -1,0 +1,99 @@
+import { DATA_DIR } from "../../data-dir/known-files.js";
+import { ARCHIVE } from "../placeholders.js";
+import {
+  currentClusters,
+  describeCluster,
+  follows,
+  type History,
+  hasApplied,
+  hasRecorded,
+  replaces,
+} from "./histories.js";
+import type { ArchivedCluster, Catalog, JournalMark } from "./layout.js";
+
+// Compares a node's history with the archive's. These functions are pure; archiver.ts acts on their verdicts.
+// A node can't know whether it is production or a test, so no message tells it to give up another history.
+
+function restoreAdvice(choice = ""): string {
+  return `stop all nodes, and run \`folio restore ${ARCHIVE} --replace --data-dir ${DATA_DIR} ${choice}--safety-distance auto\` on one of them`;
+}
+
+/** Two copies under one cluster id look exactly like a rollback, so only the operator can tell them apart. */
+const ROLLBACK_OR_COPY =
+  `the disks were rolled back, or a copy of the cluster has written to the archive. Stop any copy, ${restoreAdvice()}. ` +
+  "If you are sure that the other was a copy, restart the nodes with a new, empty BACKUP_TO instead.";
+const POINT_TO = `To see its histories and what you can do, run \`folio archive ${ARCHIVE}\``;
+
+export type Verdict =
+  | { readonly kind: "agrees" }
+  /** The archive reaches further. The node may still catch up. */
+  | { readonly kind: "behind"; readonly end: JournalMark; readonly reason: string }
+  /** The node has a different entry where the archive ends. */
+  | { readonly kind: "forked"; readonly reason: string }
+  /** Another cluster's numbers are the current ones. */
+  | { readonly kind: "foreign"; readonly reason: string };
+
+export function judge(history: History, catalog: Catalog): Verdict {
+  const { clusterId, appliedIndex } = history;
+  const own = catalog.clusters.find(({ id }) => id === clusterId);
+  const unknown = unknownClusters(history, catalog);
+  const other = unknown.find((cluster) => follows(cluster, clusterId)) ?? unknown[0];
+  const foreign = other && `${describeOther(history, own, other)} ${POINT_TO}.`;
+  if (own !== undefined && own.end.index > appliedIndex) {
+    const reason =
+      `The archive ${ARCHIVE} extends to entry ${own.end.index} (${new Date(own.end.time).toISOString()}), ` +
+      `but this node has only applied entry ${appliedIndex}, so it issues no numbers until it has caught up. ` +
+      `If every node reports this, ${ROLLBACK_OR_COPY}`;
+    return { kind: "behind", end: own.end, reason: foreign ?? reason };
+  }
+  if (own !== undefined && !hasApplied(history, own.end)) {
+    const reason = `This node's entry ${own.end.index} differs from the one in the archive ${ARCHIVE}, so it issues no numbers: ${ROLLBACK_OR_COPY}`;
+    return { kind: "forked", reason: foreign ?? reason };
+  }
+  return foreign === undefined ? { kind: "agrees" } : { kind: "foreign", reason: foreign };
+}
+
+/** The other current clusters that have numbers which this node neither holds nor skips. */
+function unknownClusters(history: History, catalog: Catalog): readonly ArchivedCluster[] {
+  const { clusterId, restore } = history;
+  const others = currentClusters(catalog).filter(({ id, end }) => id !== clusterId && !hasApplied(history, end));
+  if (restore !== undefined && restore.ends.length > 0) return others.filter((other) => !hasRecorded(history, other));
+  // A restore below level 10 recorded only its time. Such nodes keep their rule, so that an upgrade stops none.
+  return others.filter(
+    ({ id, end }) =>
+      !catalog.clusters.some(({ isRetired, predecessors }) => !isRetired && predecessors.includes(id)) &&
+      !(restore?.predecessors.includes(id) === true && end.time <= restore.time),
+  );
+}
+
+function describeOther(
+  { clusterId, restore }: History,
+  own: ArchivedCluster | undefined,
+  other: ArchivedCluster,
+): string {
+  const [ours, theirs] = [`this node's cluster ${clusterId}`, `cluster ${describeCluster(other)}`];
+  if (follows(other, clusterId)) {
+    return own === undefined || replaces(other, own)
+      ? `This node's cluster was replaced: the archive ${ARCHIVE} continues with ${theirs}, which was restored from ${ours}.`
+      : `The archive ${ARCHIVE} has two histories: ${theirs} was restored from ${ours}, which kept running afterwards.`;
+  }
+  const found = `The archive ${ARCHIVE} holds the numbers of ${theirs}`;
+  const ifTest = "If this node is a test, start it without BACKUP_TO.";
+  const wasSeen = restore?.predecessors.includes(other.id) || restore?.ends.some((end) => end.clusterId === other.id);
+  if (wasSeen !== true) return `${found}, and ${ours} doesn't continue that history. ${ifTest}`;
+  // If both have written to the archive, a restore doesn't choose between them.
+  const advice = restoreAdvice(own === undefined ? "" : "--cluster <production-id> ");
+  return (
+    `${found}, which goes further than the restore of ${ours} knew: it kept running after this node's data was restored, or an ` +
+    `older source was restored. ${ifTest} Otherwise, ${advice}, which skips those numbers.`
+  );
+}
+
+/** Why empty nodes must not create a cluster, as a clause; "" if they may. */
+export function bootstrapVeto(catalog: Catalog): string {
+  const [current] = currentClusters(catalog);
+  const file = catalog.clusters.length === 0 ? catalog.backupFile : undefined;
+  const found = current === undefined ? file : `the numbers of cluster ${describeCluster(current)}`;
+  if (found === undefined) return "";
+  return `the archive ${ARCHIVE} holds ${found}, and a new cluster would issue them again. ${POINT_TO}`;
+}

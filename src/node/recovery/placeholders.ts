@@ -1,0 +1,24 @@
+import { resolve } from "node:path";
+import { shellWord } from "../../lib/shell-word.js";
+import type { ArchiveLocation } from "../config/parsers.js";
+import { DATA_DIR } from "../data-dir/known-files.js";
+
+// A waiting node's messages appear in responses that need no key, so they name no folder. Its log fills them in.
+
+export const ARCHIVE = "<archive>";
+
+export function fillPlaceholders(
+  message: string,
+  { archive, dataDir }: { readonly archive?: ArchiveLocation | undefined; readonly dataDir: string },
+): string {
+  return message.replace(/<archive>|<data-dir>/g, (placeholder) => {
+    if (placeholder === DATA_DIR) return shellWord(resolve(dataDir));
+    return archive === undefined ? placeholder : shellWord(nameOf(archive));
+  });
+}
+
+/** The folder or URL. */
+export function nameOf(archive: ArchiveLocation): string {
+  if (archive.kind === "folder") return resolve(archive.path);
+  return `s3://${archive.bucket}${archive.path === "" ? "" : `/${archive.path}`}`;
+}

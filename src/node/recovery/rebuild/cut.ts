@@ -1,0 +1,179 @@
+import { Batch, Group } from "../../../generated/folio/log/v1/log.js";
+import type { Entry, LogIndex } from "../../../raft/core/types.js";
+import { decodeCommand } from "../../../sequence/machine/codec/commands.js";
+import { SEQUENCE_MACHINE_ID } from "../../../sequence/machine/sequence-machine.js";
+import {
+  ArchiveDamaged,
+  type ArchivedCluster,
+  type ArchiveTarget,
+  type FullBackup,
+  readSegment,
+  type Segment,
+  type Step,
+  walk,
+} from "../archive/layout.js";
+
+// Where a restore to an earlier time ends. The cluster's time only rises until `folio clock set-back`, so a history
+// consists of runs, and each can pass a given time once.
+
+/** An entry, with the cluster's time in ms since the epoch. */
+export interface Point {
+  readonly index: LogIndex;
+  readonly time: number;
+}
+
+/** A replay ends with entry `last`, or earlier: before the first entry that follows `after` and is later than `time`. */
+export interface Cut {
+  readonly after: LogIndex;
+  readonly time: number;
+  readonly last: LogIndex;
+}
+
+export function cutAfterEntry(last: LogIndex): Cut {
+  return { after: 0, time: Number.POSITIVE_INFINITY, last };
+}
+
+export const WHOLE_HISTORY = cutAfterEntry(Number.POSITIVE_INFINITY);
+
+export function isPast(cut: Cut, { index, time }: Point): boolean {
+  return index > cut.last || (index > cut.after && time > cut.time);
+}
+
+/** Whether a replay that has got this far needs no later entry. */
+export function hasReached(cut: Cut, { index, time }: Point): boolean {
+  // The entry that sets the clock back still has the time from before.
+  return isPast(cut, { index, time }) || index >= cut.last || (index >= cut.after && time === cut.time);
+}
+
+/** One place where the cluster's clock passed a time. */
+export interface Pass {
+  /** The last entry before it. */
+  readonly point: Point;
+  readonly cut: Cut;
+}
+
+/** An entry with its leader's clock, and whether it sets the cluster's clock back to that. */
+interface Stamp extends Point {
+  readonly setsBack: boolean;
+}
+
+interface Run {
+  readonly first: Point;
+  last: Point;
+  /** The last entry up to the wanted time, and the time of the next. */
+  crossing?: { readonly from: Point; readonly to: number };
+}
+
+/**
+ * Finds where the clock passed a time. A jump that was later set back to before that time doesn't count. The history's
+ * end counts if it isn't later.
+ * @returns nothing if the time is before the first full backup
+ */
+export async function findPasses(
+  target: ArchiveTarget,
+  cluster: ArchivedCluster,
+  time: number,
+): Promise<readonly Pass[]> {
+  const runs = await readRuns(target, cluster, time);
+  const cutIn = (run: Run) => {
+    return { after: run.first.index, time, last: run === runs.at(-1) ? Number.POSITIVE_INFINITY : run.last.index };
+  };
+  const passes = runs.flatMap((run, at) => {
+    const { crossing } = run;
+    if (crossing === undefined) return [];
+    const back = runs.slice(at + 1).find(({ first }) => first.time <= time);
+    // A set-back undoes no more than the jump added.
+    const isJump = back !== undefined && crossing.to - crossing.from.time >= run.last.time - back.first.time;
+    return isJump ? [] : [{ point: crossing.from, cut: cutIn(run) }];
+  });
+  const newest = runs.at(-1);
+  if (newest === undefined || newest.last.time > time) return passes;
+  return [...passes, { point: newest.last, cut: cutIn(newest) }];
+}
+
+/** Names show the time at each object's end. Only the segments around a pass or a set-back are read. */
+async function readRuns(target: ArchiveTarget, cluster: ArchivedCluster, time: number): Promise<readonly Run[]> {
+  const start = cluster.fulls[0]?.mark;
+  if (start === undefined) return [];
+  const runs = new Runs(start, time);
+  let wasRead = false;
+  for await (const { object, next } of withNext(walk(target, cluster))) {
+    const { mark } = object;
+    const { last } = runs;
+    if (mark.index <= last.index) continue;
+    const isEarlier = mark.time < last.time;
+    const isNotable = isEarlier || runs.wouldCross(mark.time) || next === undefined || next.mark.time < mark.time;
+    const entries = isNotable ? await readEntries(target, object, last.index) : undefined;
+    // If all entries are known and none sets the clock back, the earlier time is that of a copy of the cluster.
+    const isExplained = entries !== undefined && (wasRead || entries.some(({ setsBack }) => setsBack));
+    if (isEarlier && !isExplained) runs.setBack(Math.min(mark.time, entries?.[0]?.time ?? mark.time));
+    for (const entry of entries ?? [{ ...mark, setsBack: false }]) runs.add(entry);
+    wasRead = entries !== undefined;
+  }
+  return runs.all;
+}
+
+class Runs {
+  readonly all: Run[];
+  readonly #wanted: number;
+  #run: Run;
+
+  constructor(start: Point, wanted: number) {
+    this.#run = { first: start, last: start };
+    this.all = [this.#run];
+    this.#wanted = wanted;
+  }
+
+  get last(): Point {
+    return this.#run.last;
+  }
+
+  wouldCross(time: number): boolean {
+    return this.last.time <= this.#wanted && time > this.#wanted;
+  }
+
+  /** The cluster's time stands still while the leader's clock is behind it. */
+  add({ index, time, setsBack }: Stamp): void {
+    if (this.wouldCross(time)) this.#run.crossing = { from: this.last, to: time };
+    this.#run.last = { index, time: Math.max(time, this.last.time) };
+    if (setsBack) this.setBack(time);
+  }
+
+  setBack(time: number): void {
+    if (time >= this.last.time) return;
+    const first = { index: this.last.index, time };
+    this.#run = { first, last: first };
+    this.all.push(this.#run);
+  }
+}
+
+async function* withNext(steps: AsyncIterable<Step>) {
+  let object: Step["object"] | undefined;
+  for await (const { object: next } of steps) {
+    if (object !== undefined) yield { object, next };
+    object = next;
+  }
+  if (object !== undefined) yield { object, next: undefined };
+}
+
+/** The entries after an index, with their leaders' clocks; undefined unless the object is an intact segment. */
+async function readEntries(target: ArchiveTarget, object: Segment | FullBackup, after: LogIndex) {
+  if (!("first" in object)) return undefined;
+  try {
+    const entries = await readSegment(target, object);
+    return entries.filter(({ index }) => index > after).flatMap(stampOf);
+  } catch (error) {
+    // The replay reports the damage if it needs the segment.
+    if (error instanceof ArchiveDamaged) return undefined;
+    throw error;
+  }
+}
+
+function stampOf({ index, body }: Entry): Stamp[] {
+  if (body.kind !== "command") return [];
+  const { time, groups } = Batch.decode(body.payload);
+  const setsBack = groups
+    .flatMap((group) => Group.decode(group).commands)
+    .some(({ machine, payload }) => machine === SEQUENCE_MACHINE_ID && decodeCommand(payload).kind === "setClockBack");
+  return [{ index, time, setsBack }];
+}

@@ -1,0 +1,205 @@
+import {
+  type Configuration,
+  type LogCut,
+  type Member,
+  NO_HISTORY,
+  type NodeId,
+  type Position,
+} from "../../../raft/core/types.js";
+import { readHeader } from "../../../raft/state-machine/header.js";
+import type { Provenance } from "../../../sequence/command.js";
+import { rulesAt } from "../../../sequence/levels.js";
+import { EventCursors } from "../../../sequence/machine/audit/event-cursors.js";
+import { continued, type PlanKeeper, type RecoveryPlan } from "../../data-dir/recovery-plan.js";
+import { endAt } from "../archive/histories.js";
+import { markUpTo } from "../archive/layout.js";
+import { RecoveryRefused } from "../errors.js";
+import { type Survey, survey } from "./inspect.js";
+import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
+import { assertPlausible } from "./known-series.js";
+import { OfflineNode } from "./offline-node.js";
+import { type SkippedSeries, skipAhead } from "./safety-distance.js";
+import { endOf, type Stores } from "./stores.js";
+
+/** The identity of a new cluster and its only member. */
+export interface NewCluster {
+  readonly nodeId: NodeId;
+  /** host:port of its peer listener. */
+  readonly address: string;
+  /** Fresh: 32 random hexadecimal digits. */
+  readonly clusterId: string;
+  /** How many slots each series skips; 0: none. */
+  readonly safetyDistance: number;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  /** Keeps the data's level, even if it is too low to record the restore. */
+  readonly holdsLevel?: boolean;
+  /** Its numbers are skipped, and the safety distance comes on top. */
+  readonly later?: LaterHistory | undefined;
+}
+
+export interface RecoveryReport {
+  /** The node's state before the recovery. */
+  readonly before: Survey;
+  /** The new cluster's configuration. */
+  readonly configuration: Configuration;
+  /** The last entry of the log: durable, and applied. */
+  readonly end: Position;
+  /** One per series; empty without a safety distance. */
+  readonly series: readonly SkippedSeries[];
+  /** The slots that any other series skips at its first draw; undefined if none skips. */
+  readonly firstUseDistance: number | undefined;
+  /** The cursor of the last event that both clusters share; undefined if there was none. */
+  readonly lastCursor: string | undefined;
+  /** The names of the clients whose API keys were revoked. */
+  readonly revoked: readonly string[];
+}
+
+/**
+ * @returns the node's own entry in the configuration
+ * @throws RecoveryRefused if it is not a member, or nothing was ever committed
+ */
+export function requireMember({ nodeId, storeId, configuration }: Survey): Member {
+  const own = configuration.members.find((member) => member.id === nodeId && member.storeId === storeId);
+  if (own === undefined) {
+    const ids = configuration.members.map(({ id }) => id).join(", ");
+    throw new RecoveryRefused(
+      `Node ${nodeId} with this directory is not a member of the cluster: it was removed, or ` +
+        `its id now belongs to another data directory. Recover a member (${ids}), or restore a backup.`,
+    );
+  }
+  if (configuration.clusterId === "") {
+    throw new RecoveryRefused("The cluster never committed anything: start a new cluster instead.");
+  }
+  return own;
+}
+
+/**
+ * Makes a surviving node the only member of a new cluster, after the others are permanently lost. Everything in its log
+ * counts as committed, so show the operator `survey` and `possibleLoss` first.
+ *
+ * The node leads alone at its next start. After an interruption or failure, either the stores are unchanged, or the new
+ * cluster exists but hasn't skipped everything yet. The plan is therefore kept from before the first write until after
+ * the last: no node starts while it exists, and the next run resumes from it.
+ *
+ * @throws RecoveryRefused if nothing was changed; StorageFailure if a store fails; errors of `keeper`
+ */
+export async function recoverNewCluster(
+  stores: Stores,
+  cluster: NewCluster,
+  keeper: PlanKeeper,
+): Promise<RecoveryReport> {
+  const before = survey(stores, cluster.nodeId);
+  requireMember(before);
+  const { safetyDistance } = cluster;
+  const plan = continued({ knownUntil: before.newestTime, safetyDistance }, keeper.interrupted);
+  if (plan.safetyDistance > 0) assertPlausible({ from: plan.knownUntil, to: cluster.now });
+  const when = new Date(before.newestTime).toISOString();
+  const reason = `recovered from node ${cluster.nodeId} as of entry ${before.logEnd.index} of ${when}`;
+  await keeper.keep(plan);
+  const after = await continueAlone(stores, cluster, {
+    ...plan,
+    end: endOf(stores.log.recovery),
+    term: before.term + 1,
+    from: before.configuration.clusterId,
+    predecessors: [...clustersIn(stores), ...(cluster.later?.clusters ?? [])],
+    by: "recover",
+    revokesKeys: false,
+    reason,
+  });
+  await keeper.drop();
+  return { before, ...after };
+}
+
+/** Every cluster that the log names, oldest first. After an interrupted run, the newest is one that never started. */
+export function clustersIn({ log: { recovery } }: Stores): readonly string[] {
+  const configurations = [recovery.baseConfiguration, ...recovery.configurations.map((entry) => entry.configuration)];
+  return [...new Set(configurations.flatMap((configuration) => configuration?.clusterId || []))];
+}
+
+/** The state of the stores, and the reason to record in the audit trail. */
+interface Beginning extends RecoveryPlan {
+  /** The last entry of the log. */
+  readonly end: Position;
+  /** Higher than any term in the log or its hard state. */
+  readonly term: number;
+  /** The new base of the log, after a restore. */
+  readonly base?: LogCut;
+  /** The id of the cluster that the data is from. */
+  readonly from: string;
+  /** The ids of the clusters that the new one continues. */
+  readonly predecessors: readonly string[];
+  readonly by: "recover" | "restore";
+  readonly reason: string;
+  /** The surviving data can't show which keys were revoked since. */
+  readonly revokesKeys: boolean;
+  readonly replaced?: readonly ReplacedData[];
+  /** The state was replayed from an archive. */
+  readonly isArchived?: boolean;
+}
+
+/** Makes the node the only member, then skips the safety distance in every series. */
+export async function continueAlone(
+  stores: Stores,
+  cluster: NewCluster,
+  beginning: Beginning,
+): Promise<Omit<RecoveryReport, "before">> {
+  const { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys } = beginning;
+  const { replaced = [], isArchived = false } = beginning;
+  const { nodeId, address, clusterId, now, later } = cluster;
+  const { log, state } = stores;
+  const old = readHeader(state).configuration;
+  // Keeps `createdAt`: a cluster that started empty stops when an older one calls.
+  const createdAt = old?.history?.createdAt;
+  const configuration: Configuration = {
+    clusterId,
+    members: [{ id: nodeId, kind: "voter", storeId: log.storeId, address }],
+    ...(createdAt !== undefined && { history: { ...NO_HISTORY, createdAt } }),
+  };
+  const node = new OfflineNode(stores, { nodeId, nonce: `${by} ${clusterId}`, end });
+  await node.lead(configuration, term, base);
+  if (cluster.holdsLevel !== true) await node.raiseLevel();
+  const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
+  const window = { from: knownUntil, to: Math.max(node.time, now), now };
+  // Series are found by scanning rows, which needs a checkpoint.
+  const isCompared = later !== undefined || replaced.length > 0;
+  if (isCompared) await node.checkpoint();
+  const restored = isCompared ? await readReaches(state) : [];
+  // The state knows its own cluster's skips better than a node that is behind, which may have missed their end.
+  const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
+  const last = markUpTo(state, end.index);
+  const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
+  const ends = [...ownEnds, ...(later?.ends ?? [])];
+  // A held level can't record ends, and its nodes wait for every history that isn't a predecessor.
+  const isUnrecorded = cluster.holdsLevel === true && !rulesAt(readHeader(state).level).restoreRecordsEnds;
+  const series = await skipAhead(node, state, {
+    distance: safetyDistance,
+    known: beyond(later?.reaches ?? [], restored),
+    readsArchive: isArchived || later !== undefined,
+    laterSkippings: (later?.skippings ?? []).filter(ofOther),
+    replaced: replaced.map(({ issued, skipping }) => ({
+      issued: beyond(issued, restored),
+      skipping: ofOther(skipping),
+    })),
+    predecessors: isUnrecorded ? [...predecessors, ...ends.map((one) => one.clusterId)] : predecessors,
+    ends,
+    provenance,
+    reason,
+    window,
+  });
+  const revoked = revokesKeys ? await revokeKeys(node, provenance, window.to) : [];
+  await node.checkpoint();
+  const lastCursor = await new EventCursors(state).lastUpTo(end.index);
+  const firstUseDistance = node.machine.skipping?.distance;
+  return { configuration, end: node.end, series, firstUseDistance, revoked, lastCursor };
+}
+
+async function revokeKeys(node: OfflineNode, provenance: Provenance, time: number): Promise<readonly string[]> {
+  const holders = node.machine.tables.keyRing().holders.filter(({ keys }) => keys.length > 0);
+  const names = holders.map(({ name }) => name);
+  const ends = names.map(
+    (name) => ({ kind: "changeKey", provenance, action: "end", name, digest: "", overlapMs: 0 }) as const,
+  );
+  if (ends.length > 0) await node.run(ends, time);
+  return names;
+}

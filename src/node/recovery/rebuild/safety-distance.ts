@@ -1,0 +1,247 @@
+import { invariant } from "../../../lib/assert.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { Provenance, Reset } from "../../../sequence/command.js";
+import { pendingSkip } from "../../../sequence/commands/restore.js";
+import type { Definition } from "../../../sequence/definition/definition.js";
+import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
+import { dayOfPeriod, periodStartDays } from "../../../sequence/definition/period.js";
+import { localDate } from "../../../sequence/definition/time-zone.js";
+import type { SequenceTables } from "../../../sequence/machine/tables/tables.js";
+import type { CommandResult, NumberRange, RefusalCode } from "../../../sequence/result.js";
+import { floorFor } from "../../../sequence/state/ledger.js";
+import { NO_FLOOR, nextCounter, roomFrom } from "../../../sequence/state/series.js";
+import { scopeValuesOf } from "../../../sequence/state/series-identity.js";
+import type { HistoryEnd, LostCounter } from "../../../sequence/state/state.js";
+import {
+  highestPerSequence,
+  type Inherited,
+  inheritedBy,
+  inheritedByNewSeries,
+  inheritFromArchive,
+  inheritFromReplaced,
+} from "./inherited-skips.js";
+import { byPrefix, mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
+import {
+  type CandidateSeries,
+  candidateSeries,
+  definitionsOf,
+  reaches,
+  type SeriesName,
+  type Window,
+} from "./known-series.js";
+import type { OfflineNode } from "./offline-node.js";
+
+/** The outcome of skipping one series. */
+export interface SkippedSeries extends SeriesName {
+  /** true: it had a row. false: its period started later, so it may exist in the lost data. */
+  readonly isKnown: boolean;
+  readonly outcome: /** Journalled as skipped: no document will ever carry these. `isLast`: the series has no number left. */
+    | { readonly kind: "skipped"; readonly range: NumberRange; readonly slots: number; readonly isLast: boolean }
+    /** It already had no numbers left. */
+    | { readonly kind: "exhausted" }
+    /** It belongs to an earlier reset rule or scope, so nothing draws from it. */
+    | { readonly kind: "unreachable" }
+    /** The reset was rejected, as draws would be. */
+    | { readonly kind: "refused"; readonly code: RefusalCode; readonly detail: string };
+}
+
+export interface SkipOptions {
+  /** Slots per series. */
+  readonly distance: number;
+  /** Numbers that were issued although the state lacks them. The distance starts after them. */
+  readonly known?: readonly Reach[];
+  /** The state and `known` together have every number of an archive. */
+  readonly readsArchive?: boolean;
+  /** The pending skips of archived clusters that came from other restores. */
+  readonly laterSkippings?: readonly Skipping[];
+  /** The data that the restore replaces. Its numbers are all known, so no distance is added to them. */
+  readonly replaced?: readonly Omit<ReplacedData, "folder" | "reaches">[];
+  /** The ids of the clusters that the new one continues. */
+  readonly predecessors?: readonly string[];
+  readonly ends?: readonly HistoryEnd[];
+  readonly provenance: Provenance;
+  /** The reason for the audit trail. */
+  readonly reason: string;
+  readonly window: Window;
+}
+
+/** A reset that skips, and its entry in the report if it succeeds. */
+interface Plan {
+  readonly reset: Reset;
+  readonly done: SkippedSeries | undefined;
+}
+
+const RESETS_PER_ENTRY = 500;
+
+/**
+ * Advances every series that may have been drawn from since the surviving state. It uses real resets, so the journal
+ * shows the slots as skipped. A series near its maximum skips as far as it can. Then it records the restore, which makes
+ * all other series skip at their first draw.
+ */
+export async function skipAhead(
+  node: OfflineNode,
+  state: StateStore,
+  options: SkipOptions,
+): Promise<readonly SkippedSeries[]> {
+  const { known = [], replaced = [], laterSkippings = [], provenance, reason, window } = options;
+  const { predecessors = [], ends = [] } = options;
+  const { tables } = node.machine;
+  const since = node.end.index + 1;
+  const archived = options.readsArchive === true ? known : undefined;
+  const inherited = [
+    ...inheritFromArchive(laterSkippings),
+    ...replaced.flatMap(({ skipping }) =>
+      inheritFromReplaced(tables, skipping, { archived, distance: options.distance }),
+    ),
+  ];
+  const passed = replaced.flatMap(({ issued }) => issued);
+  const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited, passed });
+  const lostOf = (reach: Reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)));
+  const earlier = inheritedByNewSeries(tables, inherited);
+  const lost = highestPerSequence([
+    ...known.map(lostOf),
+    // Draws add the distance to a lost counter, but replaced numbers need no distance.
+    ...passed.map(lostOf).map(({ prefix, counter }) => ({ prefix, counter: counter - options.distance })),
+    ...earlier.lost.values(),
+  ]);
+  const skip = { since, distance: options.distance + earlier.distance, lost: [...lost.values()] };
+  // A cluster that is held at an older level rejects this.
+  await node.run([{ kind: "noteRestore", provenance, predecessors, ends, skip, reason }], window.to);
+  await node.checkpoint();
+  return report;
+}
+
+interface ResetOptions extends SkipOptions {
+  readonly inherited: readonly Inherited[];
+  /** The numbers of the replaced data. */
+  readonly passed: readonly Reach[];
+}
+
+/** The highest issued counter of a series that its reset doesn't cover; NO_FLOOR if there is none. */
+function lostCounter(tables: SequenceTables, reach: Reach, wasReset: boolean): LostCounter {
+  const { prefix, period, scopeKey, highest, formats } = reach;
+  const definition = tables.sequence(prefix)?.definition;
+  const isCovered = wasReset && highest <= (tables.series(prefix, period, scopeKey)?.guard ?? NO_FLOOR);
+  // A new series in a format that the restore has lost could start at 0, so it must skip all of that format's counters.
+  const others = formats.filter(({ format }) => definition !== undefined && !isSameFormat(definition, format));
+  return { prefix, counter: Math.max(isCovered ? NO_FLOOR : highest, ...others.map((other) => other.highest)) };
+}
+
+/** @returns the report, and the series that were reset, by `seriesId` */
+async function resetKnownSeries(node: OfflineNode, state: StateStore, options: ResetOptions) {
+  const { distance, known = [], passed } = options;
+  const report: SkippedSeries[] = [];
+  const advanced = new Set<string>();
+  if (distance === 0 && known.length + passed.length + options.inherited.length === 0) return { report, advanced };
+  // Series are found by scanning rows, which needs a checkpoint.
+  await node.checkpoint();
+  const [knownOf, passedOf] = [byPrefix(known), byPrefix(passed)];
+  for await (const definition of definitionsOf(state)) {
+    const plans: Plan[] = [];
+    const [archived = [], replaced = []] = [knownOf.get(definition.prefix), passedOf.get(definition.prefix)];
+    const [issuedIn, passedIn] = [highestIn(definition, archived), highestIn(definition, replaced)];
+    for (const candidate of await candidateSeries(state, definition, options.window, [...archived, ...replaced])) {
+      const inherited = inheritedBy(options.inherited, candidate);
+      const issued = Math.max(issuedIn(candidate), inherited.counter);
+      const counters = { issued, passed: passedIn(candidate), inheritedDistance: inherited.distance };
+      if (distance + inherited.distance === 0 && Math.max(counters.issued, counters.passed) === NO_FLOOR) continue;
+      const plan = planReset(node.machine.tables, candidate, counters, options);
+      if ("reset" in plan) plans.push(plan);
+      else report.push(plan);
+    }
+    for (let at = 0; at < plans.length; at += RESETS_PER_ENTRY) {
+      report.push(...(await applyResets(node, plans.slice(at, at + RESETS_PER_ENTRY), options.window.to, advanced)));
+    }
+  }
+  return { report, advanced };
+}
+
+/** Looks up the counter that a series must pass because of these numbers; NO_FLOOR if there is none. */
+function highestIn(definition: Definition, own: readonly Reach[]): (series: SeriesName) => number {
+  const highest = new Map(mergeReaches(own).map((reach) => [seriesId(reach), reach.highest]));
+  // Series of a later reset rule or scope may have produced the same texts as any series here.
+  const foreign = own.filter(({ period, scopeKey }) => !reaches(definition, period, scopeKey));
+  const floor = foreign.reduce((max, reach) => Math.max(max, reach.highest), NO_FLOOR);
+  return (series) => Math.max(floor, highest.get(seriesId(series)) ?? NO_FLOOR);
+}
+
+/** The counters and the inherited distance that one series' reset must skip. */
+interface Counters {
+  /** The distances start after this counter. */
+  readonly issued: number;
+  /** The reset goes at least to this counter. */
+  readonly passed: number;
+  readonly inheritedDistance: number;
+}
+
+function planReset(
+  tables: SequenceTables,
+  candidate: CandidateSeries,
+  { issued, passed, inheritedDistance }: Counters,
+  options: SkipOptions,
+): Plan | SkippedSeries {
+  const { prefix, period, scopeKey, isKnown, isReachable } = candidate;
+  const name = { prefix, period, scopeKey, isKnown };
+  if (!isReachable) return { ...name, outcome: { kind: "unreachable" } };
+  const sequence = tables.sequence(prefix);
+  invariant(sequence !== undefined, "a sequence that has a definition must also exist in the state");
+  const { definition, ledger } = sequence;
+  const date =
+    period === "" ? localDate(options.window.to, definition.zoneTransitions) : dayOfPeriod(period, definition);
+  const scope = scopeValuesOf(definition.scope, scopeKey);
+  invariant(
+    date !== undefined && scope !== undefined,
+    "a series that still accepts draws must have a date and a scope",
+  );
+  const series = tables.series(prefix, period, scopeKey);
+  const floor = floorFor(ledger, series, periodStartDays(date, definition));
+  const first = nextCounter(definition, series?.current, floor);
+  const { provenance, reason } = options;
+  const resetTo = (newValue: number): Reset => {
+    return { kind: "reset", provenance, prefix, newValue, reason, force: false, scope, period, mayBeIssued: true };
+  };
+  if (first === undefined) {
+    const exhausted: SkippedSeries = { ...name, outcome: { kind: "exhausted" } };
+    if (series === undefined) return exhausted;
+    // Any of its numbers may have been released and drawn again since, so the reset withholds them.
+    return { reset: resetTo(Math.max(series.current, floor)), done: exhausted };
+  }
+  const room = roomFrom(definition, first);
+  // The lost data may have had a smaller step, so this rounds up.
+  const slotsTo = (counter: number) => (counter === NO_FLOOR ? 0 : Math.ceil((counter - first) / definition.step) + 1);
+  // In the lost data, the series may have skipped an earlier restore's distance before it drew.
+  const own = pendingSkip(tables, definition, series, floor)?.slots ?? 0;
+  const wanted = Math.max(own, Math.max(0, slotsTo(issued)) + inheritedDistance) + options.distance;
+  const slots = Math.min(Math.max(wanted, slotsTo(passed)), room);
+  const last = first + (slots - 1) * definition.step;
+  // Only released numbers were drawn again, and the reset withholds them.
+  if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };
+  return {
+    reset: resetTo(last),
+    done: { ...name, outcome: { kind: "skipped", range: { first, last }, slots, isLast: slots === room } },
+  };
+}
+
+/** @param advanced gets the series whose resets succeed */
+async function applyResets(
+  node: OfflineNode,
+  plans: readonly Plan[],
+  time: number,
+  advanced: Set<string>,
+): Promise<readonly SkippedSeries[]> {
+  const results = await node.run(
+    plans.map(({ reset }) => reset),
+    time,
+  );
+  for (const result of results) if (result.kind === "reset") advanced.add(seriesId({ scopeKey: "", ...result }));
+  return plans.flatMap(({ done }, index) => (done === undefined ? [] : [withResult(done, results[index])]));
+}
+
+function withResult(done: SkippedSeries, result: CommandResult | undefined): SkippedSeries {
+  if (result?.kind === "refused") {
+    const { code, detail } = result;
+    return { ...done, outcome: { kind: "refused", code, detail } };
+  }
+  invariant(result?.kind === "reset", "a reset must either succeed or be rejected");
+  return done;
+}

@@ -1,0 +1,187 @@
+import { mkdir, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import t, { type Test } from "tap";
+import { DAY_MS, HOUR_MS, instantText } from "../../../src/lib/time.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { until } from "../../cluster/harness/wait.js";
+import { archiveWorld, drawAndStop, PROVENANCE, shiftClock } from "../../node/recovery/archive/archived-node.js";
+import { configure } from "../../sequence/world.js";
+
+// What a restore makes of time: where --until ends, and which safety distance it proposes.
+
+const NO_DISTANCE = ["--safety-distance", "0"];
+
+/** A node whose clock the test sets, in days from now. Each draw has the document `day N`. */
+async function history(t: Test, days: readonly (number | "set back")[], { isOneSegment = false } = {}) {
+  const world = await archiveWorld(t);
+  const origin = Date.now();
+  let correct = () => {};
+  const node = await world.start("old", { BACKUP_KEEP_DAYS: "365" }, { writeIntervalMs: 20 });
+  const isArchived = () => node.backend.cluster().archive?.end?.index === node.backend.cluster().appliedIndex;
+  await node.run(configure("INV", { template: "INV-{SEQ}", resetRule: "never" }));
+  await until(isArchived);
+  for (const [at, step] of days.entries()) {
+    const day = step === "set back" ? Number(days[at + 1]) : step;
+    correct();
+    correct = shiftClock(t, day * DAY_MS);
+    if (step === "set back") await node.run({ kind: "setClockBack", provenance: PROVENANCE, reason: "a jump" });
+    else await node.draw("INV", { documentRef: `step ${at}` });
+    if (!isOneSegment) await until(isArchived);
+  }
+  await node.stop();
+  let restores = 0;
+  /** @returns how many of the draws the restored node has, or the refusal */
+  const restore = async (...options: string[]) => {
+    const name = `new-${++restores}`;
+    const { code, stderr } = await world.restore(world.archive, name, ...options, ...NO_DISTANCE);
+    if (code !== 0) return `${code} ${stderr}`;
+    const restored = await world.start(name, { BACKUP_TO: "" });
+    const documents = days.flatMap((step, at) => (step === "set back" ? [] : `step ${at}`));
+    let kept = 0;
+    for (const documentRef of documents) if ((await restored.draw("INV", { documentRef })) <= documents.length) kept++;
+    await restored.stop();
+    return kept;
+  };
+  return { world, restore, day: (day: number) => instantText(origin + day * DAY_MS) };
+}
+
+for (const isOneSegment of [false, true]) {
+  const where = isOneSegment ? "within a segment" : "between segments";
+  t.test(`--until ignores a jump ${where} that was set back`, async (t) => {
+    const { restore, day } = await history(t, [0, 184, "set back", 4, 9, 14, 24], { isOneSegment });
+    t.equal(await restore("--until", day(19)), 5);
+    t.equal(await restore("--until", day(2)), 1, "the set-back doesn't return to before this time");
+    t.equal(await restore("--until", day(30)), 6);
+  });
+
+  t.test(`--until names both entries if the clock really passed the time twice, ${where}`, async (t) => {
+    const { restore, day } = await history(t, [0, 40, 42, "set back", 3, 39, 43], { isOneSegment });
+    const refusal = String(await restore("--until", day(41)));
+    t.match(refusal, /^2 .* fits more than one entry/);
+    const entries = [...refusal.matchAll(/--until-entry (\d+)/g)].map((match) => match[1] ?? "");
+    const kept: unknown[] = [];
+    for (const entry of entries) kept.push(await restore("--until-entry", entry));
+    t.same(kept, [2, 5]);
+  });
+}
+
+t.test("--until asks if a time fits both the history's end and the days that the clock ran ahead", async (t) => {
+  const { restore, day } = await history(t, [0, 40, 184, "set back", 4, 9, 14]);
+  const refusal = String(await restore("--until", day(14.3)));
+  const kept: unknown[] = [];
+  for (const [, entry = ""] of refusal.matchAll(/--until-entry (\d+)/g))
+    kept.push(await restore("--until-entry", entry));
+  t.same(kept, [1, 6]);
+});
+
+t.test("a hole right after a set-back doesn't end --until, and the advice replaces that option", async (t) => {
+  const { world, restore, day } = await history(t, [0, 184, "set back", 4, 4.1, 4.2, 4.3, 4.4]);
+  const names = await world.objects();
+  const segments = names.filter((name) => name.endsWith(".log"));
+  await rm(join(world.archive, segments.at(-5) ?? ""));
+  // Later full backups would bridge the hole.
+  for (const name of names.filter((name) => name.includes("full")).slice(1)) await rm(join(world.archive, name));
+  t.match(await restore("--until", day(4.35)), /^1 .*replace --until or --until-entry with --until-entry \d+/s);
+});
+
+t.test("auto counts from the history's end, even if the restored entry has a later time", async (t) => {
+  const { world, restore, day } = await history(t, [0, 40, 42, "set back", 3]);
+  const [, entry = ""] = /--until-entry (\d+)/.exec(String(await restore("--until", day(41)))) ?? [];
+  const { stdout } = await folio(["restore", world.archive, "--dry-run", "--until-entry", entry, "-o", "json"]);
+  const facts = JSON.parse(stdout);
+  t.ok(facts.newest_entry_at > day(39));
+  t.equal(facts.known_until, facts.ends_at);
+});
+
+t.test("auto doesn't guess if the newest entry is in the future", async (t) => {
+  const world = await archiveWorld(t);
+  const correct = shiftClock(t, 40 * DAY_MS);
+  await drawAndStop(world, "old", 1);
+  correct();
+  const refusal = await world.restore(world.archive, "new", "--safety-distance", "auto");
+  t.match(refusal, {
+    code: 2,
+    stderr: /pass a number for --safety-distance, because the newest entry is in the future/,
+  });
+  t.match(await world.restore(world.archive, "new", "--safety-distance", "100"), { code: 0 });
+});
+
+t.test("--until-entry must be in the archive, and excludes --until", async (t) => {
+  const { restore, day } = await history(t, [0]);
+  t.match(await restore("--until-entry", "1000"), /^2 .*is not in the archive: cluster \w+ ends with entry \d+/);
+  t.match(await restore("--until-entry", "1"), /^2 .*before the archive's first full backup/);
+  t.match(await restore("--until-entry", "9", "--until", day(1)), /^2 .*cannot be used with/);
+});
+
+t.test("hours after the archive's end, the preview also shows the distance for nodes that stopped then", async (t) => {
+  const world = await archiveWorld(t);
+  const node = await world.start("old");
+  await node.run(configure("INV", { template: "INV-{SEQ:4}" }));
+  await node.run(configure("MAX", { template: "M-{SEQ:4}", maximum: 9999 }));
+  await node.run(configure("WIDE", { template: "W-{SEQ:9}" }));
+  await node.draw("INV", { count: 100, batch: true });
+  await node.stop();
+  shiftClock(t, 8 * HOUR_MS);
+  const preview = (format: string) => folio(["restore", world.archive, "--dry-run", "-o", format]);
+  const facts = JSON.parse((await preview("json")).stdout);
+  t.has(facts, { proposed_safety_distance: 580_000, distance_if_stopped: 200, known_until: facts.ends_at });
+  t.same(
+    facts.outgrown_formats.filter((format: string) => format.includes("-{SEQ")),
+    ["INV-{SEQ:4}", "M-{SEQ:4}"],
+  );
+  const { stdout } = await preview("table");
+  t.match(
+    stdout,
+    `If all nodes stopped at ${facts.ends_at}, --safety-distance 200 is enough. Any draws after that time would then repeat.`,
+  );
+  t.match(stdout, /outgrow their width .*: .*INV-\{SEQ:4\}/);
+  const run = await world.restore(world.archive, "new", "--safety-distance", "auto", "-o", "json");
+  t.match(run.stderr, /outgrow their width .*: .*INV-\{SEQ:4\}/);
+  t.equal(await drawAndStop(world, "new", 1), 101 + JSON.parse(run.stdout).safety_distance);
+});
+
+t.test("a hole limits what `folio archive` calls restorable, and the preview proposes nothing", async (t) => {
+  const { world, day } = await history(t, [0, 0.1, 0.2, 0.3, 1.5, 1.6, 1.7, 1.8]);
+  const describe = async () => JSON.parse((await folio(["archive", world.archive, "-o", "json"])).stdout);
+  t.equal((await describe()).histories[0].restorable_ranges.length, 1);
+  const segments = (await world.objects()).filter((name) => name.endsWith(".log"));
+  await rm(join(world.archive, segments.at(-6) ?? ""));
+  const [healed] = (await describe()).histories;
+  t.has(healed, { is_complete: true, restorable_ranges: { length: 2 } });
+  t.ok(healed.restorable_from > day(1.4) && healed.restorable_ranges[0].until < day(0.15));
+
+  await rm(join(world.archive, segments.at(-2) ?? ""));
+  const { histories, advice } = await describe();
+  const entry = String(histories[0].restorable_ranges.at(-1).last_index);
+  t.match(advice[0], `--until-entry ${entry} --safety-distance <count>`);
+  const { stdout } = await folio(["restore", world.archive, "--dry-run", "--until-entry", entry, "-o", "json"]);
+  t.has(JSON.parse(stdout), { proposed_safety_distance: null, distance_if_stopped: null });
+});
+
+t.test(
+  "`folio archive` points from a parent folder to the archive, and never says to count from 1 there",
+  async (t) => {
+    const world = await archiveWorld(t);
+    await drawAndStop(world, "old", 1);
+    await mkdir(world.path("empty"));
+    const adviceFor = async (folder: string) =>
+      JSON.parse((await folio(["archive", folder, "-o", "json"])).stdout).advice;
+    t.match(await adviceFor(dirname(world.archive)), [`Run \`folio archive ${world.archive}\`.`]);
+    t.match(await adviceFor(world.path("empty")), [/has no history\. If you expected one, check the location/]);
+  },
+);
+
+t.test("`folio archive` calls neither an idle production replaced, nor its drill current", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "production", 1);
+  await world.restore(world.archive, "drill", ...NO_DISTANCE);
+  await drawAndStop(world, "drill", 1);
+  const { stdout } = await folio(["archive", world.archive, "-o", "table"]);
+  t.notMatch(stdout, /replaced|current/);
+  t.match(stdout, /has archived nothing since \w+ was restored from it.*restored, as production or as a test/s);
+  t.match(stdout, "--cluster <production-id>");
+  const production = /(\w{32})/.exec(stdout)?.[1]?.slice(0, 8) ?? "";
+  t.match(await folio(["start-afresh", world.archive, "--keep", "0000", "--yes"]), { code: 2 });
+  t.match(await folio(["start-afresh", world.archive, "--keep", production, "--yes"]), { code: 0 });
+  t.equal(await drawAndStop(world, "production", 1), 2);
+});

@@ -1,0 +1,45 @@
+import t from "tap";
+import { describeNewCluster } from "../../../src/node/recovery/new-cluster.js";
+import type { RecoveryPorts } from "../../../src/node/recovery/ports.js";
+
+const REPORT = {
+  configuration: { clusterId: "new", members: [] },
+  end: { index: 1, term: 1 },
+  series: [],
+  firstUseDistance: undefined,
+  lastCursor: undefined,
+  revoked: [],
+};
+const NODE = { nodeId: 2, dataDir: "data", address: "b:7" };
+
+function shellWith(backupTo: string): RecoveryPorts {
+  return { backupTo, files: { absolute: (path: string) => `/home/${path}` } } as RecoveryPorts;
+}
+
+t.test(
+  "a recovered node keeps the old voters in PEERS, so that it can detect any that are still running",
+  async (t) => {
+    const others = [
+      { id: 3, address: "c:7" },
+      { id: 1, address: "a:7" },
+    ];
+    const { nextSteps } = describeNewCluster(shellWith(""), REPORT, { ...NODE, others });
+    t.match(nextSteps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data folio node");
+    t.match(nextSteps, "list the new members instead of the old in this node's PEERS");
+    t.notMatch(nextSteps, "drill");
+    t.match(nextSteps, "If the old cluster had BACKUP_TO, add it");
+  },
+);
+
+t.test("production starts with the shell's BACKUP_TO, or else with the archive that was restored", async (t) => {
+  const startWith = (backupTo: string) =>
+    describeNewCluster(shellWith(backupTo), REPORT, { ...NODE, source: "/copy" }).commands.start;
+  t.match(startWith("archive"), " BACKUP_TO=/home/archive folio node");
+  t.match(startWith("s3://bucket/path"), " BACKUP_TO=s3://bucket/path folio node");
+  t.match(startWith(""), " BACKUP_TO=/copy folio node");
+});
+
+t.test("no command with production's archive follows the drill's", async (t) => {
+  const { nextSteps, commands } = describeNewCluster(shellWith("archive"), REPORT, NODE);
+  t.ok(nextSteps.endsWith(`also needs an empty BACKUP_TO:\n  ${commands.drill}`));
+});
