@@ -51,6 +51,10 @@ for (const [title, seed] of Object.entries(RARE_HISTORIES)) {
   t.test(title, async (t) => t.equal((await playHistory({ seed, nodes: 1, isPlain: true })).failure, undefined));
 }
 
+t.test("a restore skips the numbers of a branch that ended before the last two full backups", async (t) => {
+  t.equal((await playHistory({ seed: 70105, nodes: 3 })).failure, undefined);
+});
+
 for (const mutant of OPERATOR_MUTANTS) {
   t.test(`the operator histories detect the bug when ${mutant.name}`, async (t) => {
     const from = FROM[mutant.bug] ?? 1;

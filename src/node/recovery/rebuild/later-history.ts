@@ -77,7 +77,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     if (ends.has(endId(end))) continue;
     const isKnownEnd = restore?.ends.some((seen) => endsAt(cluster, seen)) === true;
     if (!isKnownEnd) ends.set(endId(end), end);
-    const marks = await recentMarks(one.target, cluster);
+    const marks = await listMarks(one.target, cluster);
     if (hasRecorded(history, cluster)) {
       // If the recorded end is a copy's, the old nodes may have drawn since then without passing it.
       const unseen = marks.filter(({ time }) => !isKnownEnd || time > cluster.end.time);
@@ -222,11 +222,12 @@ async function replayBranches(
   return { replays, hasHole: failures > 0 };
 }
 
-/** The marks in the names of a cluster's newer objects, ordered by index. The last is its end. */
-async function recentMarks(target: ArchiveTarget, { id, fulls, end }: ArchivedCluster): Promise<JournalMark[]> {
-  // A leader that finds a copy's objects writes a full backup, so the search begins at the one before.
-  const recent = fulls.slice(-2);
-  const marks = [...recent, ...(await listSegments(target, id, recent[0]?.index ?? 0))].map(({ mark }) => mark);
+/**
+ * The marks in the names of a cluster's objects, ordered by index. The last is its end. Rolled-back nodes or a copy may
+ * have left a branch before any of the full backups.
+ */
+async function listMarks(target: ArchiveTarget, { id, fulls, end }: ArchivedCluster): Promise<JournalMark[]> {
+  const marks = [...fulls, ...(await listSegments(target, id, fulls[0]?.index ?? 0))].map(({ mark }) => mark);
   const others = marks.filter(
     ({ index, entryHash }) => index < end.index || (index === end.index && entryHash !== end.entryHash),
   );
