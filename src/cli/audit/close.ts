@@ -95,14 +95,11 @@ function closeMany(pattern: string, period: string, options: CloseOptions): Prom
   return forEachSequence(pattern, options, {
     folder: options.folder,
     question: (count) => `Close ${periodName(period)} of ${count} sequences${how}`,
-    preview: async ({ prefix }) => {
+    preview: async ({ prefix }, note) => {
       const report = await readReport(prefix, period, options);
       if (report.mode !== "hard" && (report.mode !== "soft" || options.hard)) {
-        const warnings = closingWarnings(report, options.hard === true);
-        return {
-          detail: [`Numbers: ${report.total}, gaps: ${report.gaps.length}.`, ...warnings].join(" "),
-          isDone: false,
-        };
+        note(closingWarnings(report, options.hard === true));
+        return { detail: `Numbers: ${report.total}, gaps: ${report.gaps.length}.`, isDone: false };
       }
       closed.add(prefix);
       const isDone = await hasSavedReport(join(options.folder, reportName(report)), report.mode);

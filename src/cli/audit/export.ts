@@ -6,7 +6,6 @@ import { auditRecords } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { segment } from "../../client/rest/path-segment.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { fileStem, isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -72,11 +71,13 @@ export function exportCommand(): Command {
       return;
     }
     await save(prefix, path, { ...options, format });
-    if (format !== "ndjson") {
-      const hint = `\`folio verify\` only accepts NDJSON. To export in that format, run: folio export ${prefix} ${fileStem(prefix)}.ndjson`;
-      process.stderr.write(`${escapeInvisible(path)} is a spreadsheet export. ${hint}\n`);
-    }
+    for (const line of formatNotes(format)) process.stderr.write(`${line}\n`);
   });
+}
+
+function formatNotes(format: string | undefined): readonly string[] {
+  if (format === "ndjson") return [];
+  return ["This is a spreadsheet export. `folio verify` only accepts NDJSON: export again with --format ndjson."];
 }
 
 async function download(prefix: string, options: ExportOptions): Promise<AsyncIterable<Uint8Array>> {
@@ -120,8 +121,9 @@ async function exportMany(pattern: string, folder: string | undefined, options: 
       const isDone = !options.force && existsSync(pathFor(prefix));
       return { detail: isDone ? `${pathFor(prefix)} exists; --force replaces it` : pathFor(prefix), isDone };
     },
-    run: async ({ prefix }) => {
+    run: async ({ prefix }, note) => {
       await save(prefix, pathFor(prefix), options);
+      note(formatNotes(format));
       return pathFor(prefix);
     },
   });

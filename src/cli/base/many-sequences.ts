@@ -10,6 +10,7 @@ import { formatCell } from "../output/tables.js";
 import { type ConnectionOptions, connect } from "./connection.js";
 import { createFolder } from "./file-errors.js";
 import { isInteractive, requireYes } from "./prompt.js";
+import { countOutcomes, describeOutcomes, groupNotes, isOutage, type Row } from "./sequence-outcomes.js";
 
 export interface ManyOptions extends ConnectionOptions {
   readonly dryRun?: true;
@@ -19,6 +20,13 @@ export interface ManyOptions extends ConnectionOptions {
 interface Named {
   readonly prefix: string;
 }
+
+/**
+ * Records a sequence's warnings and notes: pass the lines that the command shows for a single sequence. They are shown
+ * with and without --yes, and even if the sequence fails afterwards.
+ * @param fields more fields for the sequence's row in JSON
+ */
+export type Note = (lines: readonly string[], fields?: object) => void;
 
 /** One command's work for each of many sequences. */
 interface Task<Sequence> {
@@ -30,6 +38,8 @@ interface Task<Sequence> {
   readonly atOnce?: number;
   /** The prefix of the list's last sequence, if it may only run once all others have succeeded. */
   readonly last?: string;
+  /** Says what to do instead, if running the command again after an outage could do harm. */
+  readonly rerunProblem?: (rows: readonly Row[]) => string | undefined;
   /** Called once all sequences have been previewed. */
   readonly onPreviewed?: () => void;
   /** More fields for the JSON output. */
@@ -37,15 +47,9 @@ interface Task<Sequence> {
   /** Prints the outcome instead of the usual table. */
   readonly print?: (rows: readonly Row[]) => void;
   /** Says what `run` would do; `isDone` if an earlier run has done it. Changes nothing. */
-  preview(sequence: Sequence): Promise<{ readonly detail: string; readonly isDone: boolean }>;
+  preview(sequence: Sequence, note: Note): Promise<{ readonly detail: string; readonly isDone: boolean }>;
   /** Absent if the preview is all there is to do. @returns what it did */
-  run?(sequence: Sequence): Promise<string>;
-}
-
-interface Row {
-  readonly prefix: string;
-  outcome: "planned" | "done" | "skipped" | "failed";
-  detail: string;
+  run?(sequence: Sequence, note: Note): Promise<string>;
 }
 
 const OUTCOMES: Listing = {
@@ -55,10 +59,9 @@ const OUTCOMES: Listing = {
     ["OUTCOME", "outcome"],
     ["DETAIL", "detail"],
   ],
+  names: ["prefix", "outcome", "detail", "notes"],
 };
 const PROGRESS_MS = 2000;
-/** Every other sequence would fail in the same way, each after its own timeout. */
-const FATAL: readonly ExitCode[] = [exitCode.notExecuted, exitCode.outcomeUnknown];
 
 export const PATTERN_HELP =
   "the sequence, or a pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant";
@@ -98,62 +101,80 @@ export async function forEach<Sequence extends Named>(
   task: Task<Sequence>,
 ): Promise<void> {
   const rows = new Map<Sequence, Row>(
-    sequences.map((one) => [one, { prefix: one.prefix, outcome: "planned", detail: "" }]),
+    sequences.map((one) => [one, { prefix: one.prefix, outcome: "planned", detail: "", notes: [] }]),
   );
+  const all = [...rows.values()];
   const { folder, run, atOnce = 1 } = task;
   const failures: ExitCode[] = [];
+  const unprinted: (readonly [string, string])[] = [];
+  const noteFor =
+    (row: Row): Note =>
+    (lines, fields) => {
+      const added = lines.map((line) => line.trim()).filter((line) => !row.notes.includes(line));
+      for (const line of added) unprinted.push([row.prefix, line]);
+      Object.assign(row, fields).notes.push(...added);
+    };
   const stems = new Map<string, string>();
   await eachPlanned("checked", rows, failures, atOnce, async (sequence, row) => {
     if (folder !== undefined) claimFileName(stems, sequence.prefix);
-    const { detail, isDone } = await task.preview(sequence);
+    const { detail, isDone } = await task.preview(sequence, noteFor(row));
     Object.assign(row, { detail, outcome: isDone ? "skipped" : "planned" });
   });
   task.onPreviewed?.();
-  const writeOutcomes = (all: readonly Row[]) =>
-    writeListing(options.output, { sequences: all, ...task.report?.() }, OUTCOMES);
-  const print = () => (task.print ?? writeOutcomes)([...rows.values()]);
-  const planned = [...rows.values()].filter(({ outcome }) => outcome === "planned").length;
+  const print = () => {
+    if (task.print) task.print(all);
+    else writeListing(options.output, { sequences: all, summary: countOutcomes(all), ...task.report?.() }, OUTCOMES);
+    // After the table, which may have thousands of rows.
+    for (const line of groupNotes(unprinted.splice(0))) process.stderr.write(`${formatCell(line)}\n`);
+  };
+  const { planned } = countOutcomes(all);
   if (run !== undefined && !options.dryRun && planned > 0) {
     if (task.question !== undefined && !options.yes) {
       print();
-      if (!isInteractive())
-        throw new CommandFailure(
-          exitCode.usage,
-          "nothing was changed: pass --yes to confirm when not running in a terminal",
-        );
-      await requireYes(task.question(planned), "nothing was changed");
+      await confirm(task.question(planned));
     }
     if (folder !== undefined) await createFolder(folder);
     await eachPlanned("finished", rows, failures, atOnce, async (sequence, row) => {
-      if (row.prefix === task.last && failures.length > 0) row.detail = "not changed until all others have succeeded";
-      else Object.assign(row, { detail: await run(sequence), outcome: "done" });
+      const isHeld = row.prefix === task.last && failures.length > 0;
+      if (isHeld) row.detail = "not changed until all others have succeeded";
+      else Object.assign(row, { detail: await run(sequence, noteFor(row)), outcome: "done" });
     });
   }
   print();
   const [first] = failures;
-  if (first !== undefined) {
-    throw new CommandFailure(
-      first,
-      `${failures.length} of ${rows.size} sequences failed. It is safe to run this again`,
-    );
-  }
+  if (first === undefined) return;
+  const advice = failures.every(isOutage)
+    ? "It is safe to run this again"
+    : "Fix what failed before you run this again";
+  throw new CommandFailure(first, `${describeOutcomes(all)}. ${task.rerunProblem?.(all) ?? advice}`);
+}
+
+async function confirm(question: string): Promise<void> {
+  if (isInteractive()) return requireYes(question, "nothing was changed");
+  throw new CommandFailure(exitCode.usage, "nothing was changed: pass --yes to confirm when not running in a terminal");
 }
 
 async function eachPlanned<Sequence>(
-  verb: string,
+  verb: "checked" | "finished",
   rows: ReadonlyMap<Sequence, Row>,
   failures: ExitCode[],
   atOnce: number,
   work: (sequence: Sequence, row: Row) => Promise<void>,
 ): Promise<void> {
   const planned = [...rows].filter(([, { outcome }]) => outcome === "planned");
+  for (const [, row] of planned) row.outcome = "not_reached";
   const waiting = planned.values();
   let printedAt = performance.now();
   let count = 0;
   const workOff = async () => {
     for (const [sequence, row] of waiting) {
-      if (failures.some((code) => FATAL.includes(code))) return;
-      await work(sequence, row).catch((error: unknown) => failures.push(reportFailure(row, error)));
+      if (failures.some(isOutage)) return;
+      await work(sequence, row).catch((error: unknown) => {
+        const code = reportFailure(row, error);
+        // A preview changes nothing, so its outcome is always known.
+        row.outcome = code === exitCode.outcomeUnknown && verb === "finished" ? "unknown" : "failed";
+        failures.push(code);
+      });
       count += 1;
       if (performance.now() - printedAt < PROGRESS_MS) continue;
       printedAt = performance.now();
@@ -165,7 +186,7 @@ async function eachPlanned<Sequence>(
 
 function reportFailure(row: Row, error: unknown): ExitCode {
   if (!(error instanceof CommandFailure || error instanceof FolioError)) throw error;
-  Object.assign(row, { outcome: "failed", detail: error.message });
+  row.detail = error.message;
   process.stderr.write(`${formatCell(`${row.prefix}: ${error.message}`)}\n`);
   return error instanceof FolioError ? exitCodeOf(error.code) : error.exitCode;
 }

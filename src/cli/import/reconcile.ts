@@ -65,19 +65,16 @@ async function reconcile(
   const client = connect(given);
   const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
   const { list: numbers, options } = await readList([path, ...more], sequence, given);
-  const { reconciliation, findings, summary } = await compare(client, sequence, numbers, options);
+  const { reconciliation, findings, summary, advice } = await compare(client, sequence, numbers, options);
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
   const { columns, examples, alternatives } = numbers;
-  const uncompared = documentNotes(reconciliation, numbers);
-  const notes = [...numbers.notes, ...uncompared];
+  const notes = [...numbers.notes, ...documentNotes(reconciliation, numbers)];
   const report = { prefix, ...counts, columns, examples, alternatives, notes, findings: findings.map(toJson) };
   writeListing(options.output, report, FINDINGS, () => {
     for (const line of sourceLines(numbers)) writeLine(line);
     if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
-    for (const line of dateAdvice(prefix, findings, reconciliation)) writeLine(line);
-    for (const hint of [...suggestOptions(reconciliation, findings, options), ...uncompared]) writeLine(hint);
-    writeLine(summary);
+    for (const line of [...advice, summary]) writeLine(line);
   });
   if (options.output === "csv") for (const note of notes) process.stderr.write(`${escapeInvisible(note)}\n`);
   // Like diff, exit with a failure if the two differ.
@@ -91,16 +88,12 @@ async function reconcileTenants(pattern: string, paths: readonly string[], given
   const found = new Map<string, readonly Finding[]>();
   await forEach(tenants, options, {
     atOnce: TENANTS_AT_ONCE,
-    preview: async ({ prefix, list: own, problem }) => {
+    preview: async ({ prefix, list: own, problem }, note) => {
       if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
-      const { reconciliation, findings, summary } = await compare(
-        client,
-        await readFormats(client, prefix),
-        own,
-        options,
-      );
+      const { findings, summary, advice } = await compare(client, await readFormats(client, prefix), own, options);
       found.set(prefix, findings);
-      return { detail: [summary, ...documentNotes(reconciliation, own)].join(" "), isDone: false };
+      note(advice);
+      return { detail: summary, isDone: false };
     },
     print: (rows) => {
       const sequences = rows.map((row) => {
@@ -118,6 +111,7 @@ async function reconcileTenants(pattern: string, paths: readonly string[], given
         for (const { prefix, detail } of others) writeLine(formatCell(`${prefix}: ${detail || "not compared"}`));
         writeLine(`${rows.length - others.length} of ${rows.length} tenants have no differences.`);
       });
+      if (options.output === "csv") for (const line of notes) process.stderr.write(`${escapeInvisible(line)}\n`);
       if (report.findings.length > 0) process.exitCode = exitCode.conflict;
     },
   });
@@ -132,7 +126,12 @@ async function compare(client: Reader, sequence: ListedSequence, list: JoinedLis
   const findings = reconciliation.findings();
   const { numbersListed, numbersIssued } = reconciliation;
   const summary = `${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`;
-  return { reconciliation, findings, summary };
+  const advice = [
+    ...dateAdvice(formats[0].prefix, findings, reconciliation),
+    ...suggestOptions(reconciliation, findings, options),
+    ...documentNotes(reconciliation, list),
+  ];
+  return { reconciliation, findings, summary, advice };
 }
 
 function parsePeriod(definition: Definition, name: string): Days {

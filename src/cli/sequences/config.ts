@@ -24,6 +24,7 @@ import {
   forEachSequence,
   listSequences,
   type ManyOptions,
+  type Note,
   PATTERN_HELP,
   rejectDryRun,
 } from "../base/many-sequences.js";
@@ -132,7 +133,7 @@ function setMany(pattern: string, settings: object, options: SetOptions): Promis
   return forEachSequence(pattern, options, {
     question: (count) => `Change ${count} sequences?`,
     preview: ({ prefix }) => previewChange(prefix, settings, options),
-    run: (sequence) => setListed(sequence, settings, options),
+    run: (sequence, note) => setListed(sequence, settings, options, note),
   });
 }
 
@@ -161,8 +162,15 @@ async function previewChange(prefix: string, settings: object, options: SetOptio
 }
 
 /** With the listed version, a sequence that was changed or deleted after the preview fails. */
-async function setListed({ prefix, version: ifVersion }: Definition, settings: object, options: SetOptions) {
-  return `version ${(await set(prefix, settings, { ...options, ifVersion })).version}`;
+async function setListed(
+  { prefix, version: ifVersion }: Definition,
+  settings: object,
+  options: SetOptions,
+  note?: Note,
+) {
+  const { version, warning } = await set(prefix, settings, { ...options, ifVersion });
+  if (warning) note?.([warning]);
+  return `version ${version}`;
 }
 
 /** Changes a shared definition and the copies that still follow it. It goes last, so that a rerun finds its old values. */
@@ -210,16 +218,20 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
   await forEach([...copies, shared], options, {
     question: (count) => `Change ${count} sequences?`,
     last: prefix,
+    rerunProblem: (rows) =>
+      rows.at(-1)?.outcome === "unknown"
+        ? `Check ${prefix} with folio config get: if it has changed, a rerun leaves new copies with the old values alone`
+        : undefined,
     report: () => ({ left_alone: leftAlone }),
     preview: async (sequence) => {
       const own = ownSettings(sequence).map((name) => `${name} is ${JSON.stringify(property(sequence, name))}`);
       if (own.length > 0) return { detail: `left alone: its ${own.join(", ")}`, isDone: true };
       return previewChange(sequence.prefix, sequence === shared ? settings : inherited, options);
     },
-    run: async (sequence) => {
-      if (sequence !== shared) return setListed(sequence, inherited, options);
+    run: async (sequence, note) => {
+      if (sequence !== shared) return setListed(sequence, inherited, options, note);
       await updateNewCopies("wasn't changed, because", "run this again");
-      const detail = await setListed(shared, settings, options);
+      const detail = await setListed(shared, settings, options, note);
       isChanged = true;
       return detail;
     },

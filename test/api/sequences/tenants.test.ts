@@ -279,7 +279,7 @@ t.test(
     t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });
 
     const done = await script(`${set} --yes`);
-    t.match(done, { code: 4, stderr: /acme:INV: .*maximum.*1 of 2 sequences failed/s });
+    t.match(done, { code: 4, stderr: /acme:INV: .*maximum.*2 sequences: 1 done, 1 failed.*Fix what failed/s });
     t.same(outcomes(done), ["acme:INV failed", "globex:INV done"]);
     t.same(outcomes(await script(`${set} --yes`)), ["acme:INV failed", "globex:INV skipped"]);
     t.match(await script("config set nobody:* --active --yes"), { code: 3, stderr: /no sequence matches/ });

@@ -74,7 +74,7 @@ t.test("--update-copies changes the copies that have the old values, and the sha
       { outcome: "done" },
       { outcome: "failed" },
       { outcome: "skipped", detail: "left alone: its maximum is 5000" },
-      { prefix: "INV", outcome: "planned", detail: /until all others/ },
+      { prefix: "INV", outcome: "not_reached", detail: /until all others/ },
     ],
     left_alone: ["own"],
   });
