@@ -15,7 +15,7 @@
 # client for REST: its `nodes` are the REST ports, and it has no streams.
 #
 # ${prefix} is a prefix that nothing else uses; ${key} the idempotency key that the last error named;
-# ${reservation} the id of the last reservation.
+# ${reservation} the id of the last reservation. In a list, an item with `each: [1, 3]` stands for three, with # counting.
 #
 # A client can be made `at` a written address, or at:
 #   nodes           every node of the cluster
@@ -660,6 +660,34 @@
         { prefix: "${prefix}", numbers: [{ full_number: "${prefix}000001", count: 9 }], reason: from the old system }
       gives: { taken_over: 0, repeated: 9 }
       asked: 2
+
+- name: a draw skips the rest of an import that failed halfway, and the next import names its document
+  steps:
+    - client: { api_key: administrator }
+    - update_config: { prefix: "${prefix}", change: { template: "${prefix}-{SEQ}" } }
+      gives: { version: 1 }
+    # A dry run misses that one document has two numbers in different calls.
+    - import_numbers:
+        prefix: "${prefix}"
+        numbers:
+          - { full_number: "${prefix}-1", document_ref: a }
+          - { each: [2, 1100], full_number: "${prefix}-#" }
+          - { full_number: "${prefix}-1101", document_ref: a }
+          - { full_number: "${prefix}-1102", document_ref: b }
+        reason: from the old system
+      fails: { code: CONFLICT, field: numbers/1100/document_ref }
+    - next: { prefix: "${prefix}", document_ref: b }
+      gives: { counter: 1103 }
+    - import_numbers:
+        prefix: "${prefix}"
+        numbers:
+          - { each: [1, 1101], full_number: "${prefix}-#" }
+          - { full_number: "${prefix}-1102", document_ref: b }
+        reason: from the old system
+      gives:
+        taken_over: 2
+        repeated: 1100
+        drawn_meanwhile: [{ document_ref: b, listed_number: "${prefix}-1102", drawn_number: "${prefix}-1103" }]
 
 - name: all records of a sequence are exported, even if the stream breaks, and checkpoints prove them
   not_in: fetch

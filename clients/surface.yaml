@@ -66,7 +66,8 @@ records:
   ExplainedRecords: { of: ExplainResponse }
   CorrectedDate: { of: CorrectDateResponse, later: warnings }
   ImportedSeries: { of: ImportedSeries }
-  ImportedNumbers: { of: ImportNumbersResponse, fields: taken_over repeated series }
+  DrawnMeanwhile: { of: DrawnMeanwhile }
+  ImportedNumbers: { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
   Checkpoint: { of: Checkpoint }
   CheckpointPage: { of: ListCheckpointsResponse, later: earlier }
   CounterRange: { of: CounterRange }

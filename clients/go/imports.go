@@ -29,13 +29,37 @@ type OldNumber struct {
 func (c *Client) ImportNumbers(
 	ctx context.Context, prefix string, numbers []OldNumber, options ImportOptions,
 ) (ImportedNumbers, error) {
+	var lastNumbers []string
+	if !options.DryRun && len(numbers) > numbersPerCall {
+		// A dry run finds each series' last number. The first call names them, so that no draw in between repeats one.
+		found, err := c.importInCalls(ctx, prefix, numbers, options, func(request *importCall, _ int, _ *ImportedNumbers) {
+			request.DryRun = true
+		})
+		if err != nil {
+			return ImportedNumbers{}, err
+		}
+		// If one call can't name them all, the latest series go first.
+		for index := len(found.Series) - 1; index >= 0; index-- {
+			lastNumbers = append(lastNumbers, found.Series[index].LastFullNumber)
+		}
+	}
+	return c.importInCalls(ctx, prefix, numbers, options, func(request *importCall, from int, earlier *ImportedNumbers) {
+		request.Behind = earlier.behind(options)
+		request.LastNumbers = oneCallOf(lastNumbers, from)
+	})
+}
+
+type importCall = sequentialid.ImportNumbersRequest
+
+// importInCalls sends the list in consecutive calls, each of which complete has filled in.
+func (c *Client) importInCalls(
+	ctx context.Context, prefix string, numbers []OldNumber, options ImportOptions,
+	complete func(request *importCall, from int, earlier *ImportedNumbers),
+) (ImportedNumbers, error) {
 	imported := ImportedNumbers{}
 	for from := 0; from == 0 || from < len(numbers); from += numbersPerCall {
-		to := from + numbersPerCall
-		if to > len(numbers) {
-			to = len(numbers)
-		}
-		request := importRequest(prefix, numbers[from:to], imported.behind(options), options)
+		request := importRequest(prefix, oneCallOf(numbers, from), options)
+		complete(request, from, &imported)
 		more, err := run(
 			ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ImportNumbers, importedNumbersOf,
 		)
@@ -45,6 +69,16 @@ func (c *Client) ImportNumbers(
 		imported.add(more)
 	}
 	return imported, nil
+}
+
+func oneCallOf[Item any](items []Item, from int) []Item {
+	if from >= len(items) {
+		return nil
+	}
+	if len(items) > from+numbersPerCall {
+		return items[from : from+numbersPerCall]
+	}
+	return items[from:]
 }
 
 // behind tells the next call of a dry run where the earlier ones ended, since they wrote nothing.
@@ -60,6 +94,7 @@ func (i *ImportedNumbers) behind(options ImportOptions) (numbers []string) {
 func (i *ImportedNumbers) add(more ImportedNumbers) {
 	i.TakenOver += more.TakenOver
 	i.Repeated += more.Repeated
+	i.DrawnMeanwhile = append(i.DrawnMeanwhile, more.DrawnMeanwhile...)
 next:
 	for _, one := range more.Series {
 		for index := range i.Series {
@@ -94,12 +129,9 @@ func withListIndex(from int, err error) error {
 	return &adjusted
 }
 
-func importRequest(
-	prefix string, numbers []OldNumber, behind []string, options ImportOptions,
-) *sequentialid.ImportNumbersRequest {
-	request := &sequentialid.ImportNumbersRequest{
+func importRequest(prefix string, numbers []OldNumber, options ImportOptions) *importCall {
+	request := &importCall{
 		Prefix:        prefix,
-		Behind:        behind,
 		Reason:        options.Reason,
 		DryRun:        options.DryRun,
 		ClientId:      options.ClientID,

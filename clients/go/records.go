@@ -570,19 +570,39 @@ func importedSeriesOf(message *sequentialid.ImportedSeries) ImportedSeries {
 	}
 }
 
+// DrawnMeanwhile is part of an answer.
+type DrawnMeanwhile struct {
+	DocumentRef string
+	// Its number in the list.
+	ListedNumber string
+	// The number that it drew, and that further draws for it return.
+	DrawnNumber string
+}
+
+func drawnMeanwhileOf(message *sequentialid.DrawnMeanwhile) DrawnMeanwhile {
+	return DrawnMeanwhile{
+		DocumentRef:  message.GetDocumentRef(),
+		ListedNumber: message.GetListedNumber(),
+		DrawnNumber:  message.GetDrawnNumber(),
+	}
+}
+
 // ImportedNumbers is part of an answer.
 type ImportedNumbers struct {
 	// How many numbers were imported, and how many the sequence already had.
 	TakenOver int64
 	Repeated  int64
 	Series    []ImportedSeries
+	// Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them.
+	DrawnMeanwhile []DrawnMeanwhile
 }
 
 func importedNumbersOf(message *sequentialid.ImportNumbersResponse) ImportedNumbers {
 	return ImportedNumbers{
-		TakenOver: message.GetTakenOver(),
-		Repeated:  message.GetRepeated(),
-		Series:    each(message.GetSeries(), importedSeriesOf),
+		TakenOver:      message.GetTakenOver(),
+		Repeated:       message.GetRepeated(),
+		Series:         each(message.GetSeries(), importedSeriesOf),
+		DrawnMeanwhile: each(message.GetDrawnMeanwhile(), drawnMeanwhileOf),
 	}
 }
 

@@ -4,7 +4,13 @@ import { FolioError } from "./error.js";
 import { optionalInt64 } from "./fields.js";
 import { PlainCalls } from "./generated/calls.js";
 import type { ExportOptions, ImportOptions, OldNumber } from "./generated/options.js";
-import { type FolioEvent, type ImportedNumbers, type ImportedSeries, importedNumbersOf } from "./generated/records.js";
+import {
+  type DrawnMeanwhile,
+  type FolioEvent,
+  type ImportedNumbers,
+  type ImportedSeries,
+  importedNumbersOf,
+} from "./generated/records.js";
 import { eventsRequest, exportRecordsRequest } from "./generated/requests.js";
 import { shapes } from "./generated/shapes.js";
 import { type EventsOptions, exportedRecords, followEvents } from "./streams.js";
@@ -66,17 +72,32 @@ export async function importInCalls(
   const numbers = checkList(list, shapes.OldNumber, "numbers");
   const prefix = checkValue(sequence, "text!", "prefix");
   const { reason, dryRun = false, clientId = "", correlationId = "", generatedBy = "" } = options;
-  const send = (request: wire.ImportNumbersRequest) =>
-    transport.run("importNumbers", request, { repeatability: dryRun ? "read" : "keyed", options });
+  const send = async (from: number, fields: Pick<wire.ImportNumbersRequest, "dryRun" | "behind" | "lastNumbers">) => {
+    const listed = numbers.slice(from, from + NUMBERS_PER_CALL).map(numberOf);
+    const request = { prefix, numbers: listed, reason, ...fields, clientId, correlationId, generatedBy };
+    const sent = transport.run("importNumbers", request, { repeatability: fields.dryRun ? "read" : "keyed", options });
+    return importedNumbersOf(await sent.catch((error) => Promise.reject(inWholeList(from, fields.dryRun, error))));
+  };
+  // A dry run finds each series' last number. The first call names them, so that no draw in between repeats one.
+  const ends = new Map<string, string>();
+  for (let from = 0; !dryRun && numbers.length > NUMBERS_PER_CALL && from < numbers.length; from += NUMBERS_PER_CALL) {
+    const found = await send(from, { dryRun: true, behind: [], lastNumbers: [] });
+    for (const one of found.series) ends.set(`${one.period}/${one.scopeKey}`, one.lastFullNumber);
+  }
+  // If one call can't name them all, the latest series go first.
+  const lastNumbers = [...ends.values()].reverse();
+  const drawnMeanwhile: DrawnMeanwhile[] = [];
   const series = new Map<string, ImportedSeries>();
   const counts = { takenOver: 0, repeated: 0 };
   let from = 0;
   do {
-    const listed = numbers.slice(from, from + NUMBERS_PER_CALL).map(numberOf);
     const behind = dryRun ? [...series.values()].map(({ lastFullNumber }) => lastFullNumber) : [];
-    const request = { prefix, numbers: listed, reason, dryRun, behind, clientId, correlationId, generatedBy };
-    const response = await send(request).catch((error: unknown) => Promise.reject(inWholeList(from, dryRun, error)));
-    const imported = importedNumbersOf(response);
+    const imported = await send(from, {
+      dryRun,
+      behind,
+      lastNumbers: lastNumbers.slice(from, from + NUMBERS_PER_CALL),
+    });
+    drawnMeanwhile.push(...imported.drawnMeanwhile);
     counts.takenOver += imported.takenOver;
     counts.repeated += imported.repeated;
     for (const one of imported.series) {
@@ -85,7 +106,7 @@ export async function importInCalls(
     }
     from += NUMBERS_PER_CALL;
   } while (from < numbers.length);
-  return { ...counts, series: [...series.values()] };
+  return { ...counts, series: [...series.values()], drawnMeanwhile };
 }
 
 function numberOf({ fullNumber, count, documentRef = "", documentDate = "" }: OldNumber): wire.OldNumber {

@@ -55,6 +55,7 @@ export type {
   CounterRange,
   DeletedSequence,
   DrawnBatch,
+  DrawnMeanwhile,
   DrawnNumber,
   DrawnRange,
   EventNumber,

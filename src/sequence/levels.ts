@@ -119,6 +119,11 @@ const SINCE = {
   suspensions: 10,
   /** A tenant's prefix in the wrong letter case gets a suggestion with its tenant. */
   suggestsTenant: 10,
+
+  /** An import notes where its list ends, and draws skip past that (draws/list-ends.ts). */
+  notesListEnds: 11,
+  /** A reset that brings back a deleted sequence needs force below its last number. */
+  resetsGuardDeleted: 11,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -23,7 +23,17 @@ import { overRest, typescriptDriver } from "./typescript.js";
 const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
 
 const source = new URL("../../../clients/behaviours.yaml", import.meta.url);
-const behaviours = parse(readFileSync(source, "utf8")) as Behaviour[];
+const behaviours = parse(readFileSync(source, "utf8"), expandEach) as Behaviour[];
+
+/** Replaces each list item that has `each: [first, last]` with one for every counter. */
+function expandEach(_key: unknown, value: unknown): unknown {
+  if (!Array.isArray(value) || !value.some((item) => item?.each)) return value;
+  return value.flatMap(({ each: [first, last] = [0, 0], ...item }) =>
+    Array.from({ length: last - first + 1 }, (_, index) =>
+      JSON.parse(JSON.stringify(item).replace("#", first + index)),
+    ),
+  );
+}
 
 /** Released behaviours that may fail today, by name. List only those that assert a rejection or a message's wording. */
 const OUTDATED: readonly string[] = [

@@ -62,7 +62,7 @@ class Requests(unittest.TestCase):
         for call in (
             calls.reset("x", 1, "x", given(options.ResetOptions), len),
             calls.update_config("x", given(options.ConfigChange), given(options.UpdateOptions), len),
-            calls.import_numbers("x", [given(options.OldNumber)], ["x"], "x", given(options.ImportOptions)),
+            calls.import_numbers("x", [given(options.OldNumber)], "x", {**given(options.ImportOptions), "behind": ["x"], "last_numbers": ["x"]}),
             calls.export_records("x", "x", given(options.ExportOptions)),
             calls.watch(given(options.EventsOptions)),
         ):

@@ -36,7 +36,7 @@ export class CompletenessCheck {
     if (kind === "configured") this.#changes++;
     if (kind === "reset") this.#skipTo(this.#getSeries(record), record, Number(record["new_value"]));
     if (kind !== "reset" && record["skipped"] !== undefined && record["filled"] !== true) {
-      // An import skipped numbers that the old system never issued, or a draw skipped a restore's safety distance.
+      // An import skipped numbers that the old system never issued, or a draw skipped a safety distance or an unfinished import.
       const last = parseRanges([record["skipped"]])[0]?.last;
       if (last !== undefined) this.#skipTo(this.#getSeries(record), record, last);
     }

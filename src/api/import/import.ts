@@ -2,7 +2,9 @@ import { type Static, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { TakeOver } from "../../sequence/command.js";
+import type { LastListed } from "../../sequence/draws/list-ends.js";
 import { numberRenderer } from "../../sequence/format/render.js";
+import { rulesAt } from "../../sequence/levels.js";
 import { refused } from "../../sequence/rejection.js";
 import type { CommandResult, NumberRange } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
@@ -24,7 +26,7 @@ import {
 } from "../schema/fields.js";
 import { invalidField, Problem, refusalProblem, toProblem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
-import { toImportCommands } from "./parse-numbers.js";
+import { listEnds, toImportCommands } from "./parse-numbers.js";
 
 export type Imported = Extract<CommandResult, { readonly kind: "takenOver" }>;
 
@@ -112,6 +114,15 @@ const response = Type.Object({
   taken_over: Type.Integer({ description: "How many numbers were imported" }),
   repeated: Type.Integer({ description: "How many of the submitted numbers were already in the sequence" }),
   series: Type.Array(importedSeriesSchema),
+  drawn_meanwhile: Type.Optional(
+    Type.Array(
+      Type.Object({ document_ref: Type.String(), listed_number: Type.String(), drawn_number: Type.String() }),
+      {
+        description:
+          "Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. Absent if there are none",
+      },
+    ),
+  ),
 });
 
 /** Imports another system's numbers. Sending them again changes nothing. */
@@ -135,6 +146,13 @@ export const TAKE_OVER = defineEndpoint({
       Type.Array(fullNumberField, {
         maxItems: IMPORT_MAX,
         description: "the last number of each series from earlier requests, when a dry run is split across several",
+      }),
+    ),
+    last_numbers: Type.Optional(
+      Type.Array(fullNumberField, {
+        maxItems: IMPORT_MAX,
+        description:
+          "the last number of each series in the whole list, when it is split across several requests; draws skip past these numbers until they are imported",
       }),
     ),
     ...authorProperties,
@@ -182,10 +200,15 @@ export const TAKE_OVER = defineEndpoint({
       behind.map((text) => ({ full_number: text })),
       nameInBehind,
     ).map((one): TakeOver => ({ ...about, ...one }));
+    const ends = listEnds(definition, commands, given.last_numbers ?? []);
     const checkTexts = () => requireSameTexts(backend, prefix, before, commands, readOptions);
     await checkTexts();
-    if (isDryRun) return toResponse(prefix, await dryRunImport(backend, prefix, before, commands));
-    const answer = toResponse(prefix, await runImport(backend, commands, writeOptions));
+    if (isDryRun) return toResponse(prefix, commands, await dryRunImport(backend, prefix, before, commands));
+    const answer = toResponse(
+      prefix,
+      commands,
+      await runImport(backend, withEnds(backend, commands, ends), writeOptions),
+    );
     // Another import may have taken one of the slots since the first check.
     if (answer.repeated > 0) await checkTexts();
     return answer;
@@ -225,6 +248,13 @@ async function requireSameTexts(
   });
 }
 
+/** The first command notes the list's ends, unless it is the whole list, or some members don't know that field yet. */
+function withEnds(backend: Backend, commands: readonly TakeOver[], ends: readonly LastListed[]): readonly TakeOver[] {
+  const isNeeded = commands.length > 1 || ends.length > 1;
+  if (!isNeeded || !rulesAt(backend.cluster().level).notesListEnds) return commands;
+  return commands.map((command, index) => (index === 0 ? { ...command, ends } : command));
+}
+
 async function runImport(
   backend: Backend,
   commands: readonly TakeOver[],
@@ -252,9 +282,16 @@ async function proposeInOrder(
   for (const command of commands) {
     const earlier = await outcomes.at(-IN_FLIGHT_MAX);
     if (earlier?.status === "rejected") break;
-    outcomes.push(settled(backend.propose(command, options)));
+    const outcome = settled(backend.propose(command, options));
+    outcomes.push(outcome);
+    // No number may be imported before the ends are noted.
+    if (command.ends !== undefined && !isAccepted(await outcome)) break;
   }
   return Promise.all(outcomes);
+}
+
+function isAccepted(outcome: PromiseSettledResult<CommandResult>): boolean {
+  return outcome.status === "fulfilled" && outcome.value.kind !== "refused";
 }
 
 async function settled<Value>(proposed: Promise<Value>): Promise<PromiseSettledResult<Value>> {
@@ -290,14 +327,23 @@ async function dryRunImport(
     .map((result, index) => expectResult(result, "takenOver", (field) => nameInNumbers(index, field)));
 }
 
-function toResponse(prefix: string, imported: readonly Imported[]): Static<typeof response> {
+function toResponse(
+  prefix: string,
+  commands: readonly TakeOver[],
+  imported: readonly Imported[],
+): Static<typeof response> {
   const counts = { taken_over: 0, repeated: 0 };
   for (const one of imported) {
     const added = one.repeated ? 0 : one.count;
     counts.taken_over += added;
     counts.repeated += listedCount(one) - added;
   }
-  return { prefix, ...counts, series: summarizeSeries(imported) };
+  const drawn = imported.flatMap((one, index) => {
+    if (one.drawnNumber === undefined) return [];
+    const numbers = { listed_number: formatNumber(one, rangeOf(one).first), drawn_number: one.drawnNumber };
+    return [{ document_ref: commands[index]?.documentRef ?? "", ...numbers }];
+  });
+  return { prefix, ...counts, series: summarizeSeries(imported), ...(drawn.length > 0 && { drawn_meanwhile: drawn }) };
 }
 
 const FIELD_NAMES: Readonly<Record<string, string>> = {

@@ -3,8 +3,10 @@ import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil
 import type { Definition } from "../../sequence/definition/definition.js";
 import { dayOfPeriod, periodOf } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
+import type { LastListed } from "../../sequence/draws/list-ends.js";
 import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
 import { NumberRenderers } from "../../sequence/format/render.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { DAY_EXPECTED } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 
@@ -57,6 +59,32 @@ export function toImportCommands(
       return behind === undefined ? numbers : { ...numbers, behind };
     },
   );
+}
+
+/**
+ * Where the list ends in each series of this call, followed by the ends that the caller has named.
+ * @throws Problem VALIDATION_ERROR for a named end that doesn't fit the sequence
+ */
+export function listEnds(
+  definition: Definition,
+  commands: readonly OldNumbers[],
+  lastNumbers: readonly string[],
+): readonly LastListed[] {
+  const { step, maximum } = definition;
+  const own = new Map<string, LastListed>();
+  for (const { first, count, scope, documentDate } of commands) {
+    const counter = first + (count - 1) * step;
+    const date = parseCivilDate(documentDate);
+    const series = `${date ? periodOf(date, definition) : ""}/${scopeKeyOf(definition.scope, scope)}`;
+    // A number above the maximum will be rejected, and must not hide the ones before it.
+    const isLater = counter <= maximum && counter > (own.get(series)?.counter ?? -1);
+    if (isLater) own.set(series, { counter, scope, documentDate });
+  }
+  const listed = lastNumbers.map((text) => ({ full_number: text }));
+  const named = toImportCommands(definition, listed, (index) => `last_numbers/${index}`);
+  const tooHigh = named.findIndex(({ first }) => first > maximum);
+  if (tooHigh !== -1) throw invalidField(`last_numbers/${tooHigh}`, `a number whose counter is at most ${maximum}`);
+  return [...own.values(), ...named.map(({ first, scope, documentDate }) => ({ counter: first, scope, documentDate }))];
 }
 
 /**

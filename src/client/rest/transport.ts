@@ -7,6 +7,7 @@ import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
 import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
+import { withLastNumbers } from "./last-numbers.js";
 
 export interface FolioClientOptions {
   /** The nodes' REST addresses, such as https://folio-1:8080 or https://gateway/folio. Calls go to each in turn, and fail over. */
@@ -155,8 +156,11 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
   explain: same("POST audit/:prefix"),
   correctDate: same("POST dates/:prefix"),
   listCheckpoints: same("GET checkpoints", { earlier: [] }),
-  importNumbers: ({ numbers, ...request }, ask) =>
-    same("POST import/:prefix")({ ...request, numbers: numbers.map(toJson) }, ask),
+  importNumbers: ({ numbers, last_numbers: ends, ...request }, ask) => {
+    const send = (more: Json) =>
+      same("POST import/:prefix", { drawnMeanwhile: [] })({ ...request, numbers: numbers.map(toJson), ...more }, ask);
+    return withLastNumbers(ends, send);
+  },
   resetCounter: ({ scope, ...request }, ask) =>
     ask("POST reset", { ...request, ...toJson(scope) }).then(
       (done) => toMessage(omit(done, /^reset_id$/)),

@@ -670,6 +670,11 @@ export interface ImportNumbersRequest {
   clientId: string;
   correlationId: string;
   generatedBy: string;
+  /**
+   * For a list that is split across several calls: the last number of each series in the whole list, up to 1000. Draws
+   * skip past them until they are imported.
+   */
+  lastNumbers: string[];
 }
 
 /** A number that another system issued, or several consecutive ones with the same document (or none). */
@@ -688,6 +693,16 @@ export interface ImportNumbersResponse {
   takenOver: bigint;
   repeated: bigint;
   series: ImportedSeries[];
+  /** Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. */
+  drawnMeanwhile: DrawnMeanwhile[];
+}
+
+export interface DrawnMeanwhile {
+  documentRef: string;
+  /** Its number in the list. */
+  listedNumber: string;
+  /** The number that it drew, and that further draws for it return. */
+  drawnNumber: string;
 }
 
 export interface ImportedSeries {
@@ -7269,6 +7284,7 @@ function createBaseImportNumbersRequest(): ImportNumbersRequest {
     clientId: "",
     correlationId: "",
     generatedBy: "",
+    lastNumbers: [],
   };
 }
 
@@ -7297,6 +7313,9 @@ export const ImportNumbersRequest: MessageFns<ImportNumbersRequest> = {
     }
     if (message.generatedBy !== "") {
       writer.uint32(66).string(message.generatedBy);
+    }
+    for (const v of message.lastNumbers) {
+      writer.uint32(74).string(v!);
     }
     return writer;
   },
@@ -7378,6 +7397,14 @@ export const ImportNumbersRequest: MessageFns<ImportNumbersRequest> = {
             message.generatedBy = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.lastNumbers.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7403,6 +7430,7 @@ export const ImportNumbersRequest: MessageFns<ImportNumbersRequest> = {
     message.clientId = object.clientId ?? "";
     message.correlationId = object.correlationId ?? "";
     message.generatedBy = object.generatedBy ?? "";
+    message.lastNumbers = object.lastNumbers?.map((e) => e) || [];
     return message;
   },
 };
@@ -7502,7 +7530,7 @@ export const OldNumber: MessageFns<OldNumber> = {
 };
 
 function createBaseImportNumbersResponse(): ImportNumbersResponse {
-  return { prefix: "", takenOver: 0n, repeated: 0n, series: [] };
+  return { prefix: "", takenOver: 0n, repeated: 0n, series: [], drawnMeanwhile: [] };
 }
 
 export const ImportNumbersResponse: MessageFns<ImportNumbersResponse> = {
@@ -7524,6 +7552,9 @@ export const ImportNumbersResponse: MessageFns<ImportNumbersResponse> = {
     }
     for (const v of message.series) {
       ImportedSeries.encode(v!, writer.uint32(34).fork()).join();
+    }
+    for (const v of message.drawnMeanwhile) {
+      DrawnMeanwhile.encode(v!, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -7573,6 +7604,14 @@ export const ImportNumbersResponse: MessageFns<ImportNumbersResponse> = {
             message.series.push(ImportedSeries.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.drawnMeanwhile.push(DrawnMeanwhile.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7594,6 +7633,86 @@ export const ImportNumbersResponse: MessageFns<ImportNumbersResponse> = {
     message.takenOver = (object.takenOver !== undefined && object.takenOver !== null) ? BigInt(object.takenOver) : 0n;
     message.repeated = (object.repeated !== undefined && object.repeated !== null) ? BigInt(object.repeated) : 0n;
     message.series = object.series?.map((e) => ImportedSeries.fromPartial(e)) || [];
+    message.drawnMeanwhile = object.drawnMeanwhile?.map((e) => DrawnMeanwhile.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDrawnMeanwhile(): DrawnMeanwhile {
+  return { documentRef: "", listedNumber: "", drawnNumber: "" };
+}
+
+export const DrawnMeanwhile: MessageFns<DrawnMeanwhile> = {
+  encode(message: DrawnMeanwhile, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.documentRef !== "") {
+      writer.uint32(10).string(message.documentRef);
+    }
+    if (message.listedNumber !== "") {
+      writer.uint32(18).string(message.listedNumber);
+    }
+    if (message.drawnNumber !== "") {
+      writer.uint32(26).string(message.drawnNumber);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DrawnMeanwhile {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDrawnMeanwhile();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.documentRef = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.listedNumber = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.drawnNumber = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DrawnMeanwhile>): DrawnMeanwhile {
+    return DrawnMeanwhile.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DrawnMeanwhile>): DrawnMeanwhile {
+    const message = createBaseDrawnMeanwhile();
+    message.documentRef = object.documentRef ?? "";
+    message.listedNumber = object.listedNumber ?? "";
+    message.drawnNumber = object.drawnNumber ?? "";
     return message;
   },
 };

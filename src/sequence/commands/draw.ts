@@ -22,7 +22,7 @@ import { normalForms, normalizedDocument, normalizedScope } from "../state/norma
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { SKIP_REASON } from "./restore.js";
+import { skippedRange, skipReason } from "./restore.js";
 
 /**
  * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the
@@ -192,8 +192,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
         documentType: where.documentType,
         ranges: drawn.ranges,
         reused: drawn.reused.length === 0 ? undefined : drawn.reused,
-        skipped: drawn.skipped,
-        reason: drawn.skipped && SKIP_REASON,
+        skipped: skippedRange(drawn.skipped),
+        reason: skipReason(drawn.skipped),
         step: ends.step,
         firstFullNumber: ends.firstFullNumber,
         lastFullNumber: ends.lastFullNumber,

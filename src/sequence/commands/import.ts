@@ -6,12 +6,20 @@ import { closedProblem } from "../definition/closed-periods.js";
 import { type Definition, SETTING_NAMES } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
-import { localDate } from "../definition/time-zone.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { tenantCopy, unusedCopy, versionProblem } from "../definition-checks/validate.js";
 import { type Allocation, createSequence, indexInAudit, takeNumbers } from "../draws/allocate.js";
-import { hasDrawn, holeAfter, type ImportRequest, importParts, orderProblem } from "../draws/import-rules.js";
-import { dateOf, farDateProblem, resolveDrawTarget, seriesFloor, validityProblem } from "../draws/select-series.js";
+import {
+  drawnMeanwhile,
+  futureProblem,
+  hasDrawn,
+  holeAfter,
+  type ImportRequest,
+  importParts,
+  orderProblem,
+} from "../draws/import-rules.js";
+import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
+import { dateOf, resolveDrawTarget, seriesFloor, validityProblem } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
@@ -51,11 +59,13 @@ export interface TakeOver extends NormalForms {
   readonly behind?: number;
   /** The sequence didn't exist yet, so the numbers were parsed with this version of the per-tenant definition. */
   readonly sharedVersion?: number | undefined;
+  /** Where the list ends in each series. They are noted if this command is accepted, even as a repeat. */
+  readonly ends?: readonly LastListed[];
 }
 
 export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | "skipped"> {
   readonly kind: "takenOver";
-  /** All numbers were known already, and nothing changed. */
+  /** All numbers were known already. */
   readonly repeated: boolean;
   /** Slots that the list doesn't have: before these numbers, or after them if they precede the whole series. */
   readonly skipped: NumberRange | undefined;
@@ -63,10 +73,20 @@ export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | 
   readonly listed?: NumberRange;
   /** Some of the numbers filled skipped slots. */
   readonly filled?: true;
+  /** The number that the document drew while the import was unfinished. The listed numbers are imported without it. */
+  readonly drawnNumber?: string;
+}
+
+function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
+  if ((given.ends?.length ?? 0) > ENDS_MAX) return invalid("ends", "tooManyEnds", { max: ENDS_MAX });
+  const result = takeOver(state, given, context);
+  const sequence = result.kind === "refused" ? undefined : state.sequence(given.prefix);
+  if (sequence !== undefined) noteEnds(state, sequence, given, context);
+  return result;
 }
 
 /** Numbers that the series has already are left alone, so sending a command again changes nothing. */
-function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
+function takeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
   const { prefix, first, count, documentDate } = given;
   const problem = drawProblem(given);
   if (problem !== undefined) return problem;
@@ -86,7 +106,9 @@ function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandCo
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
   const documentRef = normalizedDocument(given, context.rules);
-  const old: Import = { given, sequence, place, scope, documentRef, range, found };
+  const listed = { given, sequence, place, scope, documentRef, range, found };
+  const drawnNumber = drawnMeanwhile(state, listed, context.rules);
+  const old: Import = drawnNumber === undefined ? listed : { ...listed, documentRef: "", drawnNumber };
   const parts = importParts(state, old, context);
   if ("kind" in parts) return parts;
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
@@ -116,11 +138,12 @@ function copyProblem(state: SequenceState, own: Definition, given: TakeOver, rul
 
 interface Import extends ImportRequest {
   readonly given: TakeOver;
+  readonly drawnNumber?: string;
 }
 
 /** The result if the series has all of the numbers already. */
 function repeatOf(
-  { given, sequence, place, scope, range }: Import,
+  { given, sequence, place, scope, range, drawnNumber }: Import,
   series: Series,
   context: CommandContext,
 ): TakenOver {
@@ -139,6 +162,7 @@ function repeatOf(
     created: false,
     repeated: true,
     skipped: undefined,
+    ...(drawnNumber !== undefined && { drawnNumber }),
   };
 }
 
@@ -179,6 +203,7 @@ function importNumbers(
   series.lastGenerated = time;
   series.lastDay = lastDay;
   series.recentDays = NO_DAYS;
+  advanceToEnd(series, range, old.drawnNumber !== undefined);
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
   state.putSeries(series);
   if (documentRef !== "") {
@@ -216,12 +241,6 @@ function latestDocumentDay({ given, sequence, place, found }: Import, rules: Rul
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
 }
 
-/** Old numbers can have any age, but a mistyped future date would affect every period up to it. */
-function futureProblem(definition: Definition, documentDate: string, day: number, time: number): Refused | undefined {
-  const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
-  return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;
-}
-
 /** The slots from `next`, which the series would have drawn, up to the first imported number. */
 function skippedBefore(first: number, step: number, next: number | undefined): NumberRange | undefined {
   if (next === undefined || next >= first) return undefined;
@@ -248,10 +267,14 @@ const AUDIT_FIELDS = {
 export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
   result: "takenOver",
   needs: "imports",
-  fieldsNeed: ({ sharedVersion }) => (sharedVersion === undefined ? [] : ["copiesBeforeDraw"]),
+  fieldsNeed: ({ sharedVersion, ends }) => [
+    sharedVersion === undefined ? undefined : "copiesBeforeDraw",
+    ends === undefined ? undefined : "notesListEnds",
+  ],
   toMessage: (command) => ({
     ...command,
     behind: command.behind,
+    ends: (command.ends ?? []).map((end) => ({ ...end, scope: presentScope(end.scope) })),
     scope: presentScope(command.scope),
     ...normalForms(command.scope, command.documentRef),
   }),
@@ -261,11 +284,14 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
     ...message,
     behind: message.behind,
     sharedVersion: message.sharedVersion,
+    ends:
+      message.ends.length === 0 ? undefined : message.ends.map((end) => ({ ...end, scope: end.scope ?? EMPTY_SCOPE })),
     scope: message.scope ?? EMPTY_SCOPE,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyTakeOver,
-  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped }) => ({
+  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped, drawnNumber = "" }) => ({
+    drawnNumber,
     period,
     epoch,
     range: listed ?? ranges[0],
@@ -292,12 +318,13 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
       ...newNumbers(range, record, definition),
       time,
       messageId: messageIdOf(place),
+      ...(record.drawnNumber !== "" && { drawnNumber: record.drawnNumber }),
     };
     return { kind: "takenOver", prefix, ...taken, created: false, repeated, skipped };
   },
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: (record, { prefix, documentRef, documentDate, reason }, place, history) => {
+    detailsOf: (record, { prefix, documentRef: listedFor, documentDate, reason }, place, history) => {
       const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = EMPTY_SCOPE } = record;
       if (repeated) return undefined;
       const definition = history.definitionVersion(prefix, definitionVersion);
@@ -309,6 +336,7 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
       const lastFullNumber = render((ranges.at(-1) ?? range).last);
       const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
       const step = recordedStep(definition);
+      const documentRef = record.drawnNumber === "" ? listedFor : "";
       return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
     },
   },

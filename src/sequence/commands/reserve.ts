@@ -27,7 +27,7 @@ import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { SKIP_REASON } from "./restore.js";
+import { skippedRange, skipReason } from "./restore.js";
 
 /** Holds numbers for a limited time. They are released unless confirmed in time. */
 export interface Reserve extends NormalForms {
@@ -274,8 +274,8 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         ...givenScope(scope ?? EMPTY_SCOPE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
-        skipped,
-        reason: skipped && SKIP_REASON,
+        skipped: skippedRange(skipped),
+        reason: skipReason(skipped),
         step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
         count,
         late,

@@ -11,6 +11,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetProblem } from "../definition-checks/profiles.js";
 import { unusedCopy, versionProblem } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
+import { openEnd } from "../draws/list-ends.js";
 import { dateProblem, scopeProblem, seriesFloor } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../rejection.js";
@@ -104,13 +105,16 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const plan =
     frozenResetProblem(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
   if ("kind" in plan) return plan;
-  const violation = profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules);
+  const violation =
+    profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules) ??
+    repeatProblem(state, reset, { period, scopeKey, found }, context.rules);
   if (violation !== undefined) return violation;
   if (state.sequence(prefix) === undefined) createSequence(state, sequence, context.rules);
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
   const reached = Math.min(series.current, newValue);
+  moveListEnd(series, reset, definition);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
@@ -149,6 +153,34 @@ function sequenceToReset(state: SequenceState, reset: Reset, context: CommandCon
   const isInRange = Number.isSafeInteger(newValue) && newValue >= 0 && newValue <= maximum;
   const stale = versionProblem(prefix, known?.definition.version ?? 0, reset.expectedVersion);
   return stale ?? (isInRange ? sequence : invalid("newValue", "invalidNewValue", { maximum }));
+}
+
+/** Rejects a reset that would repeat numbers which the series itself doesn't have: a list's, or a deleted sequence's. */
+function repeatProblem(
+  state: SequenceState,
+  { prefix, newValue, force, mayBeIssued }: Reset,
+  { period, scopeKey, found }: Pick<Series, "period" | "scopeKey"> & { readonly found: Series | undefined },
+  rules: Rules,
+): Refused | undefined {
+  if (force || mayBeIssued === true) return undefined;
+  const listed = openEnd(state, prefix, { period, scopeKey }, found);
+  if (newValue < listed) return refused("CONFLICT", "newValue", "resetBelowList", { last: listed, newValue });
+  if (!rules.resetsGuardDeleted || state.sequence(prefix) !== undefined) return undefined;
+  const last = state.storedSeries(prefix, period, scopeKey)?.guard ?? NO_FLOOR;
+  return newValue < last ? refused("CONFLICT", "newValue", "resetBelowDeleted", { prefix, last }) : undefined;
+}
+
+/** Call it before the counter moves. */
+function moveListEnd(series: Series, { newValue, force, mayBeIssued }: Reset, { maximum }: Definition): void {
+  const { listEnd, current, guard } = series;
+  if (listEnd === undefined) return;
+  if (mayBeIssued !== true) {
+    if (newValue < guard || (force && newValue < listEnd.counter)) series.listEnd = undefined;
+  } else if (listEnd.counter > current) {
+    // A lost draw would have skipped to the end, so the safety distance must follow that too.
+    const distance = Math.max(0, Math.min(newValue - current, maximum - listEnd.counter));
+    series.listEnd = { ...listEnd, counter: listEnd.counter + distance };
+  }
 }
 
 function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {

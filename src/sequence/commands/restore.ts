@@ -1,8 +1,17 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import type { Definition } from "../definition/definition.js";
+import { openEnd } from "../draws/list-ends.js";
 import type { Provenance } from "../state/provenance.js";
-import { NO_FLOOR, type NumberRange, nextCounter, roomFrom, type Series, type SeriesReset } from "../state/series.js";
+import {
+  type DrawSkip,
+  NO_FLOOR,
+  type NumberRange,
+  nextCounter,
+  roomFrom,
+  type Series,
+  type SeriesReset,
+} from "../state/series.js";
 import type { HistoryEnd, Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { CLUSTER } from "../text.js";
 
@@ -30,8 +39,9 @@ export interface SkippingEnded {
   readonly wasSkipping: boolean;
 }
 
-/** The reason in the audit record of a draw that skipped. It is hashed, so it must never change. */
-export const SKIP_REASON = "safety distance of a restore: the lost data may have used these numbers";
+/** The reasons in the audit record of a draw that skipped. They are hashed, so they must never change. */
+const RESTORE_REASON = "safety distance of a restore: the lost data may have used these numbers";
+const IMPORT_REASON = "unfinished import: the previous system may have used these numbers";
 const PREDECESSORS_MAX = 100;
 const ENDS_MAX = 200;
 
@@ -83,31 +93,64 @@ export interface PendingSkip {
   /** How many slots; 0 if the series is past the lost counters already. */
   readonly slots: number;
   /** The skipped slots that fit below the maximum. */
-  readonly range: NumberRange | undefined;
+  readonly range: DrawSkip | undefined;
 }
 
-/** @returns undefined if no restore concerns the series */
+/**
+ * What the restores have left to skip.
+ * @param listed the end of an unfinished import, which the distance follows
+ * @returns undefined if no restore concerns the series
+ */
 export function pendingSkip(
   state: Pick<SequenceState, "restore">,
   definition: Definition,
   series: Series | undefined,
   floor: number,
+  listed = NO_FLOOR,
 ): PendingSkip | undefined {
   const restore = state.restore();
   if (restore === undefined) return undefined;
-  const { prefix, step } = definition;
   let [distance, highest] = [0, NO_FLOOR];
   for (const skip of restore.skips) {
     if (skip.since <= (series?.restoredIndex ?? 0)) break;
     distance += skip.distance;
-    highest = Math.max(highest, skip.lost.find((lost) => lost.prefix === prefix)?.counter ?? NO_FLOOR);
+    highest = Math.max(highest, skip.lost.find((lost) => lost.prefix === definition.prefix)?.counter ?? NO_FLOOR);
   }
   if (distance === 0 && highest === NO_FLOOR) return undefined;
-  const first = nextCounter(definition, series?.current, floor);
+  return skipPast(definition, nextCounter(definition, series?.current, floor), Math.max(highest, listed), distance);
+}
+
+/** What the next draw skips: a restore's safety distance, the rest of an unfinished import, or both. */
+export function skipBeforeDraw(
+  state: Pick<SequenceState, "restore" | "listEnd">,
+  definition: Definition,
+  place: Pick<Series, "period" | "scopeKey">,
+  series: Series | undefined,
+  floor: number,
+): PendingSkip | undefined {
+  const listed = openEnd(state, definition.prefix, place, series);
+  const restored = pendingSkip(state, definition, series, floor, listed);
+  if (restored !== undefined || listed === NO_FLOOR) return restored;
+  const { slots, range } = skipPast(definition, nextCounter(definition, series?.current, floor), listed, 0);
+  return range && { slots, range: { ...range, isListed: true } };
+}
+
+/** The slots from `first` up to `highest`, and the distance after them. */
+function skipPast(definition: Definition, first: number | undefined, highest: number, distance: number): PendingSkip {
   if (first === undefined) return { slots: distance, range: undefined };
+  const { step } = definition;
   const slots = Math.max(0, Math.floor((highest - first) / step) + 1) + distance;
   const fitting = Math.min(slots, roomFrom(definition, first));
   return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
+}
+
+/** A draw's skipped slots, as its audit record shows them. */
+export function skippedRange(skipped: DrawSkip | undefined): NumberRange | undefined {
+  return skipped && { first: skipped.first, last: skipped.last };
+}
+
+export function skipReason(skipped: DrawSkip | undefined): string | undefined {
+  return skipped && (skipped.isListed ? IMPORT_REASON : RESTORE_REASON);
 }
 
 const NO_SKIP = { since: 0, distance: 0, lost: [] };

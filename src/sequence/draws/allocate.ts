@@ -1,6 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
-import { markRestored, type PendingSkip, pendingSkip } from "../commands/restore.js";
+import { markRestored, type PendingSkip, skipBeforeDraw } from "../commands/restore.js";
 import { closedProblem } from "../definition/closed-periods.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawProblem } from "../definition-checks/profiles.js";
@@ -55,7 +55,7 @@ export interface Allocation {
   readonly reuse: Reuse | undefined;
   /** Numbers that were never drawn. */
   readonly fresh: NumberRange | undefined;
-  /** The safety distance of a restore, which comes before them. */
+  /** The safety distance of a restore, or the rest of an unfinished import, which comes before them. */
   readonly pending?: PendingSkip | undefined;
 }
 
@@ -92,7 +92,7 @@ export function planAllocation(
   const isEarlier = backdatingProblem(definition, found, place.day);
   if (isEarlier !== undefined) return isEarlier;
   const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
-  const pending = pendingSkip(state, definition, found, floor);
+  const pending = skipBeforeDraw(state, definition, place, found, floor);
   const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
   const reuse =
     found === undefined || found.pooled === 0 || !mayReuse
@@ -133,7 +133,8 @@ function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): Number
   const first = nextCounter(definition, skipped?.last ?? found?.current, floor);
   const room = first === undefined ? 0 : roomFrom(definition, first);
   if (first !== undefined && room >= left) return { first, last: first + (left - 1) * step };
-  if (skipped !== undefined) return refused("EXHAUSTED", "", "distanceTooLong", { prefix, maximum });
+  if (skipped !== undefined && !skipped.isListed)
+    return refused("EXHAUSTED", "", "distanceTooLong", { prefix, maximum });
   return exhausted(wanted, maximum, room + wanted.count - left);
 }
 
@@ -150,7 +151,7 @@ export function takeNumbers(
 ): Drawn {
   const { sequence, place, pending, reuse } = allocation;
   const series = openSeries(state, allocation, context.rules);
-  if (pending !== undefined) skipAfterRestore(state, allocation, series, context);
+  if (pending !== undefined) skipPending(state, allocation, series, context);
   takeFresh(state, allocation, series, wanted.count - (reuse?.count ?? 0), context, initialState);
   // `recordDay` reads `series.issued`, so old logs only replay unchanged if it comes before `takeReused`.
   recordDay(series, sequence.definition, place.day, wanted.count, context.rules);
@@ -171,13 +172,15 @@ function openSeries(state: SequenceState, allocation: Allocation, rules: Rules):
   return series;
 }
 
-/** Gives up the slots that the data lost in a restore may have used: the safety distance, and the whole pool. */
-function skipAfterRestore(state: SequenceState, allocation: Allocation, series: Series, context: CommandContext): void {
+/** Gives up the slots that an import's list or lost data may have used. After a restore, that includes the whole pool. */
+function skipPending(state: SequenceState, allocation: Allocation, series: Series, context: CommandContext): void {
   const { pending, fresh, place } = allocation;
   const skipped = pending?.range;
-  invariant(fresh !== undefined, "a draw that skips after a restore must have fresh numbers");
-  markRestored(series, (skipped ?? fresh).first, context.index);
-  freezePool(state, series, context.steadyTime);
+  invariant(fresh !== undefined, "a draw that skips must have fresh numbers");
+  if (!skipped?.isListed) {
+    markRestored(series, (skipped ?? fresh).first, context.index);
+    freezePool(state, series, context.steadyTime);
+  }
   if (skipped === undefined) return;
   state.indexSlot(series, skipped.first, context.index);
   dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });

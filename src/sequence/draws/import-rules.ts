@@ -1,8 +1,11 @@
 import type { CommandContext } from "../apply-context.js";
 import { wereImported } from "../compat/old-rules.js";
 import { highestOfOtherSpellings } from "../compat/spellings.js";
+import { daysFromCivil } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
+import { localDate } from "../definition/time-zone.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../rejection.js";
@@ -18,7 +21,7 @@ import {
   type Parts,
   splitIntoParts,
 } from "../slots/fills.js";
-import { fillFrom, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
+import { fillFrom, isImportedSlot, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type NumberRange, nextCounter, type Series } from "../state/series.js";
@@ -26,7 +29,7 @@ import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import type { DrawTarget } from "./select-series.js";
+import { type DrawTarget, farDateProblem } from "./select-series.js";
 
 /** The numbers of one import command, and the series they belong to. */
 export interface ImportRequest {
@@ -65,6 +68,44 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
     if (problem !== undefined) return problem;
   }
   return parts;
+}
+
+/**
+ * The number that the listed document drew after the import began, if it did. It then has two, which nothing can undo, so
+ * the rest of the list must not depend on it.
+ */
+export function drawnMeanwhile(state: SequenceState, old: ImportRequest, rules: Rules): string | undefined {
+  const { given, documentRef, range, found } = old;
+  const { prefix } = given;
+  const listEnd = found === undefined ? state.listEnd({ prefix, ...old.place }) : found.listEnd;
+  if (listEnd === undefined || documentRef === "" || range.last > listEnd.counter) return undefined;
+  const record = state.documentDraw(prefix, documentRef);
+  if (record === undefined || (record.confirmedIndex ?? record.place.index) < listEnd.since) return undefined;
+  const document = findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, rules);
+  if (document === undefined || hasNumbers(document, old.place, range) || wasImported(state, document))
+    return undefined;
+  return firstNumberOf(document);
+}
+
+function wasImported(state: SequenceState, { prefix, period, epoch, definition, scope, ranges }: Drawn): boolean {
+  const current = state.series(prefix, period, scopeKeyOf(definition.scope, scope));
+  const series = current && state.validEpoch(current, epoch);
+  return series !== undefined && isImportedSlot(state, series, ranges[0]?.first ?? 0);
+}
+
+function firstNumberOf({ definition, date, scope, ranges }: Drawn): string {
+  return numberRenderer(definition, date, scope)(ranges[0]?.first ?? 0);
+}
+
+/** Old numbers can have any age, but a mistyped future date would affect every period up to it. */
+export function futureProblem(
+  definition: Definition,
+  documentDate: string,
+  day: number,
+  time: number,
+): Refused | undefined {
+  const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
+  return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;
 }
 
 /** Checks that numbers the series already has are the listed ones, when no document confirms it. */
@@ -293,10 +334,9 @@ function hasNumbers(
 
 function secondNumberProblem(old: ImportRequest, document: Drawn | undefined): Refused | undefined {
   if (document === undefined) return undefined;
-  const other = numberRenderer(document.definition, document.date, document.scope)(document.ranges[0]?.first ?? 0);
   return refused("CONFLICT", "documentRef", "importSecondNumber", {
     documentRef: old.documentRef,
-    other,
+    other: firstNumberOf(document),
     number: written(old, old.range.first),
   });
 }

@@ -5,7 +5,7 @@ import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/c
 import type { Definition } from "../definition/definition.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import type { LastChange } from "../slots/slots.js";
-import type { NumberRange } from "../state/series.js";
+import type { DrawSkip, NumberRange } from "../state/series.js";
 
 /** The result of confirming, releasing or voiding numbers. */
 export interface Settlement {
@@ -21,7 +21,7 @@ export interface Settlement {
   /** The confirming command also drew the numbers (late binding). */
   readonly drawn: boolean;
   /** As in a draw. */
-  readonly skipped?: NumberRange;
+  readonly skipped?: DrawSkip;
   readonly earlier: readonly LastChange[];
   /** They would be reused, but their period is closed. */
   readonly isClosed?: true;

@@ -7,7 +7,7 @@ import { tenantOf } from "../tenants.js";
 import { isPrefix } from "../text.js";
 import type { NormalForms } from "./normalize.js";
 import type { Provenance } from "./provenance.js";
-import type { NumberRange } from "./series.js";
+import type { DrawSkip, NumberRange } from "./series.js";
 import type { LastChange } from "./slot-mark.js";
 
 export interface EarlierPrincipals {
@@ -56,8 +56,8 @@ export interface Drawn {
   readonly created: boolean;
   /** The numbers that came from the pool; absent if none did. */
   readonly reused?: readonly LastChange[];
-  /** The safety distance that the series skipped first (commands/restore.ts); absent if it skipped none. */
-  readonly skipped?: NumberRange;
+  /** What the series skipped first (commands/restore.ts); absent if it skipped nothing. */
+  readonly skipped?: DrawSkip;
 }
 
 const COUNT_MAX = 1_000_000;

@@ -65,6 +65,23 @@ export interface Series {
   firstAfterRestore: number | undefined;
   /** The entry in which this epoch last skipped a whole safety distance (commands/restore.ts); 0 if it never did. */
   restoredIndex: number;
+  /** Set by an import that hasn't reached the end of its list (draws/list-ends.ts). */
+  listEnd: ListEnd | undefined;
+}
+
+/** Where the list of an unfinished import ends in a series. */
+export interface ListEnd {
+  readonly counter: number;
+  /** The entry in which the import began. */
+  readonly since: number;
+  /** A listed document has drawn a number since then. */
+  readonly hasDrawnDocuments: boolean;
+}
+
+/** The slots that a draw skipped before its own numbers. */
+export interface DrawSkip extends NumberRange {
+  /** They belong to an unfinished import, and not to a restore's safety distance. */
+  readonly isListed?: boolean | undefined;
 }
 
 /** How many numbers are dated on a day. */
@@ -125,6 +142,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     wasRestored: false,
     firstAfterRestore: undefined,
     restoredIndex: 0,
+    listEnd: undefined,
   };
 }
 

@@ -4,7 +4,7 @@ import type { KeyRing } from "./api-keys.js";
 import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
-import type { Segment, Series } from "./series.js";
+import type { ListEnd, Segment, Series } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
@@ -95,6 +95,9 @@ export interface SequenceState {
   /** Creates a series. If a deleted sequence had one in its place, it starts with the next epoch. */
   newSeries(prefix: string, period: string, scopeKey: string): Series;
   putSeries(series: Series): void;
+  /** The list's end in a series that doesn't exist yet. `newSeries` moves it into the series. */
+  listEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
+  putListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">, end: ListEnd): void;
   /** An epoch of the series whose numbers are still valid: the current one, or one that a new series ended. */
   validEpoch(series: Series, epoch: number): Series | undefined;
   /** Stores a finished run of the series' epoch, as number `series.sealedSegments`. */

@@ -136,7 +136,7 @@ t.test("the client imports a list of any length and reports errors by list index
     { period: "2025", scopeKey: "", firstFullNumber: "INV2025-0002", lastFullNumber: "INV2025-2501", count: 2500 },
   ];
   await t.rejects(anybody.importNumbers("INV", numbers, { reason: "old" }), { code: "UNAUTHENTICATED" });
-  const all = { takenOver: 2500, repeated: 0, series: [{ ...series[0], missing: 1 }] };
+  const all = { takenOver: 2500, repeated: 0, series: [{ ...series[0], missing: 1 }], drawnMeanwhile: [] };
   t.same(await client.importNumbers("INV", numbers, { reason: "old", dryRun: true }), all);
   t.match(await client.validate("INV"), { series: [] });
   t.same(await client.importNumbers("INV", numbers, { reason: "old" }), all);
@@ -146,7 +146,16 @@ t.test("the client imports a list of any length and reports errors by list index
   await t.rejects(client.importNumbers("INV", slip, { reason: "old" }), {
     code: "VALIDATION_ERROR",
     field: "numbers/1200/full_number",
-    message: /^numbers\/1200\/full_number must be .*"INV-1".*the first 1000 entries are imported/,
+    message: /^numbers\/1200\/full_number must be .*"INV-1"$/,
+  });
+  // No dry run sees that one document has numbers in two calls.
+  const split = numbers.slice(0, 1200).map(({ fullNumber }, place) => ({
+    fullNumber: fullNumber.replace("2025", "2024"),
+    documentRef: `older-${place % 1100}`,
+  }));
+  await t.rejects(client.importNumbers("INV", split, { reason: "old" }), {
+    field: "numbers/1100/document_ref",
+    message: /the first 1000 entries are imported/,
   });
   await t.rejects(client.importNumbers("INV", [], { reason: "old" }), { code: "VALIDATION_ERROR", field: "numbers" });
   await t.rejects(client.importNumbers("INV", numbers, { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });

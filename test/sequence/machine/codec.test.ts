@@ -148,6 +148,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     expectedVersion: number,
     behind: optional(number),
     sharedVersion: optional(number),
+    ends: optional(fc.array(fc.record({ counter: number, scope, documentDate: text }), { minLength: 1 })),
   }),
   correctDate: fc.record({ ...named, counter: number, documentDate: text, reason: text }),
   explain: fc.record({ prefix, reason: text, documentRef: text }),

@@ -148,12 +148,18 @@ const SEQUENCE_STEPS = {
       isChained: rarely(false, true),
     },
     ({ back, steps, isOffStep, isSameDate, isChained }, fields, scene) => {
-      const { idempotencyKey: _, ...request } = requestOf(fields, scene);
+      const { idempotencyKey, ...request } = requestOf(fields, scene);
       const { settings, version, holdings } = scene.books.sequenceOrNew(request.prefix);
       const { counter = settings.start + 3 * settings.step, date = "" } = newest(holdings, back) ?? {};
       const first = Math.max(0, counter + steps * settings.step + (isOffStep ? Math.floor(settings.step / 2) : 0));
+      // An import has no key, so that field decides whether this is the start of a longer list.
+      const isUnfinished = idempotencyKey !== "" && !scene.usesRest && scene.books.level >= 11;
+      const ends = [date, request.documentDate].map((documentDate, index) => {
+        return { counter: first + (fields.count + 3 - 2 * index) * settings.step, scope: request.scope, documentDate };
+      });
       return build.takeOver("", first, {
         ...request,
+        ...(isUnfinished && { ends }),
         count: fields.count,
         expectedVersion: version,
         isDateAssumed: fields.date === "",

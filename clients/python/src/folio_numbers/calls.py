@@ -98,9 +98,9 @@ def reset(
 
 
 def import_numbers(
-    prefix: str, numbers: Sequence[options.OldNumber], behind: Sequence[str], reason: str, given: options.ImportOptions
+    prefix: str, numbers: Sequence[options.OldNumber], reason: str, others: Mapping[str, object]
 ) -> Call[records.ImportedNumbers]:
-    asked: dict[str, object] = {"prefix": prefix, "numbers": numbers, "behind": behind, "reason": reason, **given}
+    asked: dict[str, object] = {"prefix": prefix, "numbers": numbers, "reason": reason, **others}
     # An import is idempotent, so it is retried like a read.
     return read("ImportNumbers", wire.ImportNumbersRequest(), asked, records.imported_numbers_of)
 

@@ -25,18 +25,35 @@ class Importing:
         self._series: dict[tuple[str, str], records.ImportedSeries] = {}
         self._taken_over = 0
         self._repeated = 0
+        self._drawn_meanwhile: list[records.DrawnMeanwhile] = []
+        # A dry run finds each series' last number. The first call names them, so that no draw in between repeats one.
+        self._is_finding_ends = len(numbers) > NUMBERS_PER_CALL and not given.get("dry_run")
+        self._ends: dict[tuple[str, str], str] = {}
 
     def next_call(self) -> Optional[calls.Call[records.ImportedNumbers]]:
         """None once all numbers were sent. An empty list is sent too, for the node to reject."""
         if 0 < self._end >= len(self._numbers):
-            return None
+            if not self._is_finding_ends:
+                return None
+            self._is_finding_ends = False
+            self._end = 0
         self._begin = self._end
         self._end += NUMBERS_PER_CALL
-        behind = [one.last_full_number for one in self._series.values()] if self._given.get("dry_run") else []
-        numbers = self._numbers[self._begin : self._end]
-        return calls.import_numbers(self._prefix, numbers, behind, self._reason, self._given)
+        others: dict[str, object] = {**self._given}
+        if self._is_finding_ends:
+            others["dry_run"] = True
+        elif self._given.get("dry_run"):
+            others["behind"] = [one.last_full_number for one in self._series.values()]
+        else:
+            # If one call can't name them all, the latest series go first.
+            others["last_numbers"] = list(reversed(self._ends.values()))[self._begin : self._end]
+        return calls.import_numbers(self._prefix, self._numbers[self._begin : self._end], self._reason, others)
 
     def take(self, imported: records.ImportedNumbers) -> None:
+        if self._is_finding_ends:
+            self._ends.update({(one.period, one.scope_key): one.last_full_number for one in imported.series})
+            return
+        self._drawn_meanwhile += imported.drawn_meanwhile
         self._taken_over += imported.taken_over
         self._repeated += imported.repeated
         for one in imported.series:
@@ -44,7 +61,8 @@ class Importing:
             self._series[one.period, one.scope_key] = one if before is None else _joined(before, one)
 
     def result(self) -> records.ImportedNumbers:
-        return records.ImportedNumbers(self._taken_over, self._repeated, tuple(self._series.values()))
+        series = tuple(self._series.values())
+        return records.ImportedNumbers(self._taken_over, self._repeated, series, tuple(self._drawn_meanwhile))
 
     def failure(self, error: FolioError) -> FolioError:
         """Turns an index within one call into the index within the whole list."""

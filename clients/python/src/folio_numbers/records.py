@@ -580,11 +580,31 @@ def imported_series_of(message: wire.ImportedSeries) -> ImportedSeries:
 
 
 @dataclass(frozen=True)
+class DrawnMeanwhile:
+    document_ref: str
+    #: Its number in the list.
+    listed_number: str
+    #: The number that it drew, and that further draws for it return.
+    drawn_number: str
+
+
+def drawn_meanwhile_of(message: wire.DrawnMeanwhile) -> DrawnMeanwhile:
+    return DrawnMeanwhile(
+        document_ref=message.document_ref,
+        listed_number=message.listed_number,
+        drawn_number=message.drawn_number,
+    )
+
+
+@dataclass(frozen=True)
 class ImportedNumbers:
     #: How many numbers were imported, and how many the sequence already had.
     taken_over: int
     repeated: int
     series: tuple[ImportedSeries, ...]
+    #: Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without
+    #: them.
+    drawn_meanwhile: tuple[DrawnMeanwhile, ...] = ()
 
 
 def imported_numbers_of(message: wire.ImportNumbersResponse) -> ImportedNumbers:
@@ -592,6 +612,7 @@ def imported_numbers_of(message: wire.ImportNumbersResponse) -> ImportedNumbers:
         taken_over=message.taken_over,
         repeated=message.repeated,
         series=tuple(map(imported_series_of, message.series)),
+        drawn_meanwhile=tuple(map(drawn_meanwhile_of, message.drawn_meanwhile)),
     )
 
 

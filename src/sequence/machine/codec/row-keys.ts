@@ -21,6 +21,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/l/prefix | StoredClosings; absent: none |
  * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name continues from |
  * | m1/s/prefix/period/scope | StoredSeries |
+ * | m1/listed/prefix/period/scope | StoredListEnd of a series that doesn't exist yet |
  * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that a new series ended |
  * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
@@ -132,6 +133,10 @@ export function prefixOfKey(key: string): string {
 
 export function seriesKey(series: SeriesRef): string {
   return `m1/s/${seriesPath(series)}`;
+}
+
+export function listEndKey(series: SeriesRef): string {
+  return `m1/listed/${seriesPath(series)}`;
 }
 
 export const ALL_SERIES: RowRange = { gte: "m1/s/", lt: "m1/s0" };

@@ -142,6 +142,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     wasRestored: stored.wasRestored,
     firstAfterRestore: stored.firstAfterRestore,
     restoredIndex: stored.restoredIndex,
+    listEnd: stored.listEnd,
   };
 }
 

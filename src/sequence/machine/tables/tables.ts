@@ -4,6 +4,7 @@ import {
   StoredFormat,
   StoredFormatChanges,
   StoredFormerSequence,
+  StoredListEnd,
   StoredMemo,
   StoredPrefix,
   StoredRestore,
@@ -31,7 +32,7 @@ import {
 } from "../../state/idempotency-record.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
-import { newSeries, type Segment, type Series } from "../../state/series.js";
+import { type ListEnd, newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
@@ -52,6 +53,7 @@ import {
   keyedDrawKey,
   ledgerKey,
   letterCaseKey,
+  listEndKey,
   marksKey,
   poolKey,
   RESTORE_KEY,
@@ -59,6 +61,7 @@ import {
   reservationKey,
   resetKey,
   SETTINGS_KEY,
+  type SeriesRef,
   segmentKey,
   slotKey,
   suspensionKey,
@@ -340,9 +343,24 @@ export class SequenceTables implements SequenceState {
 
   newSeries(prefix: string, period: string, scopeKey: string): Series {
     const former = this.storedSeries(prefix, period, scopeKey);
-    if (former === undefined) return newSeries(prefix, period, scopeKey);
-    if (former.segment !== undefined) this.sealSegment(former, former.segment);
-    return newSeries(prefix, period, scopeKey, former.epoch + 1);
+    if (former?.segment !== undefined) this.sealSegment(former, former.segment);
+    const series = newSeries(prefix, period, scopeKey, former === undefined ? 0 : former.epoch + 1);
+    series.listEnd = this.listEnd(series);
+    if (series.listEnd !== undefined) this.#state.delete(listEndKey(series));
+    return series;
+  }
+
+  listEnd(series: SeriesRef): ListEnd | undefined {
+    const sequence = this.#sequences.get(series.prefix);
+    const bytes = sequence && this.#state.get(listEndKey(series));
+    const stored = bytes && StoredListEnd.decode(bytes);
+    return stored?.generation === sequence?.ledger.firstGeneration ? stored?.end : undefined;
+  }
+
+  putListEnd(series: SeriesRef, end: ListEnd): void {
+    const generation = this.#sequences.get(series.prefix)?.ledger.firstGeneration;
+    invariant(generation !== undefined, "a list's end must belong to a sequence");
+    this.#state.put(listEndKey(series), StoredListEnd.encode({ end, generation }, this.#writer).finish());
   }
 
   putSeries(series: Series): void {

@@ -151,6 +151,13 @@ export interface Form {
   highest: number;
 }
 
+export interface ListEnd {
+  counter: number;
+  /** The entry in which the import began. */
+  readonly since: number;
+  hasDrawnDocuments: boolean;
+}
+
 export interface Sequence {
   readonly prefix: string;
   /** The deleted sequence that had this prefix before. */
@@ -164,6 +171,8 @@ export interface Sequence {
   mayOverlap: readonly Sequence[];
   /** The current epoch of each counter, by period and scope. */
   readonly series: Map<string, Series>;
+  /** Where unfinished imports end, by period and scope. */
+  readonly listEnds: Map<string, ListEnd>;
   /** Every epoch of every counter, oldest first. */
   readonly epochs: Series[];
   /** Every use of every number, oldest first. */
@@ -240,6 +249,8 @@ export class Books {
   readonly sequences = new Map<string, Sequence>();
   /** By prefix and document. */
   readonly documents = new Map<string, Grant>();
+  /** The entry in which each of these grants was made. */
+  readonly grantedIn = new WeakMap<Grant, number>();
   /** Every use of each key, oldest first, by caller, prefix and key. */
   readonly keys = new Map<string, KeyUse[]>();
   /** The newest key of each lane, by caller and lane. */
@@ -291,6 +302,7 @@ export class Books {
       hasChosenZone: shared?.hasChosenZone ?? this.cluster.timeZone !== "",
       mayOverlap: [],
       series: new Map(),
+      listEnds: new Map(),
       epochs: [],
       holdings: [],
       closedDays: new Map(),
@@ -365,6 +377,7 @@ export class Books {
     if (documentRef === "") return;
     insist(this.document(prefix, documentRef) === undefined, `the document ${documentRef} got a second number`);
     this.documents.set(`${prefix} ${documentRef.trim()}`, grant);
+    this.grantedIn.set(grant, entryIndex(this.calls.at(-1) as Call));
   }
 
   /**

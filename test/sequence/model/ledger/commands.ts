@@ -6,6 +6,7 @@ import {
   entryIndex,
   expectSame,
   type Form,
+  findSeries,
   gapDate,
   hasHardClose,
   insist,
@@ -26,6 +27,7 @@ import {
   countersBetween,
   findTarget,
   firstAbove,
+  listEndOf,
   lostNames,
   noteRestored,
   passOver,
@@ -157,6 +159,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
     "VALIDATION_ERROR: its site, partition or type is missing": target.scopeKey.endsWith("="),
     "CONFLICT: its whole period is hard-closed": isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard),
     "CONFLICT: it repeats numbers without force": repeats && !force,
+    ...foreignRepeatReasons(books, call, target),
     "CONFLICT: it repeats numbers of a hard-closed period":
       repeats && hasHardClose(sequence, newValue < floor ? ALL_DAYS : days),
     "CONFLICT: it undoes a gap of a hard-closed day": undoneDates.some(isHard),
@@ -171,6 +174,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   if (!books.wasAccepted(call, must, may)) return;
   insist(result.kind === "reset" && result.period === target.period, "another period was reset");
   books.sequences.set(prefix, sequence);
+  moveListEnd(target, command);
   let series = useSeries(target);
   for (const epoch of sequence.epochs.filter(({ memory }) => memory === series.memory)) {
     epoch.isForgotten ||= repeats;
@@ -195,6 +199,31 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   if (call.level >= 9 && newValue + settings.step <= settings.maximum) series.restoredIndex = entryIndex(call);
   noteReach(series, call.level, newValue, days.last);
   for (const holding of series.slots.values()) holding.isReusable = false;
+}
+
+/** Why a reset would repeat numbers that its counter doesn't have. */
+function foreignRepeatReasons(books: Books, { command, level }: Call<Reset>, target: Target): Reasons {
+  const { prefix, newValue, force, mayBeIssued } = command;
+  if (force || mayBeIssued) return {};
+  const listed = listEndOf(target)?.counter ?? -1;
+  const formers = books.sequence(prefix) === undefined && books.existsOrIsCopied(prefix) ? books.history(prefix) : [];
+  const deleted = formers.flatMap((former) => findSeries(former, target.period, target.scopeKey) ?? []).at(-1);
+  return {
+    "CONFLICT: it repeats numbers of an unfinished import": newValue < listed && listed > (target.series?.guard ?? -1),
+    "CONFLICT: it repeats numbers of a deleted sequence": level >= 11 && newValue < (deleted?.guard ?? -1),
+  };
+}
+
+/** Going back gives an unfinished import up. A safety distance also follows its end. */
+function moveListEnd(target: Target, { newValue, force, mayBeIssued }: Reset): void {
+  const { sequence, series, guard, period, scopeKey } = target;
+  const end = listEndOf(target);
+  if (end === undefined) return;
+  const current = series?.current ?? 0;
+  if (!mayBeIssued && (newValue < guard || (force && newValue < end.counter)))
+    sequence.listEnds.delete(`${period}/${scopeKey}`);
+  if (mayBeIssued && end.counter > current)
+    end.counter += Math.max(0, Math.min(newValue - current, sequence.settings.maximum - end.counter));
 }
 
 /** Whether the counter is known to have no number in the current form, and so can't repeat a text. */

@@ -4,7 +4,9 @@ import type { TakeOver } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,
+  entryIndex,
   expectSame,
+  type Form,
   gapDate,
   type Holding,
   hasHardClose,
@@ -22,6 +24,7 @@ import {
   enterNumbers,
   findTarget,
   latestDate,
+  listEndOf,
   malformedReasons,
   nextCounter,
   passOver,
@@ -30,9 +33,11 @@ import {
 } from "./numbers.js";
 
 /** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
-export function planImport(books: Books, command: TakeOver) {
+export function planImport(books: Books, given: TakeOver) {
+  const target = findTarget(books, given);
+  const drawn = drawnMeanwhile(books, given, target);
+  const command = drawn === undefined ? given : { ...given, documentRef: "" };
   const { prefix, documentDate, behind } = command;
-  const target = findTarget(books, command);
   const { sequence, series } = target;
   const { settings } = sequence;
   const listed = countersFrom(command.first, command.count, settings.step);
@@ -68,7 +73,47 @@ export function planImport(books: Books, command: TakeOver) {
   // Texts that differ only in the counter's leading zeros mean the same number.
   const format = numberFormat(prefix, { ...settings, padding: 0 }, target.date, command.scope);
   const otherText = known.find(({ counter, bareText }) => bareText !== format(counter));
-  return { target, added, known, otherText, must, may };
+  return { command, drawn, target, added, known, otherText, must, may };
+}
+
+/** The number that a listed document drew after its import had begun. The list is then imported without the document. */
+function drawnMeanwhile(books: Books, { prefix, documentRef, first, count }: TakeOver, target: Target) {
+  const end = listEndOf(target);
+  const document = documentRef === "" ? undefined : books.document(prefix, documentRef);
+  const { step } = target.sequence.settings;
+  const last = first + (count - 1) * step;
+  if (end === undefined || document === undefined || last > end.counter) return undefined;
+  const [head, ...rest] = books.held(document) as [Holding, ...Holding[]];
+  if ((books.grantedIn.get(document) ?? 0) < end.since || head.series.imported.has(head.counter)) return undefined;
+  const run = [head, ...rest].filter(({ counter }, index) => counter === head.counter + index * head.settings.step);
+  const { period, scopeKey } = head.series;
+  const isListed = period === target.period && scopeKey === target.scopeKey && head.counter === first;
+  return isListed && run.at(-1)?.counter === last ? undefined : head;
+}
+
+/** An accepted import notes where its list ends, in each series where it could be imported. */
+function noteEnds(books: Books, call: Call<TakeOver>): void {
+  const { prefix, ends = [] } = call.command;
+  for (const { counter, scope, documentDate } of ends) {
+    const target = findTarget(books, { prefix, scope, documentDate });
+    const { sequence, series, date } = target;
+    const { settings } = sequence;
+    const isInvalid =
+      Object.values(malformedReasons({ count: 1, documentDate })).includes(true) ||
+      dateReasons(books, call.command, target, documentDate)["VALIDATION_ERROR: its date is too far ahead"] ||
+      lacksScope(settings, scope) ||
+      lacksCentury(settings, date) ||
+      counter > settings.maximum;
+    const earlier = listEndOf(target);
+    const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
+    if (isInvalid || isDrawing || counter <= Math.max(series?.guard ?? -1, earlier?.counter ?? -1)) continue;
+    const end = { since: entryIndex(call), hasDrawnDocuments: false, ...earlier, counter };
+    sequence.listEnds.set(`${target.period}/${target.scopeKey}`, end);
+    const form = sequence.forms.at(-1) as Form;
+    form.highest = Math.max(form.highest, counter);
+    sequence.highest = Math.max(sequence.highest, counter);
+    if (date > sequence.lastDate) sequence.lastDate = date;
+  }
 }
 
 function isParsedOtherwise(books: Books, { prefix, sharedVersion }: TakeOver): boolean {
@@ -79,8 +124,13 @@ function isParsedOtherwise(books: Books, { prefix, sharedVersion }: TakeOver): b
 }
 
 export function judgeImport(books: Books, call: Call<TakeOver>): void {
-  const { command, result } = call;
-  const { target, added, known, otherText, must, may } = planImport(books, command);
+  judgeNumbers(books, call);
+  if (call.result.kind !== "refused") noteEnds(books, call);
+}
+
+function judgeNumbers(books: Books, call: Call<TakeOver>): void {
+  const { result } = call;
+  const { command, drawn, target, added, known, otherText, must, may } = planImport(books, call.command);
   const byText: Reasons = {
     "CONFLICT: its counter has another text": call.rest !== undefined && otherText !== undefined,
   };
@@ -94,7 +144,13 @@ export function judgeImport(books: Books, call: Call<TakeOver>): void {
   insist(result.kind === "takenOver", "an import has another kind of result");
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
   expectSame(call, "new counters", counters, added);
+  expectSame(call, "the number drawn meanwhile", result.drawnNumber, drawn?.text);
   if (result.repeated) return;
+  const end = listEndOf(target);
+  if (end !== undefined) end.hasDrawnDocuments ||= drawn !== undefined;
+  const last = command.first + (command.count - 1) * target.sequence.settings.step;
+  if (end?.hasDrawnDocuments === false && last >= end.counter)
+    target.sequence.listEnds.delete(`${target.period}/${target.scopeKey}`);
   books.sequences.set(command.prefix, target.sequence);
   const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;

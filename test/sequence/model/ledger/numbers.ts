@@ -184,14 +184,27 @@ export function nextCounter({ sequence, series, guard }: Target): number {
   return firstAbove(guard, series?.current === undefined ? start : series.current + step, step);
 }
 
-/** How many counters the series skips before its next draw; undefined if no restore concerns it. */
+export function listEndOf({ sequence, period, scopeKey }: Target) {
+  return sequence.listEnds.get(`${period}/${scopeKey}`);
+}
+
+/** How many counters the series skips before its next draw; undefined if no restore or unfinished import concerns it. */
 function pendingDistance(books: Books, target: Target): number | undefined {
+  const { step } = target.sequence.settings;
+  const listed = countersBetween(nextCounter(target), listEndOf(target)?.counter ?? -1, step).length;
+  return restoreDistance(books, target) ?? (listed > 0 ? listed : undefined);
+}
+
+function restoreDistance(books: Books, target: Target): number | undefined {
   const { prefix, settings } = target.sequence;
   const skips = books.skips.filter(({ since }) => since > (target.series?.restoredIndex ?? 0));
   const distance = skips.reduce((sum, skip) => sum + skip.distance, 0);
   const lost = skips.flatMap((skip) => skip.lost.flatMap((item) => (item.prefix === prefix ? item.counter : [])));
   if (distance + lost.length === 0) return undefined;
-  return countersBetween(nextCounter(target), Math.max(-1, ...lost), settings.step).length + distance;
+  return (
+    countersBetween(nextCounter(target), Math.max(listEndOf(target)?.counter ?? -1, ...lost), settings.step).length +
+    distance
+  );
 }
 
 /** Records that the series has nothing more to skip, and that counters from `first` on are newer than the restore. */
@@ -230,11 +243,12 @@ export function issueNext(
   const distance = pendingDistance(books, target);
   const next = nextCounter(target);
   const skipped = countersFrom(next, distance ?? 0, target.sequence.settings.step);
-  if (distance !== undefined) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
+  const isRestored = restoreDistance(books, target) !== undefined;
+  if (isRestored) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
   const { series, holdings } = enterNumbers(books, call, target, initial);
   for (const counter of skipped) series.skipped.add(counter);
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
-  if (distance !== undefined) noteRestored(series, call, next);
+  if (isRestored) noteRestored(series, call, next);
   const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   const { memory } = series;

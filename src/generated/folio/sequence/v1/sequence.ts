@@ -338,7 +338,18 @@ export interface TakeOver {
   /** The documents' dates are unknown, so the date is just one that matches the numbers. */
   isDateAssumed: boolean;
   /** The sequence didn't exist yet, so the numbers were parsed with this version of the per-tenant definition. */
-  sharedVersion?: number | undefined;
+  sharedVersion?:
+    | number
+    | undefined;
+  /** Level 11: where the list ends. Draws skip past these numbers until they are imported. */
+  ends: LastListed[];
+}
+
+/** A list's last number in one series. */
+export interface LastListed {
+  counter: number;
+  scope: Scope | undefined;
+  documentDate: string;
 }
 
 /** Changes a caller's API keys. */
@@ -407,6 +418,14 @@ export interface Range {
   last: number;
 }
 
+/** The slots that a draw skipped. The first two fields are those of a Range. */
+export interface DrawSkip {
+  first: number;
+  last: number;
+  /** Level 11: they belong to an unfinished import, and not to a restore's safety distance. */
+  isListed?: boolean | undefined;
+}
+
 export interface Drawn {
   /** The period of the series drawn from, "" when it never resets. */
   period: string;
@@ -428,8 +447,8 @@ export interface Drawn {
     | undefined;
   /** The previous change of each reused number. */
   reused: LastChange[];
-  /** The safety distance that a series skipped at its first draw after a restore. */
-  skipped: Range | undefined;
+  /** What the series skipped first, after a restore or during an import. */
+  skipped: DrawSkip | undefined;
 }
 
 /** A range of slots and the command that last changed them; index 0 if that was their first draw. */
@@ -457,6 +476,8 @@ export interface TakenOver {
   added: Range[];
   /** Level 6: the counter had passed some of the new numbers. */
   filled: boolean;
+  /** Level 11: the number that the document drew during the import. The listed numbers are imported without it. */
+  drawnNumber: string;
 }
 
 export interface Reserved {
@@ -475,7 +496,7 @@ export interface Reserved {
   replayOf: string;
   replayTime: number;
   /** As in a draw. */
-  skipped: Range | undefined;
+  skipped: DrawSkip | undefined;
 }
 
 /** Numbers that were confirmed, released or voided. */
@@ -499,7 +520,7 @@ export interface Settled {
   /** They would be reused, but their period is closed. */
   isClosed: boolean;
   /** As in a draw. */
-  skipped: Range | undefined;
+  skipped: DrawSkip | undefined;
 }
 
 export interface Refused {
@@ -743,6 +764,26 @@ export interface StoredSeries {
     | undefined;
   /** Level 9: the entry in which it last skipped the whole safety distance. */
   restoredIndex: number;
+  /** Level 11. */
+  listEnd: ListEnd | undefined;
+}
+
+/** Where the list of an unfinished import ends in a series. */
+export interface ListEnd {
+  counter: number;
+  /** The entry in which the import began. */
+  since: number;
+  /** A listed document has drawn a number since then. */
+  hasDrawnDocuments: boolean;
+}
+
+/** The ListEnd of a series that doesn't exist yet. */
+export interface StoredListEnd {
+  end:
+    | ListEnd
+    | undefined;
+  /** The first floor generation of its sequence, which tells it from a deleted one. */
+  generation: number;
 }
 
 /** Runs that imports added between the runs of a series, ascending. */
@@ -3762,6 +3803,7 @@ function createBaseTakeOver(): TakeOver {
     behind: undefined,
     isDateAssumed: false,
     sharedVersion: undefined,
+    ends: [],
   };
 }
 
@@ -3805,6 +3847,9 @@ export const TakeOver: MessageFns<TakeOver> = {
     }
     if (message.sharedVersion !== undefined) {
       writer.uint32(104).uint64(message.sharedVersion);
+    }
+    for (const v of message.ends) {
+      LastListed.encode(v!, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -3924,6 +3969,82 @@ export const TakeOver: MessageFns<TakeOver> = {
             }
 
             message.sharedVersion = longToNumber(reader.uint64());
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.ends.push(LastListed.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLastListed(): LastListed {
+  return { counter: 0, scope: undefined, documentDate: "" };
+}
+
+export const LastListed: MessageFns<LastListed> = {
+  encode(message: LastListed, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.counter !== 0) {
+      writer.uint32(8).uint64(message.counter);
+    }
+    if (message.scope !== undefined) {
+      Scope.encode(message.scope, writer.uint32(18).fork()).join();
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(26).string(message.documentDate);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LastListed {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLastListed();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.scope = Scope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.documentDate = reader.string();
             continue;
           }
         }
@@ -4558,6 +4679,74 @@ export const Range: MessageFns<Range> = {
   },
 };
 
+function createBaseDrawSkip(): DrawSkip {
+  return { first: 0, last: 0, isListed: undefined };
+}
+
+export const DrawSkip: MessageFns<DrawSkip> = {
+  encode(message: DrawSkip, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.first !== 0) {
+      writer.uint32(8).uint64(message.first);
+    }
+    if (message.last !== 0) {
+      writer.uint32(16).uint64(message.last);
+    }
+    if (message.isListed !== undefined) {
+      writer.uint32(24).bool(message.isListed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DrawSkip {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDrawSkip();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.first = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.last = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isListed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseDrawn(): Drawn {
   return {
     period: "",
@@ -4611,7 +4800,7 @@ export const Drawn: MessageFns<Drawn> = {
       LastChange.encode(v!, writer.uint32(90).fork()).join();
     }
     if (message.skipped !== undefined) {
-      Range.encode(message.skipped, writer.uint32(322).fork()).join();
+      DrawSkip.encode(message.skipped, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -4722,7 +4911,7 @@ export const Drawn: MessageFns<Drawn> = {
               break;
             }
 
-            message.skipped = Range.decode(reader, reader.uint32());
+            message.skipped = DrawSkip.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -4829,6 +5018,7 @@ function createBaseTakenOver(): TakenOver {
     scope: undefined,
     added: [],
     filled: false,
+    drawnNumber: "",
   };
 }
 
@@ -4863,6 +5053,9 @@ export const TakenOver: MessageFns<TakenOver> = {
     }
     if (message.filled !== false) {
       writer.uint32(80).bool(message.filled);
+    }
+    if (message.drawnNumber !== "") {
+      writer.uint32(90).string(message.drawnNumber);
     }
     return writer;
   },
@@ -4960,6 +5153,14 @@ export const TakenOver: MessageFns<TakenOver> = {
             message.filled = reader.bool();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.drawnNumber = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5022,7 +5223,7 @@ export const Reserved: MessageFns<Reserved> = {
       writer.uint32(80).int64(message.replayTime);
     }
     if (message.skipped !== undefined) {
-      Range.encode(message.skipped, writer.uint32(322).fork()).join();
+      DrawSkip.encode(message.skipped, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -5125,7 +5326,7 @@ export const Reserved: MessageFns<Reserved> = {
               break;
             }
 
-            message.skipped = Range.decode(reader, reader.uint32());
+            message.skipped = DrawSkip.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -5198,7 +5399,7 @@ export const Settled: MessageFns<Settled> = {
       writer.uint32(96).bool(message.isClosed);
     }
     if (message.skipped !== undefined) {
-      Range.encode(message.skipped, writer.uint32(322).fork()).join();
+      DrawSkip.encode(message.skipped, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -5317,7 +5518,7 @@ export const Settled: MessageFns<Settled> = {
               break;
             }
 
-            message.skipped = Range.decode(reader, reader.uint32());
+            message.skipped = DrawSkip.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -7287,6 +7488,7 @@ function createBaseStoredSeries(): StoredSeries {
     forcedEpoch: 0,
     firstAfterRestore: undefined,
     restoredIndex: 0,
+    listEnd: undefined,
   };
 }
 
@@ -7363,6 +7565,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.restoredIndex !== 0) {
       writer.uint32(968).uint64(message.restoredIndex);
+    }
+    if (message.listEnd !== undefined) {
+      ListEnd.encode(message.listEnd, writer.uint32(1042).fork()).join();
     }
     return writer;
   },
@@ -7570,6 +7775,139 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.restoredIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 130: {
+            if (tag !== 1042) {
+              break;
+            }
+
+            message.listEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseListEnd(): ListEnd {
+  return { counter: 0, since: 0, hasDrawnDocuments: false };
+}
+
+export const ListEnd: MessageFns<ListEnd> = {
+  encode(message: ListEnd, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.counter !== 0) {
+      writer.uint32(8).uint64(message.counter);
+    }
+    if (message.since !== 0) {
+      writer.uint32(16).uint64(message.since);
+    }
+    if (message.hasDrawnDocuments !== false) {
+      writer.uint32(24).bool(message.hasDrawnDocuments);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListEnd {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListEnd();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.since = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.hasDrawnDocuments = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredListEnd(): StoredListEnd {
+  return { end: undefined, generation: 0 };
+}
+
+export const StoredListEnd: MessageFns<StoredListEnd> = {
+  encode(message: StoredListEnd, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.end !== undefined) {
+      ListEnd.encode(message.end, writer.uint32(10).fork()).join();
+    }
+    if (message.generation !== 0) {
+      writer.uint32(16).uint64(message.generation);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredListEnd {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredListEnd();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.end = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.generation = longToNumber(reader.uint64());
             continue;
           }
         }

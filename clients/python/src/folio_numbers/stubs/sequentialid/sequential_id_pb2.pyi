@@ -264,6 +264,16 @@ class DeleteSequenceResponse(_message.Message):
     version: int
     def __init__(self, message: _Optional[str] = ..., version: _Optional[int] = ..., issued: _Optional[int] = ...) -> None: ...
 
+class DrawnMeanwhile(_message.Message):
+    __slots__ = ["document_ref", "drawn_number", "listed_number"]
+    DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    DRAWN_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    LISTED_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    document_ref: str
+    drawn_number: str
+    listed_number: str
+    def __init__(self, document_ref: _Optional[str] = ..., listed_number: _Optional[str] = ..., drawn_number: _Optional[str] = ...) -> None: ...
+
 class Event(_message.Message):
     __slots__ = ["client_id", "correlation_id", "count", "cursor", "details", "document_date", "document_ref", "document_type", "epoch", "first_full_number", "generated_by", "kind", "last_full_number", "message_id", "numbers", "partition", "period", "prefix", "principal", "ranges", "request_id", "scope_key", "site", "time"]
     class DetailsEntry(_message.Message):
@@ -620,12 +630,13 @@ class HealthResponse(_message.Message):
     def __init__(self, status: _Optional[_Union[HealthResponse.Status, str]] = ..., message: _Optional[str] = ..., details: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class ImportNumbersRequest(_message.Message):
-    __slots__ = ["behind", "client_id", "correlation_id", "dry_run", "generated_by", "numbers", "prefix", "reason"]
+    __slots__ = ["behind", "client_id", "correlation_id", "dry_run", "generated_by", "last_numbers", "numbers", "prefix", "reason"]
     BEHIND_FIELD_NUMBER: _ClassVar[int]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    LAST_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     NUMBERS_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
@@ -634,22 +645,25 @@ class ImportNumbersRequest(_message.Message):
     correlation_id: str
     dry_run: bool
     generated_by: str
+    last_numbers: _containers.RepeatedScalarFieldContainer[str]
     numbers: _containers.RepeatedCompositeFieldContainer[OldNumber]
     prefix: str
     reason: str
-    def __init__(self, prefix: _Optional[str] = ..., numbers: _Optional[_Iterable[_Union[OldNumber, _Mapping]]] = ..., reason: _Optional[str] = ..., dry_run: bool = ..., behind: _Optional[_Iterable[str]] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., numbers: _Optional[_Iterable[_Union[OldNumber, _Mapping]]] = ..., reason: _Optional[str] = ..., dry_run: bool = ..., behind: _Optional[_Iterable[str]] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., last_numbers: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ImportNumbersResponse(_message.Message):
-    __slots__ = ["prefix", "repeated", "series", "taken_over"]
+    __slots__ = ["drawn_meanwhile", "prefix", "repeated", "series", "taken_over"]
+    DRAWN_MEANWHILE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REPEATED_FIELD_NUMBER: _ClassVar[int]
     SERIES_FIELD_NUMBER: _ClassVar[int]
     TAKEN_OVER_FIELD_NUMBER: _ClassVar[int]
+    drawn_meanwhile: _containers.RepeatedCompositeFieldContainer[DrawnMeanwhile]
     prefix: str
     repeated: int
     series: _containers.RepeatedCompositeFieldContainer[ImportedSeries]
     taken_over: int
-    def __init__(self, prefix: _Optional[str] = ..., taken_over: _Optional[int] = ..., repeated: _Optional[int] = ..., series: _Optional[_Iterable[_Union[ImportedSeries, _Mapping]]] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., taken_over: _Optional[int] = ..., repeated: _Optional[int] = ..., series: _Optional[_Iterable[_Union[ImportedSeries, _Mapping]]] = ..., drawn_meanwhile: _Optional[_Iterable[_Union[DrawnMeanwhile, _Mapping]]] = ...) -> None: ...
 
 class ImportedSeries(_message.Message):
     __slots__ = ["count", "first_full_number", "last_full_number", "missing", "period", "scope_key"]

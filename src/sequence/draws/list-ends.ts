@@ -1,0 +1,98 @@
+import type { CommandContext } from "../apply-context.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { keyProblem } from "../state/api-keys.js";
+import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
+import { normalizedScope } from "../state/normalize.js";
+import type { Provenance } from "../state/provenance.js";
+import { type ListEnd, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
+import { futureProblem, hasDrawn } from "./import-rules.js";
+import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
+
+// An import takes many commands, and may stop after any of them. So its first one notes where the list ends in each
+// series. A draw skips past that end (commands/restore.ts), and the rest of the list then fills the skipped slots.
+
+/** The list's last number in one series. */
+export interface LastListed {
+  readonly counter: number;
+  /** Already composed (NFC). */
+  readonly scope: ScopeValues;
+  readonly documentDate: string;
+}
+
+/** A call's own series, and as many from the rest of its list. */
+export const ENDS_MAX = 2000;
+
+/** Notes each end that an import could reach. The others are left out, because the import will be rejected there. */
+export function noteEnds(
+  state: SequenceState,
+  sequence: Sequence,
+  { ends = [], provenance: { keyId } }: { readonly ends?: readonly LastListed[]; readonly provenance: Provenance },
+  context: CommandContext,
+): void {
+  if (!context.rules.notesListEnds) return;
+  const { ledger } = sequence;
+  const { prefix } = sequence.definition;
+  for (const end of ends) {
+    const place = placeOf(state, sequence, end, keyId, context);
+    if (place === undefined) continue;
+    const { counter } = end;
+    const name = { prefix, period: place.period, scopeKey: place.scopeKey };
+    const series = state.series(prefix, name.period, name.scopeKey);
+    const earlier = series === undefined ? state.listEnd(name) : series.listEnd;
+    if (counter <= Math.max(series?.guard ?? NO_FLOOR, earlier?.counter ?? NO_FLOOR) || isDrawing(series)) continue;
+    const listEnd: ListEnd = { since: context.index, hasDrawnDocuments: false, ...earlier, counter };
+    if (series === undefined) state.putListEnd(name, listEnd);
+    else state.putSeries(Object.assign(series, { listEnd }));
+    // The old system has issued these texts, so a change of the definition must not produce them either.
+    if (ledger.form.highest === NOTHING_ISSUED) ledger.form.isTracked = true;
+    recordReach(ledger, { last: counter, day: place.day });
+    state.putLedger(sequence);
+  }
+}
+
+/** @returns undefined if the caller couldn't import this number */
+function placeOf(
+  state: SequenceState,
+  { definition, template }: Sequence,
+  end: LastListed,
+  keyId: string | undefined,
+  { time, steadyTime, rules }: CommandContext,
+): DrawTarget | undefined {
+  const { counter, documentDate } = end;
+  const scope = normalizedScope(end, rules);
+  const place = resolveDrawTarget(definition, template, { documentDate, scope }, time);
+  if ("kind" in place || counter > definition.maximum) return undefined;
+  const about = { prefix: definition.prefix, site: () => scope.site };
+  const problem =
+    futureProblem(definition, documentDate, place.day, time) ??
+    (keyId === undefined ? undefined : keyProblem(state.keyRing(), keyId, about, steadyTime));
+  return problem === undefined ? place : undefined;
+}
+
+/** Whether the counter stands at a number that Folio drew. No list may go beyond it. */
+function isDrawing(series: Series | undefined): boolean {
+  return series !== undefined && hasDrawn(series) && series.current === series.segment?.last;
+}
+
+/**
+ * Forgets the end once it is imported, unless a listed document has drawn meanwhile: every rerun must accept that again.
+ * The caller puts the series.
+ */
+export function advanceToEnd(series: Series, imported: NumberRange, hasDocumentDrawn: boolean): void {
+  const { listEnd } = series;
+  if (listEnd === undefined || listEnd.hasDrawnDocuments) return;
+  if (hasDocumentDrawn) series.listEnd = { ...listEnd, hasDrawnDocuments: true };
+  else if (imported.last >= listEnd.counter) series.listEnd = undefined;
+}
+
+/** The end that the series has yet to pass for good; NO_FLOOR if it has none. */
+export function openEnd(
+  state: Pick<SequenceState, "listEnd">,
+  prefix: string,
+  { period, scopeKey }: Pick<Series, "period" | "scopeKey">,
+  series: Series | undefined,
+): number {
+  const end = series === undefined ? state.listEnd({ prefix, period, scopeKey }) : series.listEnd;
+  return end !== undefined && end.counter > (series?.guard ?? NO_FLOOR) ? end.counter : NO_FLOOR;
+}

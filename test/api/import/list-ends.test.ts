@@ -1,0 +1,98 @@
+import t, { type Test } from "tap";
+import { reset } from "../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
+
+async function desk(t: Test, template = "{YYYY}-{SEQ}", settings: object = {}) {
+  const node = await startServerWithKeys(t);
+  node.world.configured("INV", { template, resetRule: "yearly", ...settings });
+  const send = (texts: readonly string[], more: object = {}, key?: string) => {
+    const numbers = texts
+      .map((text) => text.split(" "))
+      .map(([full_number, document_ref]) => ({ full_number, document_ref }));
+    return node.asked("POST", "/import/INV", { numbers, reason: "old", ...more }, key);
+  };
+  return { ...node, send };
+}
+
+t.test("a call that fails halfway has noted the end of each of its series", async (t) => {
+  const { send, world } = await desk(t);
+  t.match(await send(["2025-1 a", "2025-2 a", "2025-9", "2026-1 a", "2026-4"]), { status: 409 });
+  t.equal(world.number("INV"), "2026-5");
+  t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-10");
+  t.match(await send(["2025-1 a", "2025-2", "2025-9", "2026-1", "2026-4"]), { body: { taken_over: 4, repeated: 1 } });
+});
+
+t.test("an undisturbed import leaves the same gaps, totals and response as at level 10", async (t) => {
+  const play = async (level: number) => {
+    const { send, world, asked } = await desk(t);
+    world.level = level;
+    const first = await send(["2025-3 a", "2025-7 b"], { last_numbers: ["2025-9", "2026-4"] });
+    const second = await send(["2025-9", "2026-2 c", "2026-4"]);
+    const reads = ["/gaps/INV", "/validate", "/summary/INV", "/status/INV"].map((path) => asked("GET", path));
+    const bodies = [first, second, ...(await Promise.all(reads))].map(({ body }) => body);
+    const rows = [await world.scan("m1/listed/", "m1/listed0"), await world.scan("m1/s/", "m1/s0")];
+    return JSON.stringify([bodies, rows], (name, value) => (name === "request_id" ? undefined : value));
+  };
+  t.equal(await play(11), await play(10));
+});
+
+t.test("a rejected or previewed list, or one that goes beyond Folio's draws, moves no counter", async (t) => {
+  const { send, world } = await desk(t, undefined, { maximum: 900 });
+  t.match(await send(["2026-1", "2026-500"], { dry_run: true, last_numbers: ["2026-600"] }), { status: 200 });
+  for (const text of ["X", "2026-901"]) {
+    t.match(await send(["2026-1"], { last_numbers: [text] }), { body: { errors: [{ field: "last_numbers/0" }] } });
+  }
+  t.equal(world.number("INV"), "2026-1");
+  t.match(await send(["2026-1", "2025-1", "2025-500"]), { status: 409 });
+  t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1");
+  t.match(await send(["2024-1", "2024-901", "2026-500", "2062-7"]), { status: 400 });
+  t.equal(world.number("INV"), "2026-2");
+  t.equal(world.number("INV", { documentDate: "2024-12-31" }), "2024-2");
+});
+
+t.test("a key for one site notes no end for another", async (t) => {
+  const { send, asked, make } = await desk(t, "{SITE}/{YYYY}-{SEQ}", { scope: "site" });
+  const key = await make("shop", "operator", { sites: ["A"] });
+  t.match(await send(["A/2026-1"], { last_numbers: ["A/2026-9", "B/2026-9"] }, key), { status: 200 });
+  const next = async (site: string) => (await asked("POST", "/next", { prefix: "INV", site })).body["full_number"];
+  t.same([await next("A"), await next("B")], ["A/2026-10", "B/2026-1"]);
+});
+
+t.test("only a document that drew during the import is left out", async (t) => {
+  const { send, world } = await desk(t);
+  world.number("INV", { documentRef: "before" });
+  await send(["2025-1 imported"], { last_numbers: ["2025-9"] });
+  world.number("INV", { documentRef: "during" });
+  for (const text of ["2025-2 before", "2025-2 imported", "2025-10 during"])
+    t.match(await send([text]), { status: 409 }, text);
+  const named = [{ document_ref: "during", listed_number: "2025-2", drawn_number: "2026-2" }];
+  for (const run of [1, 2])
+    t.match((await send(["2025-2 during", "2025-9"])).body, { drawn_meanwhile: named }, `run ${run}`);
+});
+
+t.test("a reset below the end needs force, which gives the import up", async (t) => {
+  const { send, world } = await desk(t);
+  await send(["2025-1"], { last_numbers: ["2026-9"] });
+  t.match(world.refused(reset("INV", 4)), { code: "CONFLICT", detail: /unfinished import lists numbers up to 9/ });
+  world.reset("INV", 20);
+  t.match(world.refused(reset("INV", 4)), { code: "CONFLICT" });
+  world.reset("INV", 4, { force: true });
+  t.equal(world.number("INV"), "2026-5");
+});
+
+t.test("a restore's safety distance follows the end, since a lost draw would have skipped it", async (t) => {
+  const { send, world } = await desk(t);
+  await send(["2026-1"], { last_numbers: ["2026-500"] });
+  world.reset("INV", 11, { mayBeIssued: true });
+  t.equal(world.number("INV"), "2026-511");
+});
+
+t.test("a new reset rule continues after the end, and a deletion forgets it", async (t) => {
+  const { send, world, asked } = await desk(t);
+  await send(["2025-1"], { last_numbers: ["2026-9"] });
+  world.configured("INV", { resetRule: "never" });
+  t.equal(world.number("INV"), "2026-10");
+  await asked("DELETE", "/sequences/INV?force=true&reason=trial");
+  world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
+  t.equal(world.number("INV"), "2026-1");
+});
