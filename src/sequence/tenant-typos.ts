@@ -7,9 +7,23 @@ export interface TenantFinding {
   readonly message: string;
 }
 
-/** The words that programs print for a missing id, alone or at the end of a template such as org_${id}. */
-const PLACEHOLDER = /(^|[._-])(undefined|null|NULL|None|NaN|nil)$/;
 const REMEDY = "if that is a mistake, fix the caller, suspend the wrong tenant, and set tenant_required";
+
+/** The id without what a spreadsheet or a typist easily changes: letter case, punctuation at its ends, and leading zeros. */
+export function plainId(id: string): string {
+  return id.toLowerCase().replace(/^[._0-]+(?=.)|(?<=.)[._-]+$/g, "");
+}
+
+/** How two ids with the same `plainId` differ. */
+export function describeDifference(id: string, other: string): string {
+  if (id.toLowerCase() === other.toLowerCase()) return "letter case";
+  return id.replace(/^0+/, "") === other.replace(/^0+/, "") ? "leading zeros" : "punctuation, zeros or letter case";
+}
+
+/** The words that programs print for a missing id, alone or at the end of a template such as org_${id}. */
+export function isPlaceholder(id: string): boolean {
+  return /(^|[._-])(undefined|null|NULL|None|NaN|nil)$/.test(id);
+}
 
 /**
  * The tenant ids that were probably created by mistake. Each pair that differs in letter case is reported once.
@@ -22,7 +36,7 @@ export function tenantFindings(tenants: readonly string[], suspects = tenants): 
     if (!spellings.has(tenant.toLowerCase())) spellings.set(tenant.toLowerCase(), tenant);
   }
   return [...suspected].flatMap((tenant): TenantFinding[] => {
-    if (PLACEHOLDER.test(tenant)) {
+    if (isPlaceholder(tenant)) {
       return [{ kind: "placeholder", tenant, message: `the tenant ${tenant} looks like a missing id: ${REMEDY}` }];
     }
     const other = spellings.get(tenant.toLowerCase()) ?? tenant;

@@ -7,23 +7,30 @@ import type { Repeated, SeriesList } from "./group-by-series.js";
 import { type ImportPlan, scopeName } from "./plan.js";
 import type { JoinedList } from "./read-files.js";
 import type { Finding, Reconciliation } from "./reconcile.js";
+import type { Counts } from "./send.js";
 
 /** The most lines for each kind of remark. */
 const SHOWN_MAX = 10;
 
 /**
- * The lines that a user checks before importing a list.
+ * What a user checks before importing a list, after `sourceLines`.
  * @param today YYYY-MM-DD, in the sequence's time zone
+ * @param hasSeriesLines false if a table shows the series instead
  */
-export function previewLines(plan: ImportPlan, list: JoinedList, today: string): readonly string[] {
+export function planLines(
+  plan: ImportPlan,
+  list: JoinedList,
+  today: string,
+  hasSeriesLines: boolean,
+): readonly string[] {
   const { series, misfits, emptyLines, similarScopes } = plan;
-  const lines = [...sourceLines(list), ...undatedLines(plan, today), ...documentLines(plan, list)];
+  const lines = [...undatedLines(plan, today), ...documentLines(plan, list)];
   const remarks = (all: readonly Repeated[], what: string) =>
     firstFew(all, ({ fullNumber, lines: at }) => `  ${fullNumber} ${what} lines ${abridge(at)}`);
   for (const group of series) {
     const { missing, missingCounters } = group;
     lines.push(
-      describeSeries(group),
+      ...(hasSeriesLines ? [describeSeries(group)] : []),
       ...remarks(group.twice, "is in"),
       ...remarks(group.disputed, "has several documents:"),
       ...remarks(group.dateConflicts, "has several dates:"),
@@ -155,6 +162,13 @@ export function documentNotes({ hasOtherDocuments }: Reconciliation, { columns }
   return [
     `Column ${columns.document} was not compared, because few of its values match Folio's documents. Select it with --document-column to compare it anyway.`,
   ];
+}
+
+export function drawnMeanwhileLines(counts: Counts | undefined): readonly string[] {
+  return (counts?.drawnMeanwhile ?? []).map(
+    ({ document_ref: document, listed_number: listed, drawn_number: drawn }) =>
+      `Warning: ${document} drew ${drawn} while the import was unfinished, so its listed number ${listed} is imported without it. Void the one that the document doesn't use.`,
+  );
 }
 
 export function correctionLines(corrections: readonly Finding[]): readonly string[] {

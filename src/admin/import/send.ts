@@ -1,3 +1,4 @@
+import { withLastNumbers } from "../../client/rest/last-numbers.js";
 import { segment } from "../../client/rest/path-segment.js";
 import type { Reader } from "../audit-reader.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../errors.js";
@@ -18,6 +19,8 @@ export interface Counts {
   readonly repeated: number;
   /** How many numbers were skipped, by "period/scope key". */
   readonly missing: ReadonlyMap<string, number>;
+  /** The listed documents that drew a number while the import was unfinished. */
+  readonly drawnMeanwhile: NonNullable<Body<"takeNumbersOver">["drawn_meanwhile"]>;
 }
 
 /**
@@ -35,13 +38,19 @@ export async function dryRunImport(client: Reader, target: Target, list: JoinedL
   const { prefix } = target.config;
   // The numbers of a plan take far more memory than its runs, and there may be thousands of plans.
   const { runs, voids } = plan;
-  const counts = await unless(FORBIDDEN, sendRuns(prefix, runs, true, post));
+  // One call notes its own ends. If one can't name them all, the latest series go first.
+  const ends =
+    runs.length > RUNS_PER_CALL ? plan.series.flatMap(({ numbers }) => numbers.at(-1)?.fullNumber ?? []) : [];
+  ends.reverse();
+  const counts = await unless(FORBIDDEN, sendRuns(prefix, runs, { isDryRun: true, ends: [] }, post));
   const corrections = counts?.repeated ? await findCorrections(client, target, list, plan) : [];
   const write = async (send: Post): Promise<Counts> => {
-    const written = await sendRuns(prefix, runs, false, send);
+    const written = await sendRuns(prefix, runs, { isDryRun: false, ends }, send);
     await inGroups(voids, (fullNumber) => send("/void", { prefix, full_number: fullNumber }));
     await sendCorrections(prefix, corrections, send);
-    return written;
+    // A call that was retried after a lost response finds its own numbers.
+    const repeated = Math.min(written.repeated, counts?.repeated ?? written.repeated);
+    return { ...written, takenOver: written.takenOver + written.repeated - repeated, repeated };
   };
   return { counts, corrections, write };
 }
@@ -49,15 +58,24 @@ export async function dryRunImport(client: Reader, target: Target, list: JoinedL
 /**
  * Imports numbers in as many calls as they need.
  * @param isDryRun makes the same calls and gets the same errors, but writes nothing
+ * @param ends the last number of each series, which draws skip past until the import has finished
  */
-async function sendRuns(prefix: string, runs: readonly ImportRun[], isDryRun: boolean, post: Post): Promise<Counts> {
+async function sendRuns(
+  prefix: string,
+  runs: readonly ImportRun[],
+  { isDryRun, ends }: { readonly isDryRun: boolean; readonly ends: readonly string[] },
+  post: Post,
+): Promise<Counts> {
   const done = { takenOver: 0, repeated: 0, missing: new Map<string, number>() };
+  const drawnMeanwhile: Counts["drawnMeanwhile"] = [];
   // A dry run leaves nothing behind, so each call is told where the previous one ended.
   let behind: readonly string[] = [];
   for (let from = 0; from < runs.length; from += RUNS_PER_CALL) {
     const batch = runs.slice(from, from + RUNS_PER_CALL);
     const fields = { numbers: batch.map(toJson), ...(isDryRun ? { dry_run: true, behind } : {}) };
-    const response = (await post(`/import/${segment(prefix)}`, fields, batch)) as Body<"takeNumbersOver">;
+    const send = (more: object) => post(`/import/${segment(prefix)}`, { ...fields, ...more }, batch);
+    const response = (await withLastNumbers(ends.slice(from, from + RUNS_PER_CALL), send)) as Body<"takeNumbersOver">;
+    drawnMeanwhile.push(...(response.drawn_meanwhile ?? []));
     done.takenOver += response.taken_over;
     done.repeated += response.repeated;
     for (const series of response.series) {
@@ -66,7 +84,7 @@ async function sendRuns(prefix: string, runs: readonly ImportRun[], isDryRun: bo
     }
     behind = response.series.slice(-1).map((series) => series.last_full_number);
   }
-  return done;
+  return { ...done, drawnMeanwhile };
 }
 
 function toJson({ fullNumber, count, documentRef, documentDate }: ImportRun): object {

@@ -1,11 +1,13 @@
-import { type TenantFinding, tenantFindings } from "../../sequence/tenant-typos.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { describeDifference, isPlaceholder, plainId } from "../../sequence/tenant-typos.js";
 import { tenantOf } from "../../sequence/tenants.js";
-import { findTenants, type Reader } from "../audit-reader.js";
+import { findTenants, get, type Reader } from "../audit-reader.js";
 import { CommandFailure } from "../errors.js";
 import { exitCode } from "../exit-code.js";
 import { parseDefinition, readConfig } from "../format-history.js";
 import { localDayReader } from "../number-lists/date-column.js";
 import type { Body } from "../responses.js";
+import { deletedWarning } from "./deleted.js";
 import { usesDocuments } from "./issued-numbers.js";
 import type { ListedSequence } from "./read-files.js";
 
@@ -26,16 +28,56 @@ export async function readTarget(client: Reader, prefix: string): Promise<Target
 export async function readSingleTarget(client: Reader, prefix: string) {
   const target = await readTarget(client, prefix);
   const { config } = target;
-  const warnings = await checkNewSequence(client, config);
-  const notes = config.version === 0 ? [`This import creates ${prefix} from the shared definition.`, ...warnings] : [];
-  return { ...target, usesDocuments: config.document_required || (await usesDocuments(client, prefix)), notes };
+  const warnings = [...(await checkNewSequence(client, config)), ...(await checkShared(client, config))];
+  const notes = [...creationLines(config), ...warnings];
+  const hasDocuments = config.document_required || (await usesDocuments(client, prefix));
+  return { ...target, usesDocuments: hasDocuments, notes, warnings };
+}
+
+export function creationLines({ prefix, version }: Target["config"]): readonly string[] {
+  return version === 0 ? [`This import creates ${prefix} from the shared definition.`] : [];
+}
+
+/**
+ * A list that is imported into an unused shared definition most likely belongs to tenants, who would repeat its numbers.
+ * @throws CommandFailure if nothing can be drawn from that sequence
+ */
+async function checkShared(client: Reader, config: Target["config"]): Promise<readonly string[]> {
+  const { prefix, per_tenant: isShared, tenant_required: isRequired } = config;
+  if (!isShared || (await get<"getStatus">(client, `/status/${segment(prefix)}`)).total_generated > 0) return [];
+  const remedy = `run folio import '*:${prefix}' FILE --tenant-column COLUMN, or import one tenant's list into TENANT:${prefix}`;
+  const problem = `${prefix} is a shared definition, and tenants don't continue after its numbers`;
+  if (isRequired) throw new CommandFailure(exitCode.usage, `${problem}: ${remedy}`);
+  return [`Warning: ${problem}. If the list belongs to tenants, ${remedy}.`];
+}
+
+export interface MisspeltTenant {
+  readonly tenant: string;
+  /** The id that it resembles, and how they differ; absent if it looks like a missing value. */
+  readonly like?: { readonly other: string; readonly difference: string };
 }
 
 /** Compares ids that are about to get a sequence with each other, and with all tenants that the caller can see. */
-export async function findMisspeltTenants(client: Reader, ids: readonly string[]): Promise<readonly TenantFinding[]> {
-  if (ids.length === 0) return [];
-  const known = (await findTenants(client, { search: ids.length === 1 ? ids[0] : undefined })).map((one) => one.tenant);
-  return tenantFindings(known, ids);
+export async function findMisspeltTenants(client: Reader, ids: readonly string[]): Promise<readonly MisspeltTenant[]> {
+  const [first, second] = ids;
+  if (first === undefined) return [];
+  const found = await findTenants(client, { search: second === undefined ? plainId(first) : undefined });
+  const known = new Set(found.map(({ tenant }) => tenant));
+  const spellings = new Map<string, string[]>();
+  for (const id of new Set([...known, ...ids])) spellings.set(plainId(id), [...(spellings.get(plainId(id)) ?? []), id]);
+  return ids.flatMap((tenant): MisspeltTenant[] => {
+    if (isPlaceholder(tenant)) return [{ tenant }];
+    // A draw may have created a tenant in the wrong letter case, so that is no proof that it is meant.
+    const isSuspect = (id: string) => !known.has(tenant) || id.toLowerCase() === tenant.toLowerCase();
+    const other = spellings.get(plainId(tenant))?.find((id) => id !== tenant && isSuspect(id));
+    return other === undefined ? [] : [{ tenant, like: { other, difference: describeDifference(tenant, other) } }];
+  });
+}
+
+/** "differs only in letter case from the existing tenant acme" */
+export function describeMisspelling({ like }: MisspeltTenant): string {
+  if (like === undefined) return "looks like a missing value";
+  return `differs only in ${like.difference} from the existing tenant ${like.other}`;
 }
 
 /**
@@ -49,15 +91,8 @@ export async function checkNewSequence(client: Reader, config: Body<"getDefiniti
   if (version !== 0) return [];
   const tenant = tenantOf(prefix);
   const [finding] = await findMisspeltTenants(client, [tenant]);
-  if (finding === undefined) {
-    return wasDeleted
-      ? [`Warning: ${prefix} was deleted. Unless it continues after its last number, numbers repeat.`]
-      : [];
-  }
-  const what =
-    finding.other === undefined
-      ? "looks like a missing value"
-      : `differs only in letter case from the existing tenant ${finding.other}`;
+  if (finding === undefined) return wasDeleted ? [await deletedWarning(client, prefix)] : [];
+  const what = describeMisspelling(finding);
   const remedy = `correct the id, or create it on purpose with folio tenants add ${tenant}`;
   throw new CommandFailure(exitCode.notFound, `there is no sequence ${prefix}, and ${tenant} ${what}: ${remedy}`);
 }

@@ -5,7 +5,7 @@ import type { NumberTable } from "./number-column.js";
 import { answerFlags } from "./question.js";
 import { comparable, countValues, findSeries, type SeriesChoice, type SeriesCriteria } from "./series-column.js";
 import { columnName, findColumn } from "./table.js";
-import { checkOtherTenants, findTenantColumns, type TenantCriteria } from "./tenant-column.js";
+import { checkOtherTenants, companyNotes, findTenantColumns, type TenantCriteria } from "./tenant-column.js";
 
 type Option = "only" | "skip" | "void";
 
@@ -46,7 +46,7 @@ export function filterRows(
     [...only].every(([index, isMatch]) => isMatch(cells[index])) && !matches(skip, cells);
   const isVoid = (cells: readonly string[]) => matches(voided, cells);
   const unsettled = tenantColumn ? [] : tenantColumns.filter((index) => !only.has(index));
-  const notes = [...checkOtherTenants(table, unsettled, isChosen, options)];
+  const notes = [...checkOtherTenants(table, unsettled, isChosen, options), ...companyNotes(table, isChosen, options)];
   const series = findSeries(table, { isChosen, only, skip, scopeColumns }, options, (note) => notes.push(note));
   const isKept = (cells: readonly string[]) =>
     isChosen(cells) && (series === undefined || comparable(cells[series.index]) === comparable(series.value));

@@ -24,7 +24,7 @@ export function findTenantColumns(table: NumberTable, { tenant = "", tenantColum
 
 /**
  * Looks for a column that has the tenant's id in some of the chosen rows, and something else in others.
- * @returns notes about such columns, for a comparison
+ * @returns notes about such columns for a comparison
  * @throws ListQuestion for an import, which would give other tenants' numbers to this one
  */
 export function checkOtherTenants(
@@ -34,10 +34,7 @@ export function checkOtherTenants(
   { tenant = "", isComparison }: TenantCriteria,
 ): readonly string[] {
   return indexes.flatMap((index) => {
-    const ids = new Set<string>();
-    table.each((cells) => {
-      if (cells[index] && isChosen(cells) && /\p{N}/u.test(table.numberIn(cells))) ids.add(cells[index]);
-    });
+    const ids = valuesIn(table, index, isChosen);
     if (!ids.delete(tenant) || ids.size === 0) return [];
     const name = columnName(table, index);
     const own = { only: [`${name}=${tenant}`] };
@@ -52,4 +49,32 @@ export function checkOtherTenants(
       ],
     });
   });
+}
+
+const OWNER = /^(tenant|mandant|company|organi[sz]ation|org|firma|entity|legalentity)(id|name|code)?$/;
+
+/** Notes the columns that name several companies, but never this tenant's id. They may name its customers, so the import goes on. */
+export function companyNotes(
+  table: NumberTable,
+  isChosen: (cells: readonly string[]) => boolean,
+  { tenant = "", tenantColumn }: TenantCriteria,
+): readonly string[] {
+  if (tenant === "" || tenantColumn !== undefined) return [];
+  return [...table.names.keys()].flatMap((index) => {
+    const values = OWNER.test(plainName(table.names[index] ?? "")) ? [...valuesIn(table, index, isChosen)] : [];
+    if (values.length < 2 || values.includes(tenant)) return [];
+    const name = columnName(table, index);
+    const only = answerFlags({ only: [`${name}=${values[0]}`] });
+    const found = `column ${name} has ${abridge(firstExamples(values))}, but all rows count as ${tenant}'s`;
+    return [`${found}: if only some are, select them with a filter such as ${only}`];
+  });
+}
+
+/** The column's values in the chosen rows that have a number. */
+function valuesIn(table: NumberTable, index: number, isChosen: (cells: readonly string[]) => boolean): Set<string> {
+  const values = new Set<string>();
+  table.each((cells) => {
+    if (cells[index] && isChosen(cells) && /\p{N}/u.test(table.numberIn(cells))) values.add(cells[index]);
+  });
+  return values;
 }

@@ -40,6 +40,8 @@ interface Task<Sequence> {
   readonly last?: string;
   /** Says what to do instead, if running the command again after an outage could do harm. */
   readonly rerunProblem?: (rows: readonly Row[]) => string | undefined;
+  /** What the user must know while some sequences aren't done. */
+  readonly caution?: string;
   /** Called once all sequences have been previewed. */
   readonly onPreviewed?: () => void;
   /** More fields for the JSON output. */
@@ -146,7 +148,8 @@ export async function forEach<Sequence extends Named>(
   const advice = failures.every(isOutage)
     ? "It is safe to run this again"
     : "Fix what failed before you run this again";
-  throw new CommandFailure(first, `${describeOutcomes(all)}. ${task.rerunProblem?.(all) ?? advice}`);
+  const sentences = [describeOutcomes(all), task.rerunProblem?.(all) ?? advice, task.caution];
+  throw new CommandFailure(first, sentences.filter(Boolean).join(". "));
 }
 
 async function confirm(question: string): Promise<void> {

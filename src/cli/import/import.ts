@@ -1,6 +1,7 @@
 import { Command, Option } from "commander";
 import { CommandFailure, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
+import { continuationAdvice } from "../../admin/import/deleted.js";
 import type { SeriesList } from "../../admin/import/group-by-series.js";
 import { usesDocuments } from "../../admin/import/issued-numbers.js";
 import { findProblem, type ImportPlan, type ImportRun, planImport } from "../../admin/import/plan.js";
@@ -8,7 +9,8 @@ import {
   correctionLines,
   describeSeries,
   documentLines,
-  previewLines,
+  drawnMeanwhileLines,
+  planLines,
   skippedLines,
   sourceLines,
   undatedLines,
@@ -16,20 +18,23 @@ import {
 import { fileNames, hasDocumentIds, type JoinedList, type ReadOptions } from "../../admin/import/read-files.js";
 import type { Finding } from "../../admin/import/reconcile.js";
 import { type Counts, dryRunImport, type Post } from "../../admin/import/send.js";
-import { readSingleTarget, readTarget, type Target } from "../../admin/import/target.js";
+import { creationLines, readSingleTarget, readTarget, type Target } from "../../admin/import/target.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
+import { localName, tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { forEach } from "../base/many-sequences.js";
+import { forEach, type Note } from "../base/many-sequences.js";
+import { isOutage } from "../base/sequence-outcomes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
-import { isForTenants, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
+import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 interface ImportOptions extends ConnectionOptions, ReadOptions {
   readonly write?: true;
@@ -69,29 +74,49 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   }
   if (isForTenants(prefix, given)) return importTenants(prefix, [path, ...more], given);
   const client = connect(given);
-  const { notes: creation, ...target } = await readSingleTarget(client, prefix);
-  const { today } = target;
-  const { list, options } = await readList([path, ...more], target, given);
-  const plan = await planList(target, list, options);
-  const report = (outcome: Outcome, remarks: readonly string[]) => {
-    const notes = [...creation, ...list.notes, ...undatedLines(plan, today), ...documentLines(plan, list), ...remarks];
-    if (output !== "table") writeListing(output, { prefix, ...toJson(plan, list, outcome), notes }, SERIES);
-  };
+  const { notes: creation, warnings, ...target } = await readSingleTarget(client, prefix);
   const show = (lines: readonly string[]) => {
     if (output === "table") for (const line of lines) writeLine(line);
   };
-  show([...creation, ...previewLines(plan, list, today)]);
+  show(creation);
+  // JSON only appears after the import.
+  if (output !== "table") warn(warnings);
+  const { list, options } = await readList([path, ...more], target, given);
+  show(sourceLines(list));
+  const plan = await planList(target, list, options);
+  const shown = new Set<string>();
+  const note = (lines: readonly string[]) => {
+    show(lines.filter((line) => !shown.has(line)));
+    for (const line of lines) shown.add(line);
+  };
+  const report = (outcome: Outcome) => {
+    if (output === "table") return;
+    const remarks = [...undatedLines(plan, target.today), ...documentLines(plan, list)];
+    const notes = [...creation, ...list.notes, ...remarks, ...outcomeLines(target, plan, outcome)];
+    writeListing(output, { prefix, ...toJson(plan, outcome), ...sourceJson(list), notes }, SERIES);
+    warn(drawnMeanwhileLines(outcome.counts));
+  };
+  show(planLines(plan, list, target.today, true));
   const problem = findProblem(plan) ?? findMisfits(plan, options);
   if (problem !== undefined) {
-    report({ isWritten: false, counts: undefined, corrections: [], closed: [] }, []);
+    report(NOT_CHECKED);
     throw new CommandFailure(exitCode.usage, `${fileNames(list)}: ${problem}`);
   }
-  const { expected, write } = await prepare(client, target, list, plan, options);
-  show(correctionLines(expected.corrections));
-  const outcome = isWritten ? await write() : expected;
-  const skipped = isWritten ? [] : skippedLines(plan, target.formats[0], outcome.counts?.missing);
-  report(outcome, skipped);
-  show([...skipped, summarize(outcome, plan.voids.length)]);
+  const { expected, write } = await prepare(client, target, list, plan, options, note);
+  const outcome = isWritten ? await write(note) : expected;
+  report(outcome);
+  show([summarize(outcome, plan.voids.length)]);
+  if (isWritten && tenantOf(prefix) !== "") await adviseOtherSequences(client, prefix, [tenantOf(prefix)]);
+}
+
+function warn(lines: readonly string[]): void {
+  for (const line of lines) process.stderr.write(`${escapeInvisible(line)}\n`);
+}
+
+/** The import has succeeded, whatever becomes of this lookup. */
+async function adviseOtherSequences(client: FolioRestClient, pattern: string, tenants: readonly string[]) {
+  const lines = missingSequenceLines(client, localName(pattern), tenants);
+  warn(await lines.catch((error: unknown) => (error instanceof FolioError ? [] : Promise.reject(error))));
 }
 
 /** Imports each tenant's rows into its own sequence. Every tenant is dry-run before any is written. */
@@ -101,55 +126,78 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
   const { list, options, tenants } = await readTenantLists(client, pattern, paths, purpose, given);
   const show = (line: string) => options.output === "table" && writeLine(line);
   for (const line of sourceLines(list)) show(line);
+  if (options.output === "csv") warn(list.notes);
   const unused = new Set<string>();
   const added = () => tenants.map(({ tenant }) => tenant).filter((tenant) => unused.has(tenant));
-  const writers = new Map<string, () => Promise<string>>();
-  const { columns, examples, alternatives, notes } = list;
-  await forEach(tenants, options.write ? options : { ...options, dryRun: true }, {
+  const writers = new Map<string, (note: Note) => Promise<string>>();
+  const imported: string[] = [];
+  const failure = await forEach(tenants, options.write ? options : { ...options, dryRun: true }, {
     atOnce: TENANTS_AT_ONCE,
-    report: () => ({ written: options.write === true, new_tenants: added(), columns, examples, alternatives, notes }),
+    ...(options.write && { caution: "Until a tenant is done, a draw can repeat one of its old numbers" }),
+    report: () => ({ written: options.write === true, new_tenants: added(), ...sourceJson(list), notes: list.notes }),
     onPreviewed: () => show(`new tenants (${unused.size}): ${abridge(added()) || "none"}`),
-    preview: async ({ tenant, prefix, list: own, problem }) => {
+    preview: async ({ tenant, prefix, list: own, problem }, note) => {
       if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
       const target = await readTarget(client, prefix);
       if (target.config.was_deleted) {
-        const remedy = `remove its rows, or import it by name with folio import ${prefix} and a list of all its numbers`;
+        const remedy = `remove its rows, or import it by name with folio import ${prefix}`;
         const message = `${prefix} was deleted, and may have issued numbers that the list lacks: ${remedy}`;
-        throw new CommandFailure(exitCode.usage, message);
+        throw new CommandFailure(exitCode.usage, `${message}. ${await continuationAdvice(client, prefix)}`);
       }
       if (target.config.version === 0) unused.add(tenant);
-      const { detail, isDone, write } = await prepareTenant(client, target, own, options);
-      if (options.write && !isDone) writers.set(prefix, write);
+      const { detail, isDone, write } = await prepareTenant(client, target, own, options, note);
+      if (isDone) imported.push(tenant);
+      else if (options.write) writers.set(prefix, write);
       return { detail, isDone };
     },
-    run: ({ prefix }) => (writers.get(prefix) as () => Promise<string>)(),
-  });
+    run: async ({ tenant, prefix }, note) => {
+      const detail = await (writers.get(prefix) as (note: Note) => Promise<string>)(note);
+      imported.push(tenant);
+      return detail;
+    },
+  }).catch((error: unknown) => (error instanceof CommandFailure ? error : Promise.reject(error)));
+  const isReachable = failure === undefined || !isOutage(failure.exitCode);
+  if (options.write && isReachable) await adviseOtherSequences(client, pattern, imported.sort());
+  if (failure !== undefined) throw failure;
   if (!options.write) show("Nothing was written. Add --write to import the numbers.");
 }
 
-async function prepareTenant(client: FolioRestClient, target: Target, list: JoinedList, options: ImportOptions) {
+async function prepareTenant(
+  client: FolioRestClient,
+  target: Target,
+  list: JoinedList,
+  options: ImportOptions,
+  note: Note,
+) {
   const plan = await planList(target, list, options);
+  note([...creationLines(target.config), ...planLines(plan, list, target.today, false)], toJson(plan, NOT_CHECKED));
   const [misfit] = plan.misfits;
   const example = misfit === undefined ? "" : ` (line ${misfit.line}: ${misfit.text}: ${misfit.reason})`;
   const problem = findProblem(plan) ?? findMisfits(plan, options)?.concat(example);
   if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
-  const { expected, write } = await prepare(client, target, list, plan, options);
+  const { expected, write } = await prepare(client, target, list, plan, options, note);
   const { counts, corrections, closed } = expected;
   const voids = plan.voids.length;
+  note([], outcomeJson(expected, voids));
   const remarks = [
     target.config.version === 0 ? "new tenant" : "",
     ...plan.series.map(describeSeries),
     counts?.repeated ? `${counts.repeated} already exist` : "",
     voids === 0 ? "" : `${voids} void`,
-    ...(plan.shared === undefined ? [] : documentLines(plan, list)),
-    ...undatedLines(plan, target.today),
-    ...correctionLines(corrections),
-    ...skippedLines(plan, target.formats[0], counts?.missing),
   ];
   return {
     detail: remarks.filter((remark) => remark !== "").join("; "),
     isDone: counts?.takenOver === 0 && voids + corrections.length + closed.length === 0,
-    write: async () => summarize(await write(), voids),
+    write: tenantWriter(write, voids),
+  };
+}
+
+/** Separate from `prepareTenant`, so that thousands of waiting tenants don't keep their plans in memory. */
+function tenantWriter(write: (note: Note) => Promise<Outcome>, voids: number) {
+  return async (note: Note) => {
+    const outcome = await write(note);
+    note([], outcomeJson(outcome, voids));
+    return summarize(outcome, voids);
   };
 }
 
@@ -158,13 +206,21 @@ function planList({ formats: [definition] }: Target, list: JoinedList, options: 
   return withFileName(fileNames(list), () => planImport(definition, list, linking));
 }
 
-/** Dry-runs the import. @returns what it would do, and a function that does it */
+/** What the cluster's response adds to `planLines`. */
+function outcomeLines({ formats }: Target, plan: ImportPlan, outcome: Outcome): readonly string[] {
+  if (outcome === NOT_CHECKED) return [];
+  const { isWritten, counts } = outcome;
+  return [...(isWritten ? [] : skippedLines(plan, formats[0], counts?.missing)), ...drawnMeanwhileLines(counts)];
+}
+
+/** Dry-runs the import of one sequence, alone or under a pattern. @returns what it would do, and a function that does it */
 async function prepare(
   client: FolioRestClient,
   target: Target,
   list: JoinedList,
   plan: ImportPlan,
   options: ImportOptions,
+  notePreview: Note,
 ) {
   const { close } = options;
   const { prefix } = target.config;
@@ -176,17 +232,21 @@ async function prepare(
   checking?.done({ isResult: false });
   const { counts, corrections } = dryRun;
   const closed = close === undefined ? [] : pastPeriods(target.formats[0], plan, target.today);
-  const write = async (): Promise<Outcome> => {
+  const expected = { isWritten: false, counts, corrections, closed };
+  notePreview(correctionLines(corrections));
+  notePreview(outcomeLines(target, plan, { ...expected, isWritten: options.write === true }));
+  const write = async (note: Note): Promise<Outcome> => {
     const importing = track("importing");
     const written = await dryRun.write(poster(client, prefix, options, importing));
     importing?.done({ isResult: false });
+    note(drawnMeanwhileLines(written));
     for (const period of closed) {
       const body = { period, mode: close, reason: options.reason, client_id: options.clientId };
       await client.call({ method: "POST", path: `/periods/${segment(prefix)}/close`, body, repeatability: "once" });
     }
     return { isWritten: true, counts: written, corrections, closed };
   };
-  return { expected: { isWritten: false, counts, corrections, closed }, write };
+  return { expected, write };
 }
 
 function findMisfits({ series, misfits }: ImportPlan, { skipOthers }: ImportOptions): string | undefined {
@@ -213,6 +273,9 @@ export interface Outcome {
   readonly closed: readonly string[];
 }
 
+/** The list has a problem, so the cluster wasn't asked. */
+const NOT_CHECKED: Outcome = { isWritten: false, counts: undefined, corrections: [], closed: [] };
+
 function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: number): string {
   if (counts === undefined) {
     return "Nothing was written. Add --write to import the numbers. If FOLIO_API_KEY holds an operator's key, this command also checks whether the sequence accepts them.";
@@ -237,36 +300,47 @@ function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: n
   return parts.join("");
 }
 
-function toJson(
-  { series, voids, misfits, scattered, emptyLines, similarScopes }: ImportPlan,
-  { columns, examples, alternatives, sheets, assumedEncoding }: NumberList,
-  { isWritten, counts, corrections, closed }: Outcome,
-): object {
-  const { takenOver = 0, repeated = 0 } = counts ?? {};
+function sourceJson({ columns, examples, alternatives, sheets, assumedEncoding }: NumberList): object {
+  return {
+    columns,
+    examples,
+    alternatives,
+    sheets: sheets.map(({ name, isRead, isHidden }) => ({ name, read: isRead, hidden: isHidden })),
+    assumed_encoding: assumedEncoding ?? null,
+    // Scripts may still read this field. An import stops at dates that it can't read.
+    date_fault: null,
+  };
+}
+
+function outcomeJson({ isWritten, counts, corrections, closed }: Outcome, voids: number): object {
+  const { takenOver = 0, repeated = 0, drawnMeanwhile = [] } = counts ?? {};
   return {
     written: isWritten,
     taken_over: isWritten ? takenOver : 0,
     repeated: isWritten ? repeated : 0,
-    voided: isWritten ? voids.length : 0,
+    voided: isWritten ? voids : 0,
     corrected: isWritten ? corrections.length : 0,
     closed: isWritten ? closed : [],
     // What --write would do.
     dry_run:
       isWritten || counts === undefined
         ? null
-        : { taken_over: takenOver, repeated, voided: voids.length, corrected: corrections.length, closed },
-    columns,
-    examples,
-    alternatives,
+        : { taken_over: takenOver, repeated, voided: voids, corrected: corrections.length, closed },
     corrections: corrections.map(({ firstFullNumber, date, listedDates }) => ({
       full_number: firstFullNumber,
       old_document_date: date,
       document_date: listedDates[0],
     })),
-    sheets: sheets.map(({ name, isRead, isHidden }) => ({ name, read: isRead, hidden: isHidden })),
-    assumed_encoding: assumedEncoding ?? null,
-    // Scripts may still read this field. An import stops at dates that it can't read.
-    date_fault: null,
+    drawn_meanwhile: drawnMeanwhile,
+  };
+}
+
+function toJson(
+  { series, voids, misfits, scattered, emptyLines, similarScopes }: ImportPlan,
+  outcome: Outcome,
+): object {
+  return {
+    ...outcomeJson(outcome, voids.length),
     series: series.map(({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing, missingCounters }) => ({
       period,
       scope_key: scopeKey,
@@ -306,7 +380,7 @@ function poster(client: FolioRestClient, prefix: string, options: ImportOptions,
     const response = await client.call({ method: "POST", path, body, repeatability: "read" }).catch((error) => {
       // dryRunImport handles these errors itself.
       const handled = isDryRun ? FORBIDDEN : path.startsWith("/dates/") ? ["CONFLICT"] : [];
-      if (!(error instanceof FolioError) || handled.includes(error.code)) throw error;
+      if (!(error instanceof FolioError) || handled.includes(error.code) || error.field === "last_numbers") throw error;
       const code = exitCodeOf(error.code);
       if (batch.length > 0) throw new CommandFailure(code, explainFailure(error, batch, prefix, isBegun));
       const undone = path === "/void" ? "could not be voided" : "dates could not be corrected";
@@ -321,7 +395,10 @@ function poster(client: FolioRestClient, prefix: string, options: ImportOptions,
 function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: string, isPart: boolean): string {
   const sentence = `${batch.at(0)?.fullNumber} to ${batch.at(-1)?.fullNumber}: ${error.message}`;
   if (error.code !== "CONFLICT") {
-    return isPart ? `${sentence}; earlier numbers were imported: run the command again to continue` : sentence;
+    if (isPart) return `${sentence}; earlier numbers were imported: run the command again to continue`;
+    return error.code === "OUTCOME_UNKNOWN"
+      ? `${sentence}; some may be imported: run the command again to continue`
+      : sentence;
   }
   // Retrying won't help, so say what will.
   if (error.field.endsWith("document_ref"))

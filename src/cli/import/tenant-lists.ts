@@ -43,7 +43,7 @@ export async function readTenantLists<Options extends ReadOptions>(
   const { list, options } = await readList(paths, { ...(await readShared(client, name, copies)), ...purpose }, given);
   const { byTenant, emptyLines } = splitRows(list);
   const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
-  const problems = await findIdProblems(client, byTenant, added);
+  const problems = await findIdProblems(client, byTenant, added, { name, column: list.columns.tenant ?? "" });
   const tenants = [...byTenant].map(([tenant, rows]) => {
     const own = { ...list, each: (visit: (row: ListedNumber) => void) => rows.forEach(visit) };
     return { tenant, prefix: withTenant(tenant, name), list: own, problem: problems.get(tenant) };
@@ -102,27 +102,50 @@ function splitRows(list: JoinedList) {
   );
 }
 
+/** Says how to add the other shared sequences that these tenants lack and can't create with a draw. */
+export async function missingSequenceLines(client: Reader, name: string, tenants: readonly string[]) {
+  const lacking = new Set<string>();
+  const names: string[] = [];
+  for await (const { prefix: other, tenant_required: isRequired, per_tenant } of allSequences(client, ANY)) {
+    if (other === name || !per_tenant || !isRequired) continue;
+    const copies = new Set<string>();
+    const pattern = tenants.length === 1 ? withTenant(tenants[0] ?? "", ANY) : withTenant(ANY, other);
+    for await (const { prefix } of allSequences(client, pattern)) copies.add(prefix);
+    const without = tenants.filter((tenant) => !copies.has(withTenant(tenant, other)));
+    for (const tenant of without) lacking.add(tenant);
+    if (without.length > 0) names.push(other);
+  }
+  if (lacking.size === 0) return [];
+  const ids = [...lacking];
+  const who = ids.length === 1 ? `${ids[0]} can't` : `${ids.length} tenants can't`;
+  return [
+    `${who} draw from ${abridge(names)} yet. Import those old numbers too, if there are any. Then add what is missing:`,
+    `  folio tenants add ${ids.some((id) => id.startsWith("-")) ? "-- " : ""}${ids.join(" ")}`,
+  ];
+}
+
 /** A misspelt id would become a new tenant, and leave the real one without these numbers. */
 async function findIdProblems(
   client: Reader,
   byTenant: ReadonlyMap<string, readonly ListedNumber[]>,
   added: readonly string[],
+  { name, column }: { readonly name: string; readonly column: string },
 ) {
   const located = (tenant: string) => {
     const line = byTenant.get(tenant)?.[0]?.line;
     return `${JSON.stringify(tenant.slice(0, 80))} (${line === undefined ? "in Folio" : `line ${line}`})`;
   };
   const problems = new Map<string, string>();
-  for (const { tenant, other } of await findMisspeltTenants(client, added)) {
-    const what =
-      other === undefined ? "looks like a missing value" : `and ${located(other)} differ only in letter case`;
+  for (const { tenant, like } of await findMisspeltTenants(client, added)) {
+    const what = like ? `and ${located(like.other)} differ only in ${like.difference}` : "looks like a missing value";
     const problem = `tenant ${located(tenant)} ${what}: correct the list, or create each real tenant first with folio tenants add`;
-    for (const id of [tenant, other ?? tenant]) problems.set(id, problem);
+    for (const id of [tenant, like?.other ?? tenant]) problems.set(id, problem);
   }
   for (const tenant of added.filter((id) => !isTenant(id))) {
+    const only = answerFlags({ only: [`${column}=${tenant.slice(0, 200)}`] });
     problems.set(
       tenant,
-      `${located(tenant)} is not a tenant id; expected 1 to 64 of A-Z a-z 0-9 . _ -, with no leading dot`,
+      `${located(tenant)} is not a tenant id; expected 1 to 64 of A-Z a-z 0-9 . _ -, with no leading dot. If it is a company's name, use TENANT:${name} with ${only} instead of the pattern and --tenant-column`,
     );
   }
   return problems;

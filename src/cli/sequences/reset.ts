@@ -3,6 +3,7 @@ import { unless } from "../../admin/errors.js";
 import { readConfig } from "../../admin/format-history.js";
 import { checkNewSequence } from "../../admin/import/target.js";
 import type { Body } from "../../admin/responses.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
@@ -38,6 +39,7 @@ export function resetCommand(): Command {
     const config =
       tenantOf(prefix) === "" ? undefined : await unless(["NOT_FOUND", "VALIDATION_ERROR"], readConfig(client, prefix));
     const warnings = config === undefined ? [] : await checkNewSequence(client, config);
+    for (const warning of warnings) process.stderr.write(`${escapeInvisible(warning)}\n`);
     const body = await client.call({
       method: "POST",
       path: "/reset",
@@ -53,7 +55,6 @@ export function resetCommand(): Command {
       },
       repeatability: "once",
     });
-    for (const warning of warnings) process.stderr.write(`${warning}\n`);
     writeRecord(options.output, body, CSV_COLUMNS.reset);
   });
 }

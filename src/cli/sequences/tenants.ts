@@ -9,6 +9,7 @@ import { pageLimit } from "../base/option-values.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writePages, writeRecord } from "../output/output.js";
+import { addTenantsCommand } from "./add-tenants.js";
 
 interface TenantOptions extends ConnectionOptions {
   readonly reason?: string;
@@ -19,7 +20,7 @@ export function tenantsCommand(): Command {
   return new Command("tenants")
     .description("list, add, suspend and resume tenants")
     .addCommand(listCommand(), { isDefault: true })
-    .addCommand(addCommand())
+    .addCommand(addTenantsCommand())
     .addCommand(suspensionCommand("suspend", "stop a tenant from getting new numbers; retries and reads still work"))
     .addCommand(suspensionCommand("resume", "let a suspended tenant draw numbers again"))
     .hook("preSubcommand", rejectUnknownCommand)
@@ -63,22 +64,6 @@ function changeCommand(name: string, description: string, example: string): Comm
 function post(path: string, options: TenantOptions): Promise<unknown> {
   const body = { reason: options.reason, client_id: options.clientId };
   return connect(options).call({ method: "POST", path: `/tenants/${path}`, body, repeatability: "read" });
-}
-
-function addCommand(): Command {
-  return changeCommand("add", "copy every shared definition for a tenant", "acme").action(
-    async (tenant: string, options: TenantOptions) => {
-      const body = (await post(segment(tenant), options)) as Body<"addTenant">;
-      for (const prefix of body.restarted) {
-        process.stderr.write(
-          `Warning: ${prefix} had been deleted. It starts again, and can repeat its earlier numbers.\n`,
-        );
-      }
-      if (options.output !== "table") return writeRecord(options.output, body, CSV_COLUMNS.tenantAdded);
-      if (body.created.length > 0) writeLine(`Created ${body.created.join(", ")}.`);
-      if (body.existing.length > 0) writeLine(`Already there: ${body.existing.join(", ")}.`);
-    },
-  );
 }
 
 function suspensionCommand(action: "suspend" | "resume", description: string): Command {

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
@@ -36,6 +37,8 @@ interface ListReaderProps<Result> {
   readonly result: Result | undefined;
   /** undefined as soon as a file or an option changes. */
   readonly onResult: (result: Result | undefined) => void;
+  /** Shown above the result's lines. */
+  readonly children?: ComponentChildren;
 }
 
 /** Takes the files of a list and the answers to its questions, and shows how it was read. */
@@ -43,6 +46,7 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
   read,
   result,
   onResult,
+  children,
 }: ListReaderProps<Result>) {
   const chosen = useRef<ChosenList>({ files: [], options: {} });
   const { tenant } = useShared();
@@ -120,6 +124,7 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
       )}
       {result !== undefined && (
         <div role="status">
+          {children}
           <ul class="points">
             {result.lines.map((line, index) => (
               <li key={index}>{withLabels(line)}</li>

@@ -1,12 +1,13 @@
 import { parseDefinition, readFormats } from "../../admin/format-history.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { findProblem, planImport } from "../../admin/import/plan.js";
+import { findProblem, planImport, scopeName } from "../../admin/import/plan.js";
 import {
   correctionLines,
   dateAdvice,
   describeDates,
   documentNotes,
-  previewLines,
+  drawnMeanwhileLines,
+  planLines,
   skippedLines,
   sourceLines,
 } from "../../admin/import/preview.js";
@@ -65,8 +66,19 @@ interface ListRequest extends ChosenList {
   readonly prefix: string;
 }
 
+/** A list's numbers in one series. */
+export interface ListedSeries {
+  /** Its period and site; "" if the sequence has one counter. */
+  readonly name: string;
+  readonly count: number;
+  readonly first: string;
+  readonly last: string;
+  readonly missing: number;
+}
+
 export interface PreparedImport {
-  /** The preview, as the command line shows it. */
+  readonly series: readonly ListedSeries[];
+  /** Warnings, how the list was read, and what else to check. */
   readonly lines: readonly string[];
   readonly write: (reason: string) => Promise<Counts & { readonly corrected: number }>;
 }
@@ -89,9 +101,18 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
   const dryRun = () => dryRunImport(reader, target, list, plan, posts("dry run"));
   const expected = await dryRun();
   return {
+    series: plan.series.map(({ period, scopeKey, numbers, missing }) => ({
+      name: [period, scopeName(scopeKey)].filter((text) => text !== "").join(", "),
+      count: numbers.length,
+      first: numbers[0]?.fullNumber ?? "",
+      last: numbers.at(-1)?.fullNumber ?? "",
+      missing,
+    })),
     lines: [
       ...notes,
-      ...previewLines(plan, list, target.today),
+      ...drawnMeanwhileLines(expected.counts),
+      ...sourceLines(list),
+      ...planLines(plan, list, target.today, false),
       ...(misfits.length === 0 ? [] : [`rows ignored because they don't match the format: ${misfits.length}`]),
       ...(voids.length === 0 ? [] : [`to be voided: ${abridge(voids)}`]),
       ...correctionLines(expected.corrections),

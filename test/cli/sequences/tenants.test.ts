@@ -117,7 +117,7 @@ t.test("--update-copies reports the shared definition as changed if only a late 
 t.test("a reset warns when it brings back a deleted sequence", async (t) => {
   const { script } = await office(t, "gone");
   await script("config delete gone:INV --force --reason left");
-  t.match(await script("reset gone:INV 0 --reason back"), { code: 0, stderr: /^Warning: gone:INV was deleted/ });
+  t.match(await script("reset gone:INV 1 --reason back"), { code: 0, stderr: /^Warning: gone:INV was deleted/ });
   for (const prefix of ["gone:INV", "new:INV"]) {
     t.match(await script(`reset ${prefix} 5 --reason old`), { code: 0, stderr: /^$/ }, prefix);
   }
@@ -128,7 +128,7 @@ t.test(
   async (t) => {
     const { script } = await office(t, "acme");
     t.match(await script("config set acme:* --no-active --yes"), { code: 0, stderr: /folio tenants suspend acme/ });
-    t.match(await script("config set acme:* --active --yes"), { code: 0, stderr: /^$/ });
+    t.match(await script("config set acme:* --active --time-zone UTC --yes"), { code: 0, stderr: /^$/ });
     t.match(await script("config set *:INV --maximum 99 --yes"), { code: 0, stderr: /config set INV --update-copies/ });
     t.match(await script("keys create a --prefixes acme"), { code: 0, stderr: /use --prefixes 'acme:\*'/ });
     t.notMatch((await script("keys change a --prefixes INV,acme:*")).stderr, /--prefixes/);
@@ -142,7 +142,7 @@ t.test("the export of a pattern includes deleted sequences", async (t) => {
   t.match(await script(["export", "bob:*", folder]), { code: 0 });
   t.same(readdirSync(folder), ["bob@INV.ndjson"]);
   t.match(await script(["verify", join(folder, "bob@INV.ndjson")]), { code: 0 });
-  t.match(await script("tenants add bob"), { code: 0, stderr: /^Warning: bob:INV had been deleted/ });
+  t.match(await script("tenants add bob"), { code: 0, stderr: /^Warning: bob:INV was deleted.*bob:INV starts again/s });
 });
 
 t.test("doctor has notes, not findings, for suspicious tenant ids and explained trial data", async (t) => {

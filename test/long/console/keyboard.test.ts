@@ -126,7 +126,8 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await page.getByText("Columns and rows").press("Enter");
     await write(page, "Void", "Status=void");
     await page.getByText("to be voided: INV2017-4713").waitFor();
-    await page.getByText("3 numbers of 2019, 1 missing: INV2019-0001 to INV2019-0004").waitFor();
+    const series = page.getByRole("table", { name: "Numbers to import" }).getByRole("row", { name: /INV2019/ });
+    t.same(await series.getByRole("cell").allTextContents(), ["2019", "INV2019-0001", "INV2019-0004", "3", "1"]);
     await write(page, "Reason", "from the old system");
     await close(page, "Import");
     await page.getByText("4 numbers imported").waitFor();

@@ -94,11 +94,17 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await choose("Number,Company\nCN-0001,acme\nCN-0002,acme\nCN-0003,globex\n");
     await page.getByRole("group", { name: "Which rows belong to acme?" }).waitFor();
     await button("All rows, regardless of Company").click();
-    await see("CN-0001 to CN-0003");
+    await page
+      .getByRole("dialog")
+      .getByRole("row", { name: /CN-0001.*CN-0003/ })
+      .waitFor();
     await page.getByText("Columns and rows").click();
     await page.getByLabel("No tenant column").uncheck();
     await button("Company is acme").click();
-    await see("CN-0001 to CN-0002");
+    await page
+      .getByRole("dialog")
+      .getByRole("row", { name: /CN-0001.*CN-0002/ })
+      .waitFor();
     await submit("Import old numbers into acme:CN", "Import", "from the old system");
     await page.getByRole("heading", { name: "Gaps" }).waitFor();
     t.has(await call("next", { prefix: "acme:CN" }), { full_number: "CN-0003" });
@@ -131,6 +137,12 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await misspelt.waitFor();
     await button("Cancel").click();
     t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
+
+    await go("sequences/acme.:INV");
+    await button("Import a list").click();
+    await choose("Number\nINV-0001\n");
+    await dialog.getByText("from the existing tenant acme").waitFor();
+    await button("Cancel").click();
 
     await call("tenants/gone", {});
     const deletion = { method: "DELETE", headers: { "x-api-key": ADMIN_KEY } };
@@ -175,7 +187,10 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await fill("Counter column", "Folio");
     await choose("Tipo;Folio\n33;101\n33;102\n61;900\n");
     await page.getByRole("button", { name: /^Tipo is 33/ }).click();
-    await see("INV-0101 to INV-0102");
+    await page
+      .getByRole("dialog")
+      .getByRole("row", { name: /INV-0101.*INV-0102/ })
+      .waitFor();
     await button("Cancel").click();
     await go("numbers?tenant=globex");
   });

@@ -250,6 +250,8 @@ folio next globex:SALE -o json
 POST tenants/wayne {}
 POST tenants/wayne/suspend {"reason":"unpaid"}
 ! POST tenants/wayne/resume {}
+! folio import 0hooli:SALE initech.csv -o json
+! folio import SALE initech.csv -o json
 GET tenants?limit=2
 ! GET tenants?limit=0
 POST tenants/wayne/resume {"reason":"paid"}

@@ -1,0 +1,30 @@
+import { auditPage, PAGE, type Reader } from "../audit-reader.js";
+import { FORBIDDEN, unless } from "../errors.js";
+import { shellWord } from "../number-lists/question.js";
+
+const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];
+
+/** Says how a deleted sequence can continue after its last number. A reset to a lower one is rejected, and names the right one. */
+export async function continuationAdvice(client: Reader, prefix: string): Promise<string> {
+  const page = await unless([...FORBIDDEN, "NOT_FOUND"], auditPage(client, prefix, { order: "desc", limit: PAGE }));
+  const issues = page?.records.filter(({ kind, ranges }) => ISSUING.includes(kind) && ranges?.length) ?? [];
+  const { period = "", scope_key: scopeKey = "", epoch } = issues[0] ?? {};
+  const own = issues.filter(
+    (one) => (one.period ?? "") === period && (one.scope_key ?? "") === scopeKey && one.epoch === epoch,
+  );
+  const counters = own.map(({ ranges }) => ranges?.at(-1)?.last_counter ?? 0);
+  const [, field, value] = /^(\w+)=(.*)$/s.exec(scopeKey) ?? [];
+  const words = [
+    `folio reset ${prefix} ${counters.length === 0 ? "LAST" : Math.max(...counters)}`,
+    period !== "" && `--period ${period}`,
+    value !== undefined &&
+      `--${field === "site" || field === "partition" ? field : "document-type"} ${shellWord(value)}`,
+    "--reason TEXT",
+  ];
+  const others = scopeKey === "" && own.length === issues.length ? "" : ", and the same for each other counter in use";
+  return `To continue after its last number, import all its numbers, or run ${words.filter(Boolean).join(" ")}${others}`;
+}
+
+export async function deletedWarning(client: Reader, prefix: string): Promise<string> {
+  return `Warning: ${prefix} was deleted, and can repeat its earlier numbers. ${await continuationAdvice(client, prefix)}`;
+}

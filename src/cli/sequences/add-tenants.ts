@@ -1,0 +1,93 @@
+import { Command } from "commander";
+import { allSequences } from "../../admin/audit-reader.js";
+import { CommandFailure, FORBIDDEN, unless } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
+import { readConfig } from "../../admin/format-history.js";
+import { deletedWarning } from "../../admin/import/deleted.js";
+import { describeMisspelling, findMisspeltTenants } from "../../admin/import/target.js";
+import type { Body } from "../../admin/responses.js";
+import type { FolioRestClient } from "../../client/rest/client.js";
+import { segment } from "../../client/rest/path-segment.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { ANY, withTenant } from "../../sequence/tenants.js";
+import { isTenant } from "../../sequence/text.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { isInteractive, requireYes } from "../base/prompt.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { writeCsv, writeJson, writeLine, writeRecord } from "../output/output.js";
+
+interface AddOptions extends ConnectionOptions {
+  readonly clientId?: string;
+}
+
+export function addTenantsCommand(): Command {
+  const command = new Command("add")
+    .description("copy every shared definition for one or more tenants (administrators)")
+    .argument("<tenant>", "the tenant's id; letter case counts")
+    .argument("[tenants...]", "more ids")
+    .option("--client-id <text>", "the client id to record in the audit trail");
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio tenants add acme"]).action(addTenants);
+}
+
+async function addTenants(first: string, more: readonly string[], options: AddOptions): Promise<void> {
+  const ids = [...new Set([first, ...more])];
+  const invalid = ids.find((id) => !isTenant(id));
+  if (invalid !== undefined) {
+    const expected = "expected 1 to 64 of A-Z a-z 0-9 . _ -, with no leading dot";
+    throw new CommandFailure(exitCode.usage, `${JSON.stringify(invalid)} is not a tenant id; ${expected}`);
+  }
+  const client = connect(options);
+  // Without the right key, the call that adds the tenant says which one it needs.
+  await unless(FORBIDDEN, warnBeforeAdding(client, ids));
+  const added: Body<"addTenant">[] = [];
+  try {
+    for (const id of ids) added.push(await addTenant(client, id, options));
+  } finally {
+    if (added.length < ids.length && ids.length > 1)
+      warn(`Stopped at ${ids[added.length]}, after ${added.length} of ${ids.length} tenants.`);
+    if (more.length === 0 && added[0] && options.output !== "table")
+      writeRecord(options.output, added[0], CSV_COLUMNS.tenantAdded);
+    else if (more.length > 0 && options.output === "json") writeJson({ tenants: added });
+    else if (more.length > 0 && options.output === "csv") writeCsv(added, CSV_COLUMNS.tenantAdded);
+  }
+}
+
+async function addTenant(client: FolioRestClient, id: string, options: AddOptions): Promise<Body<"addTenant">> {
+  // The call changes nothing if it is repeated.
+  const call = { method: "POST", path: `/tenants/${segment(id)}`, repeatability: "read" } as const;
+  const added = (await client.call({ ...call, body: { client_id: options.clientId } })) as Body<"addTenant">;
+  for (const prefix of added.restarted) warn(`${prefix} starts again from its first number.`);
+  if (options.output !== "table") return added;
+  if (added.created.length > 0) writeLine(`Created ${added.created.join(", ")}.`);
+  if (added.existing.length > 0) writeLine(`Already there: ${added.existing.join(", ")}.`);
+  return added;
+}
+
+/** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. */
+async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[]): Promise<void> {
+  for (const finding of await findMisspeltTenants(client, ids)) {
+    const { tenant, like } = finding;
+    const what = like
+      ? `and ${like.other} differ only in ${like.difference}, and count separately`
+      : describeMisspelling(finding);
+    warn(`Warning: ${tenant} ${what}.`);
+  }
+  const deleted = await findDeleted(client, ids);
+  for (const prefix of deleted) warn(await deletedWarning(client, prefix));
+  if (deleted.length > 0 && isInteractive()) await requireYes("Start over, and repeat numbers?", "nothing was added");
+}
+
+/** The tenants' deleted sequences that adding them would create again. */
+async function findDeleted(client: FolioRestClient, ids: readonly string[]): Promise<readonly string[]> {
+  const deleted: string[] = [];
+  for await (const { prefix: name, per_tenant: isShared } of allSequences(client, ANY)) {
+    for (const prefix of isShared ? ids.map((id) => withTenant(id, name)) : []) {
+      if ((await unless(["NOT_FOUND"], readConfig(client, prefix)))?.was_deleted) deleted.push(prefix);
+    }
+  }
+  return deleted;
+}
+
+function warn(line: string): void {
+  process.stderr.write(`${escapeInvisible(line)}\n`);
+}

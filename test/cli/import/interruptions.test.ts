@@ -1,0 +1,62 @@
+import t from "tap";
+import { FolioError } from "../../../src/client/error.js";
+import { withLastNumbers } from "../../../src/client/rest/last-numbers.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { CUT_OFF, playInterruptedImport } from "../harness/interrupted-import.js";
+import { tenantOffice } from "../harness/tenant-office.js";
+
+const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0")}`;
+
+t.test("after the first of two calls, a draw skips the list, and a rerun names its document", async (t) => {
+  const { script, list, asked, failCommands } = await tenantOffice(t);
+  const rows = Array.from({ length: 1500 }, (_, index) => `${numberAt(index + 1)},2026-03-15,order-${index + 1}`);
+  const words = ["import", "acme:INV", list("Invoice no.,Date,Order", ...rows), ...WRITE];
+  failCommands((command) => (command.kind === "takeOver" && command.first > 1000 ? CUT_OFF : undefined));
+  t.match(await script(words), { stderr: /run the command again to continue/ });
+  failCommands();
+  t.match((await asked("GET", "/status/acme:INV")).body, { next_full_number: "INV2026-1501" });
+  t.match((await asked("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, { counter: 1501 });
+  t.match((await asked("GET", "/gaps/acme:INV")).body["gaps"], [{ count: 500, reason: /^unfinished import/ }]);
+  const rerun = await script(words);
+  t.match(rerun, { code: 0, stderr: /order-1200 drew INV2026-1501 .* INV2026-1200 is imported without it/ });
+  t.match(JSON.parse(rerun.stdout), {
+    taken_over: 500,
+    repeated: 1000,
+    drawn_meanwhile: [{ document_ref: "order-1200", listed_number: "INV2026-1200", drawn_number: "INV2026-1501" }],
+  });
+  t.same((await asked("GET", "/gaps/acme:INV")).body["gaps"], []);
+  t.match((await asked("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, { counter: 1501 });
+  t.match((await asked("GET", "/audit/acme:INV?document_ref=order-1200")).body["records"], [{ kind: "drawn" }]);
+});
+
+t.test("an interrupted import of many tenants repeats no number", async (t) => {
+  t.same(await playInterruptedImport(t, 7), []);
+});
+
+t.test("numbers whose response was lost count as imported", async (t) => {
+  const { script, list, world, failCommands } = await tenantOffice(t);
+  failCommands((command) => {
+    world.apply(command);
+    failCommands();
+    return new OperatingFailure("OUTCOME_UNKNOWN", "The response was lost.");
+  });
+  const { stdout } = await script(["import", "acme:INV", list("Number", numberAt(1)), ...WRITE, "-o", "table"]);
+  t.match(stdout, /^1 numbers were imported\.$/m);
+});
+
+t.test("a node that doesn't know last_numbers gets the call without them", async (t) => {
+  const { asked } = await tenantOffice(t);
+  const { body } = await asked("POST", "/import/acme:INV", {
+    numbers: [{ full_number: "X" }],
+    reason: "a",
+    unknown: 1,
+  });
+  const answers = (detail: string) => async (fields: object) => {
+    if ("last_numbers" in fields) throw new FolioError("VALIDATION_ERROR", detail);
+    return "imported";
+  };
+  const unknownField = String(body["detail"]).replace("unknown", "last_numbers");
+  t.equal(await withLastNumbers(["X"], answers(unknownField)), "imported");
+  await t.rejects(withLastNumbers(["X"], answers("last_numbers/0 must be a number in the format of INV")));
+});

@@ -1,0 +1,18 @@
+import t from "tap";
+import { playInterruptedImport } from "../../cli/harness/interrupted-import.js";
+
+const SEEDS = 16;
+
+for (let seed = 1; seed <= SEEDS; seed++) {
+  t.test(`an interrupted import repeats no number, and a rerun completes it (seed ${seed})`, async (t) => {
+    t.same(await playInterruptedImport(t, seed), []);
+  });
+}
+
+t.test("the same runs repeat numbers at a level that doesn't note where a list ends", async (t) => {
+  const faults: string[] = [];
+  for (let seed = 2; seed <= SEEDS && faults.length === 0; seed += 2) {
+    await t.test(`seed ${seed}`, async (t) => void faults.push(...(await playInterruptedImport(t, seed, 10))));
+  }
+  t.match(faults[0], /t0 drew INV20\d\d-\d+, which is in the list/);
+});
