@@ -18,6 +18,7 @@ import { writeCsv, writeJson, writeLine, writeRecord } from "../output/output.js
 
 interface AddOptions extends ConnectionOptions {
   readonly clientId?: string;
+  readonly restartDeleted?: true;
 }
 
 export function addTenantsCommand(): Command {
@@ -25,6 +26,7 @@ export function addTenantsCommand(): Command {
     .description("copy every shared definition for one or more tenants (administrators)")
     .argument("<tenant>", "the tenant's id; letter case counts")
     .argument("[tenants...]", "more ids")
+    .option("--restart-deleted", "start deleted sequences again without asking, although that repeats their numbers")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio tenants add acme"]).action(addTenants);
 }
@@ -38,7 +40,7 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
   }
   const client = connect(options);
   // Without the right key, the call that adds the tenant says which one it needs.
-  await unless(FORBIDDEN, warnBeforeAdding(client, ids));
+  await unless(FORBIDDEN, warnBeforeAdding(client, ids, options));
   const added: Body<"addTenant">[] = [];
   try {
     for (const id of ids) added.push(await addTenant(client, id, options));
@@ -55,7 +57,8 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
 async function addTenant(client: FolioRestClient, id: string, options: AddOptions): Promise<Body<"addTenant">> {
   // The call changes nothing if it is repeated.
   const call = { method: "POST", path: `/tenants/${segment(id)}`, repeatability: "read" } as const;
-  const added = (await client.call({ ...call, body: { client_id: options.clientId } })) as Body<"addTenant">;
+  const body = { client_id: options.clientId, restart_deleted: options.restartDeleted };
+  const added = (await client.call({ ...call, body })) as Body<"addTenant">;
   for (const prefix of added.restarted) warn(`${prefix} starts again from its first number.`);
   if (options.output !== "table") return added;
   if (added.created.length > 0) writeLine(`Created ${added.created.join(", ")}.`);
@@ -64,7 +67,7 @@ async function addTenant(client: FolioRestClient, id: string, options: AddOption
 }
 
 /** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. */
-async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[]): Promise<void> {
+async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[], options: AddOptions): Promise<void> {
   for (const finding of await findMisspeltTenants(client, ids)) {
     const { tenant, like } = finding;
     const what = like
@@ -74,7 +77,8 @@ async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[])
   }
   const deleted = await findDeleted(client, ids);
   for (const prefix of deleted) warn(await deletedWarning(client, prefix));
-  if (deleted.length > 0 && isInteractive()) await requireYes("Start over, and repeat numbers?", "nothing was added");
+  if (deleted.length > 0 && !options.restartDeleted && isInteractive())
+    await requireYes("Start over, and repeat numbers?", "nothing was added");
 }
 
 /** The tenants' deleted sequences that adding them would create again. */

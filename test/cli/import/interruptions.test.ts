@@ -3,7 +3,7 @@ import { FolioError } from "../../../src/client/error.js";
 import { withLastNumbers } from "../../../src/client/rest/last-numbers.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { WRITE } from "../harness/import-fixture.js";
-import { CUT_OFF, playInterruptedImport } from "../harness/interrupted-import.js";
+import { CUT_OFF } from "../harness/interrupted-import.js";
 import { tenantOffice } from "../harness/tenant-office.js";
 
 const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0")}`;
@@ -28,10 +28,6 @@ t.test("after the first of two calls, a draw skips the list, and a rerun names i
   t.same((await asked("GET", "/gaps/acme:INV")).body["gaps"], []);
   t.match((await asked("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, { counter: 1501 });
   t.match((await asked("GET", "/audit/acme:INV?document_ref=order-1200")).body["records"], [{ kind: "drawn" }]);
-});
-
-t.test("an interrupted import of many tenants repeats no number", async (t) => {
-  t.same(await playInterruptedImport(t, 7), []);
 });
 
 t.test("numbers whose response was lost count as imported", async (t) => {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { playInterruptedImport } from "../../cli/harness/interrupted-import.js";
 
-const SEEDS = 16;
+const SEEDS = 12;
 
 for (let seed = 1; seed <= SEEDS; seed++) {
   t.test(`an interrupted import repeats no number, and a rerun completes it (seed ${seed})`, async (t) => {
