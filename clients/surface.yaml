@@ -67,7 +67,8 @@ records:
   CorrectedDate: { of: CorrectDateResponse, later: warnings }
   ImportedSeries: { of: ImportedSeries }
   DrawnMeanwhile: { of: DrawnMeanwhile }
-  ImportedNumbers: { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
+  ImportedNumbers:
+    { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
   Checkpoint: { of: Checkpoint }
   CheckpointPage: { of: ListCheckpointsResponse, later: earlier }
   CounterRange: { of: CounterRange }

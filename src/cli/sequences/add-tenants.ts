@@ -1,11 +1,11 @@
 import { Command } from "commander";
 import { allSequences } from "../../admin/audit-reader.js";
-import { CommandFailure, FORBIDDEN, unless } from "../../admin/errors.js";
-import { exitCode } from "../../admin/exit-code.js";
+import { FORBIDDEN, unless } from "../../admin/errors.js";
 import { readConfig } from "../../admin/format-history.js";
 import { deletedWarning } from "../../admin/import/deleted.js";
 import { describeMisspelling, findMisspeltTenants } from "../../admin/import/target.js";
 import type { Body } from "../../admin/responses.js";
+import { FolioError } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
@@ -36,7 +36,7 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
   const invalid = ids.find((id) => !isTenant(id));
   if (invalid !== undefined) {
     const expected = "expected 1 to 64 of A-Z a-z 0-9 . _ -, with no leading dot";
-    throw new CommandFailure(exitCode.usage, `${JSON.stringify(invalid)} is not a tenant id; ${expected}`);
+    throw new FolioError("VALIDATION_ERROR", `${JSON.stringify(invalid)} is not a tenant id; ${expected}`);
   }
   const client = connect(options);
   // Without the right key, the call that adds the tenant says which one it needs.

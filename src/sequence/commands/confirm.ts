@@ -15,7 +15,7 @@ import { type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { skippedRange, skipReason } from "./restore.js";
+import { skipReason } from "./restore.js";
 
 /** Marks numbers as permanently used: a whole reservation, one of its numbers, or any drawn number. */
 export interface Confirm extends NumberRef, ReservationRef, NormalForms {
@@ -79,8 +79,8 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       return {
         ...details,
         drawn: record.drawn || undefined,
-        skipped: skippedRange(skipped),
-        reason: skipReason(skipped),
+        skipped,
+        reason: skipReason(record),
         step,
         reservation,
         documentRef,

@@ -22,7 +22,7 @@ import { normalForms, normalizedDocument, normalizedScope } from "../state/norma
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { skippedRange, skipReason } from "./restore.js";
+import { skipOf, skippedRange, skipReason } from "./restore.js";
 
 /**
  * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the
@@ -145,7 +145,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
     date: replayed && !isSameDay(date, dateOf(definition, draw.documentDate, time)) ? formatCivilDate(date) : "",
     scope: isSameScope(scope, draw.scope) ? undefined : scope,
     reused: reused as LastChange[],
-    skipped,
+    skipped: skippedRange(skipped),
+    isSkipListed: skipped?.isListed,
   }),
   fromRecord: (record, draw, place, history) => {
     const { period, epoch, ranges, replayOf, replayTime, created, definitionVersion, scope = draw.scope } = record;
@@ -172,7 +173,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       created,
     };
     const withReused = record.reused.length === 0 ? drawn : { ...drawn, reused: record.reused };
-    return record.skipped === undefined ? withReused : { ...withReused, skipped: record.skipped };
+    const skipped = skipOf(record);
+    return skipped === undefined ? withReused : { ...withReused, skipped };
   },
   audit: {
     fields: AUDIT_FIELDS,
@@ -192,8 +194,8 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
         documentType: where.documentType,
         ranges: drawn.ranges,
         reused: drawn.reused.length === 0 ? undefined : drawn.reused,
-        skipped: skippedRange(drawn.skipped),
-        reason: skipReason(drawn.skipped),
+        skipped: drawn.skipped,
+        reason: skipReason(drawn),
         step: ends.step,
         firstFullNumber: ends.firstFullNumber,
         lastFullNumber: ends.lastFullNumber,

@@ -27,7 +27,7 @@ import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { skippedRange, skipReason } from "./restore.js";
+import { skipOf, skippedRange, skipReason } from "./restore.js";
 
 /** Holds numbers for a limited time. They are released unless confirmed in time. */
 export interface Reserve extends NormalForms {
@@ -225,7 +225,8 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     created,
     scopeKey: late ? "" : scopeKeyOf(definition.scope, scope),
     reused: [...reused],
-    skipped,
+    skipped: skippedRange(skipped),
+    isSkipListed: skipped?.isListed,
     scope: presentScope(scope),
     replayOf: replayed ? messageId : "",
     replayTime: replayed ? time : 0,
@@ -253,14 +254,14 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
       created,
       late,
       expiresAt: time + limitMs,
-      ...(record.skipped && { skipped: record.skipped }),
+      ...(record.skipped && { skipped: skipOf(record) }),
     };
     return reused.length === 0 ? reserved : { ...reserved, reused };
   },
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (
-      { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf, skipped },
+      { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf, skipped, isSkipListed },
       { prefix, count, late, limitMs, documentDate },
       _place,
       history,
@@ -274,8 +275,8 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         ...givenScope(scope ?? EMPTY_SCOPE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
-        skipped: skippedRange(skipped),
-        reason: skipReason(skipped),
+        skipped,
+        reason: skipReason({ skipped, isSkipListed }),
         step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
         count,
         late,

@@ -144,13 +144,22 @@ function skipPast(definition: Definition, first: number | undefined, highest: nu
   return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
 }
 
-/** A draw's skipped slots, as its audit record shows them. */
-export function skippedRange(skipped: DrawSkip | undefined): NumberRange | undefined {
-  return skipped && { first: skipped.first, last: skipped.last };
+/** How a journal record stores a DrawSkip. */
+interface RecordedSkip {
+  readonly skipped?: NumberRange | undefined;
+  readonly isSkipListed?: boolean | undefined;
 }
 
-export function skipReason(skipped: DrawSkip | undefined): string | undefined {
-  return skipped && (skipped.isListed ? IMPORT_REASON : RESTORE_REASON);
+export function skippedRange(skip: DrawSkip | undefined): NumberRange | undefined {
+  return skip && { first: skip.first, last: skip.last };
+}
+
+export function skipOf({ skipped, isSkipListed }: RecordedSkip): DrawSkip | undefined {
+  return skipped && isSkipListed ? { ...skipped, isListed: true } : skipped;
+}
+
+export function skipReason({ skipped, isSkipListed }: RecordedSkip): string | undefined {
+  return skipped && (isSkipListed ? IMPORT_REASON : RESTORE_REASON);
 }
 
 const NO_SKIP = { since: 0, distance: 0, lost: [] };

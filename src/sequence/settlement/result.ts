@@ -1,6 +1,7 @@
 import type { Settled as SettledRecord } from "../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../lib/assert.js";
 import type { History } from "../command-kind.js";
+import { skipOf, skippedRange } from "../commands/restore.js";
 import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
@@ -36,7 +37,8 @@ export interface Written {
 export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
   return {
     ...settlement,
-    skipped: settlement.skipped,
+    skipped: skippedRange(settlement.skipped),
+    isSkipListed: settlement.skipped?.isListed,
     isClosed: settlement.isClosed === true,
     ranges: [...ranges],
     earlier: [...earlier],
@@ -47,7 +49,8 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {
-  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, skipped, ...rest } = record;
+  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, skipped: range, isSkipListed, ...rest } = record;
+  const skipped = skipOf({ skipped: range, isSkipListed });
   const settlement = { ...rest, ...(isClosed && { isClosed }), ...(skipped && { skipped }) };
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);

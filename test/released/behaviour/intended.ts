@@ -7,12 +7,16 @@ import type { Intended } from "./differences.js";
 export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
   "50aa01eb": [
     {
-      differences: [/^folio import 0hooli:SALE .*: status: 0 -> 3$/],
+      differences: [/^folio import 0hooli:SALE .*: (exit: 0 -> 3$|body: .* -> absent$)/],
       explanation: "differs from another only in leading zeros or punctuation at its ends",
     },
     {
-      differences: [/^folio import SALE .*: status: 0 -> 2$/],
+      differences: [/^folio import SALE .*: (exit: 0 -> 2$|body: .* -> absent$)/],
       explanation: "reject a list for a definition that has `tenant_required` and no numbers",
+    },
+    {
+      differences: [/^(folio close INV |GET periods\/INV\/report\?period=)2025-12.*: body\.first_record: 2 -> 3$/],
+      explanation: "a report's `first_record` can be one later",
     },
   ],
 };

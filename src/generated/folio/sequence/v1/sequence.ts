@@ -418,14 +418,6 @@ export interface Range {
   last: number;
 }
 
-/** The slots that a draw skipped. The first two fields are those of a Range. */
-export interface DrawSkip {
-  first: number;
-  last: number;
-  /** Level 11: they belong to an unfinished import, and not to a restore's safety distance. */
-  isListed?: boolean | undefined;
-}
-
 export interface Drawn {
   /** The period of the series drawn from, "" when it never resets. */
   period: string;
@@ -448,7 +440,11 @@ export interface Drawn {
   /** The previous change of each reused number. */
   reused: LastChange[];
   /** What the series skipped first, after a restore or during an import. */
-  skipped: DrawSkip | undefined;
+  skipped:
+    | Range
+    | undefined;
+  /** Level 11: the skipped slots belong to an unfinished import, and not to a restore's safety distance. */
+  isSkipListed?: boolean | undefined;
 }
 
 /** A range of slots and the command that last changed them; index 0 if that was their first draw. */
@@ -496,7 +492,11 @@ export interface Reserved {
   replayOf: string;
   replayTime: number;
   /** As in a draw. */
-  skipped: DrawSkip | undefined;
+  skipped:
+    | Range
+    | undefined;
+  /** Level 11: the skipped slots belong to an unfinished import, and not to a restore's safety distance. */
+  isSkipListed?: boolean | undefined;
 }
 
 /** Numbers that were confirmed, released or voided. */
@@ -520,7 +520,11 @@ export interface Settled {
   /** They would be reused, but their period is closed. */
   isClosed: boolean;
   /** As in a draw. */
-  skipped: DrawSkip | undefined;
+  skipped:
+    | Range
+    | undefined;
+  /** Level 11: the skipped slots belong to an unfinished import, and not to a restore's safety distance. */
+  isSkipListed?: boolean | undefined;
 }
 
 export interface Refused {
@@ -4679,74 +4683,6 @@ export const Range: MessageFns<Range> = {
   },
 };
 
-function createBaseDrawSkip(): DrawSkip {
-  return { first: 0, last: 0, isListed: undefined };
-}
-
-export const DrawSkip: MessageFns<DrawSkip> = {
-  encode(message: DrawSkip, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.first !== 0) {
-      writer.uint32(8).uint64(message.first);
-    }
-    if (message.last !== 0) {
-      writer.uint32(16).uint64(message.last);
-    }
-    if (message.isListed !== undefined) {
-      writer.uint32(24).bool(message.isListed);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): DrawSkip {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseDrawSkip();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 8) {
-              break;
-            }
-
-            message.first = longToNumber(reader.uint64());
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.last = longToNumber(reader.uint64());
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.isListed = reader.bool();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
 function createBaseDrawn(): Drawn {
   return {
     period: "",
@@ -4761,6 +4697,7 @@ function createBaseDrawn(): Drawn {
     scope: undefined,
     reused: [],
     skipped: undefined,
+    isSkipListed: undefined,
   };
 }
 
@@ -4800,7 +4737,10 @@ export const Drawn: MessageFns<Drawn> = {
       LastChange.encode(v!, writer.uint32(90).fork()).join();
     }
     if (message.skipped !== undefined) {
-      DrawSkip.encode(message.skipped, writer.uint32(322).fork()).join();
+      Range.encode(message.skipped, writer.uint32(322).fork()).join();
+    }
+    if (message.isSkipListed !== undefined) {
+      writer.uint32(328).bool(message.isSkipListed);
     }
     return writer;
   },
@@ -4911,7 +4851,15 @@ export const Drawn: MessageFns<Drawn> = {
               break;
             }
 
-            message.skipped = DrawSkip.decode(reader, reader.uint32());
+            message.skipped = Range.decode(reader, reader.uint32());
+            continue;
+          }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.isSkipListed = reader.bool();
             continue;
           }
         }
@@ -5187,6 +5135,7 @@ function createBaseReserved(): Reserved {
     replayOf: "",
     replayTime: 0,
     skipped: undefined,
+    isSkipListed: undefined,
   };
 }
 
@@ -5223,7 +5172,10 @@ export const Reserved: MessageFns<Reserved> = {
       writer.uint32(80).int64(message.replayTime);
     }
     if (message.skipped !== undefined) {
-      DrawSkip.encode(message.skipped, writer.uint32(322).fork()).join();
+      Range.encode(message.skipped, writer.uint32(322).fork()).join();
+    }
+    if (message.isSkipListed !== undefined) {
+      writer.uint32(328).bool(message.isSkipListed);
     }
     return writer;
   },
@@ -5326,7 +5278,15 @@ export const Reserved: MessageFns<Reserved> = {
               break;
             }
 
-            message.skipped = DrawSkip.decode(reader, reader.uint32());
+            message.skipped = Range.decode(reader, reader.uint32());
+            continue;
+          }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.isSkipListed = reader.bool();
             continue;
           }
         }
@@ -5357,6 +5317,7 @@ function createBaseSettled(): Settled {
     drawn: false,
     isClosed: false,
     skipped: undefined,
+    isSkipListed: undefined,
   };
 }
 
@@ -5399,7 +5360,10 @@ export const Settled: MessageFns<Settled> = {
       writer.uint32(96).bool(message.isClosed);
     }
     if (message.skipped !== undefined) {
-      DrawSkip.encode(message.skipped, writer.uint32(322).fork()).join();
+      Range.encode(message.skipped, writer.uint32(322).fork()).join();
+    }
+    if (message.isSkipListed !== undefined) {
+      writer.uint32(328).bool(message.isSkipListed);
     }
     return writer;
   },
@@ -5518,7 +5482,15 @@ export const Settled: MessageFns<Settled> = {
               break;
             }
 
-            message.skipped = DrawSkip.decode(reader, reader.uint32());
+            message.skipped = Range.decode(reader, reader.uint32());
+            continue;
+          }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.isSkipListed = reader.bool();
             continue;
           }
         }
