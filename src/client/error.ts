@@ -1,6 +1,12 @@
+// Each use of a constant is shorter than its text, which counts towards the size of the fetch client.
+export const OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN";
+export const NOT_EXECUTED = "NOT_EXECUTED";
+export const VALIDATION_ERROR = "VALIDATION_ERROR";
+export const INTERNAL_ERROR = "INTERNAL_ERROR";
+
 /** The codes of Folio's public errors, the same over REST and gRPC. */
 export const folioErrorCodes = [
-  "VALIDATION_ERROR",
+  VALIDATION_ERROR,
   "UNAUTHENTICATED",
   "FORBIDDEN",
   "NOT_FOUND",
@@ -14,9 +20,9 @@ export const folioErrorCodes = [
   "IDEMPOTENCY_MISMATCH",
   "RATE_LIMIT_EXCEEDED",
   "HEADERS_TOO_LARGE",
-  "INTERNAL_ERROR",
-  "NOT_EXECUTED",
-  "OUTCOME_UNKNOWN",
+  INTERNAL_ERROR,
+  NOT_EXECUTED,
+  OUTCOME_UNKNOWN,
 ] as const;
 
 export type FolioErrorCode = (typeof folioErrorCodes)[number];
@@ -33,7 +39,7 @@ export interface FolioErrorDetails {
   /** Only with NOT_EXECUTED and RATE_LIMIT_EXCEEDED: when a retry may succeed. */
   readonly retryAfterMs?: number | undefined;
   /** Only with OUTCOME_UNKNOWN: the key that the call was sent with. */
-  readonly idempotencyKey?: string;
+  readonly idempotencyKey?: string | undefined;
   /** No connection could be made. */
   readonly isUnreached?: boolean;
   /** The attempt timed out without any response. */
@@ -88,7 +94,7 @@ export class FolioError extends Error {
 
 /** The cluster rejected a numbered key as too old: this attempt drew nothing, and no retry will. */
 export function isLateTurn(error: FolioError): boolean {
-  return error.code === "OUTCOME_UNKNOWN" && error.field === "idempotency_key";
+  return error.code === OUTCOME_UNKNOWN && error.field === "idempotency_key";
 }
 
 /** After an unknown outcome the caller needs the call's key, even a generated one. */
@@ -102,7 +108,7 @@ export function withDocument(error: unknown): unknown {
 }
 
 function withAdvice(error: unknown, guard: string, details: FolioErrorDetails): unknown {
-  if (!(error instanceof FolioError) || error.code !== "OUTCOME_UNKNOWN") return error;
+  if (!(error instanceof FolioError) || error.code !== OUTCOME_UNKNOWN) return error;
   const { requestId, field } = error;
   const advice = isLateTurn(error) ? "" : `; to find out, repeat it with ${guard}`;
   return new FolioError(error.code, error.message + advice, { requestId, field, ...details, cause: error });

@@ -1,6 +1,6 @@
 import { checkValue, invalid } from "./arguments.js";
 import type { LoadBalancer, Turn } from "./balancer.js";
-import { FolioError, isLateTurn } from "./error.js";
+import { FolioError, INTERNAL_ERROR, isLateTurn, NOT_EXECUTED, OUTCOME_UNKNOWN } from "./error.js";
 
 /**
  * Whether a call can be retried after an unknown outcome.
@@ -159,15 +159,15 @@ function unreachedError(last: FolioError, { explain, closed }: LoadBalancer<unkn
 
 /** Whether this attempt may have been executed. */
 function isInDoubt(error: FolioError): boolean {
-  return error.code === "OUTCOME_UNKNOWN" && !isLateTurn(error);
+  return error.code === OUTCOME_UNKNOWN && !isLateTurn(error);
 }
 
 function isAboutNode(error: FolioError): boolean {
-  return error.code === "NOT_EXECUTED" || isInDoubt(error) || error.code === "INTERNAL_ERROR";
+  return error.code === NOT_EXECUTED || isInDoubt(error) || error.code === INTERNAL_ERROR;
 }
 
 function mayRepeat(error: FolioError, repeatability: Repeatability): boolean {
-  if (error.code === "NOT_EXECUTED") return true;
+  if (error.code === NOT_EXECUTED) return true;
   return isInDoubt(error) && repeatability !== "once";
 }
 
@@ -190,8 +190,8 @@ function pauseBefore(attempts: number, nodes: number, limits: RetryLimits, error
  */
 function finalError(last: FolioError, unknown: FolioError | undefined, repeatability: Repeatability): FolioError {
   if (repeatability === "read") {
-    if (last.code !== "OUTCOME_UNKNOWN") return last;
-    return new FolioError("NOT_EXECUTED", last.message, { requestId: last.requestId, cause: last });
+    if (last.code !== OUTCOME_UNKNOWN) return last;
+    return new FolioError(NOT_EXECUTED, last.message, { requestId: last.requestId, cause: last });
   }
   if (unknown === undefined || unknown === last || last.code === "IDEMPOTENCY_MISMATCH") return last;
   const message = `${unknown.message}; the last attempt ended as ${last.code}: ${last.message}`;

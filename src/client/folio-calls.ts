@@ -72,49 +72,45 @@ export async function importInCalls(
   const numbers = checkList(list, shapes.OldNumber, "numbers");
   const prefix = checkValue(sequence, "text!", "prefix");
   const { reason, dryRun = false, clientId = "", correlationId = "", generatedBy = "" } = options;
-  const send = async (from: number, fields: Pick<wire.ImportNumbersRequest, "dryRun" | "behind" | "lastNumbers">) => {
-    const listed = numbers.slice(from, from + NUMBERS_PER_CALL).map(numberOf);
-    const request = { prefix, numbers: listed, reason, ...fields, clientId, correlationId, generatedBy };
-    const sent = transport.run("importNumbers", request, { repeatability: fields.dryRun ? "read" : "keyed", options });
-    return importedNumbersOf(await sent.catch((error) => Promise.reject(inWholeList(from, fields.dryRun, error))));
-  };
-  // A dry run finds each series' last number. The first call names them, so that no draw in between repeats one.
-  const ends = new Map<string, string>();
-  for (let from = 0; !dryRun && numbers.length > NUMBERS_PER_CALL && from < numbers.length; from += NUMBERS_PER_CALL) {
-    const found = await send(from, { dryRun: true, behind: [], lastNumbers: [] });
-    for (const one of found.series) ends.set(`${one.period}/${one.scopeKey}`, one.lastFullNumber);
-  }
-  // If one call can't name them all, the latest series go first.
-  const lastNumbers = [...ends.values()].reverse();
-  const drawnMeanwhile: DrawnMeanwhile[] = [];
-  const series = new Map<string, ImportedSeries>();
-  const counts = { takenOver: 0, repeated: 0 };
-  let from = 0;
-  do {
-    const behind = dryRun ? [...series.values()].map(({ lastFullNumber }) => lastFullNumber) : [];
-    const imported = await send(from, {
-      dryRun,
-      behind,
-      lastNumbers: lastNumbers.slice(from, from + NUMBERS_PER_CALL),
-    });
-    drawnMeanwhile.push(...imported.drawnMeanwhile);
-    counts.takenOver += imported.takenOver;
-    counts.repeated += imported.repeated;
-    for (const one of imported.series) {
-      const key = `${one.period}/${one.scopeKey}`;
-      series.set(key, joined(series.get(key), one));
+  const sendAll = async (isDryRun: boolean, ends: readonly string[] = []): Promise<ImportedNumbers> => {
+    const all = { takenOver: 0, repeated: 0, series: [] as ImportedSeries[], drawnMeanwhile: [] as DrawnMeanwhile[] };
+    const series = new Map<string, ImportedSeries>();
+    for (let from = 0; from === 0 || from < numbers.length; from += NUMBERS_PER_CALL) {
+      const part = <Item>(items: readonly Item[]) => items.slice(from, from + NUMBERS_PER_CALL);
+      const behind = dryRun ? lastNumbersOf(all) : [];
+      const fields = { numbers: part(numbers).map(numberOf), dryRun: isDryRun, behind, lastNumbers: part(ends) };
+      const request = { prefix, reason, ...fields, clientId, correlationId, generatedBy };
+      const sent = transport.run("importNumbers", request, { repeatability: isDryRun ? "read" : "keyed", options });
+      const imported = importedNumbersOf(
+        await sent.catch((error) => Promise.reject(inWholeList(from, isDryRun, error))),
+      );
+      all.takenOver += imported.takenOver;
+      all.repeated += imported.repeated;
+      all.drawnMeanwhile.push(...imported.drawnMeanwhile);
+      for (const one of imported.series) {
+        const key = `${one.period}/${one.scopeKey}`;
+        series.set(key, joined(series.get(key), one));
+      }
+      all.series = [...series.values()];
     }
-    from += NUMBERS_PER_CALL;
-  } while (from < numbers.length);
-  return { ...counts, series: [...series.values()], drawnMeanwhile };
+    return all;
+  };
+  if (dryRun || numbers.length <= NUMBERS_PER_CALL) return sendAll(dryRun);
+  // A dry run finds each series' last number. The first call names them, so that no draw in between repeats one. If one
+  // call can't name them all, the latest series go first.
+  return sendAll(false, lastNumbersOf(await sendAll(true)).reverse());
 }
 
-function numberOf({ fullNumber, count, documentRef = "", documentDate = "" }: OldNumber): wire.OldNumber {
-  return { fullNumber, count: optionalInt64(count, "count"), documentRef, documentDate };
+function lastNumbersOf({ series }: ImportedNumbers): string[] {
+  return series.map((one) => one.lastFullNumber);
+}
+
+function numberOf(one: OldNumber): wire.OldNumber {
+  return { documentRef: "", documentDate: "", ...one, count: optionalInt64(one.count, "count") };
 }
 
 function joined(before: ImportedSeries | undefined, next: ImportedSeries): ImportedSeries {
-  if (before === undefined) return next;
+  if (!before) return next;
   const { firstFullNumber, count, missing } = before;
   return { ...next, firstFullNumber, count: count + next.count, missing: missing + next.missing };
 }
@@ -122,9 +118,11 @@ function joined(before: ImportedSeries | undefined, next: ImportedSeries): Impor
 /** Turns an index within one call into the index within the whole list, and says what the earlier calls did. */
 function inWholeList(from: number, dryRun: boolean, error: unknown): unknown {
   if (!(error instanceof FolioError) || from === 0) return error;
-  const inList = (text: string) => text.replace(/^numbers\/(\d+)/, (_, place) => `numbers/${from + Number(place)}`);
-  const { code, requestId, retryAfterMs, isUnreached, isUnanswered } = error;
+  const inList = (text: string) => text.replace(/(?<=^numbers\/)\d+/, (place) => `${from + Number(place)}`);
   const done = dryRun ? "" : ` (the first ${from} entries are imported, and are skipped if you send the list again)`;
-  const details = { requestId, retryAfterMs, isUnreached, isUnanswered, field: inList(error.field), cause: error };
-  return new FolioError(code, inList(error.message) + done, details);
+  return new FolioError(error.code, inList(error.message) + done, {
+    ...error,
+    field: inList(error.field),
+    cause: error,
+  });
 }

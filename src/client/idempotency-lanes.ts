@@ -1,4 +1,4 @@
-import { FolioError, isLateTurn, withDocument, withKey } from "./error.js";
+import { FolioError, INTERNAL_ERROR, isLateTurn, OUTCOME_UNKNOWN, withDocument, withKey } from "./error.js";
 import type { DrawGuard } from "./transport.js";
 
 /** A cluster keeps a lane for at least this long. By the wall clock, which also runs while the machine sleeps. */
@@ -69,7 +69,7 @@ export class Lanes {
         return this.#draw(request, Math.max(1, endsAt - performance.now()), send, true);
       }
       // A lane in doubt is never used again, so that the key in the error keeps finding its number.
-      if (error.code !== "OUTCOME_UNKNOWN" && error.code !== "INTERNAL_ERROR") this.#free.push(lane);
+      if (error.code !== OUTCOME_UNKNOWN && error.code !== INTERNAL_ERROR) this.#free.push(lane);
       throw withKey(error, idempotencyKey);
     }
   }

@@ -1,5 +1,5 @@
 import { invalid } from "./arguments.js";
-import { FolioError } from "./error.js";
+import { FolioError, NOT_EXECUTED } from "./error.js";
 import { requireDeadline } from "./failover.js";
 
 /** An access token, or a function that returns a valid one. The function runs once for each call, so it should cache. */
@@ -24,7 +24,7 @@ export async function withToken<Result>(
   })
     .catch((cause: unknown) => {
       // The cause's message may quote a secret.
-      throw new FolioError("NOT_EXECUTED", "the token function failed or timed out", { field: "token", cause });
+      throw new FolioError(NOT_EXECUTED, "the token function failed or timed out", { field: "token", cause });
     })
     .finally(() => clearTimeout(timer));
   return send(toBearer(fresh), Math.max(1, endsAt - performance.now()));

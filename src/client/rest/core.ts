@@ -1,5 +1,14 @@
 import { invalid, rejection } from "../arguments.js";
-import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
+import {
+  FolioError,
+  type FolioErrorCode,
+  type FolioErrorDetails,
+  isFolioErrorCode,
+  NOT_EXECUTED,
+  OUTCOME_UNKNOWN,
+  startHint,
+  VALIDATION_ERROR,
+} from "../error.js";
 
 // One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
 
@@ -142,7 +151,7 @@ export const sendForFile: typeof send = (url, request, read) =>
 /** A gateway may have passed the request on before it replied by itself. */
 function foreignResponse({ host }: URL, { headers }: RestRequest): FolioError {
   const message = `${host} sent a response that is not Folio's: check the address and any gateway`;
-  return new FolioError("OUTCOME_UNKNOWN", message, { requestId: headers?.["x-request-id"] ?? "" });
+  return new FolioError(OUTCOME_UNKNOWN, message, { requestId: headers?.["x-request-id"] ?? "" });
 }
 
 /** The body, with `replayed` if it repeats an earlier response. */
@@ -193,12 +202,12 @@ const PLAIN_PORT = "this port does not use TLS: write http://";
 export function networkError(error: unknown, server: string, requestId: string): FolioError {
   const details = { requestId, cause: error };
   if (Object(error).name === "TimeoutError") {
-    return new FolioError("OUTCOME_UNKNOWN", `${server} did not answer in time`, { ...details, isUnanswered: true });
+    return new FolioError(OUTCOME_UNKNOWN, `${server} did not answer in time`, { ...details, isUnanswered: true });
   }
   const { code, message, data } = rootCause(error);
   let reason = typeof code === "string" ? code : String(message);
   if (UNTRUSTED.test(reason)) {
-    return new FolioError("NOT_EXECUTED", `the certificate of ${server} is not trusted: ${message} (${reason})`, {
+    return new FolioError(NOT_EXECUTED, `the certificate of ${server} is not trusted: ${message} (${reason})`, {
       ...details,
       isUnreached: true,
     });
@@ -208,7 +217,7 @@ export function networkError(error: unknown, server: string, requestId: string):
   if (/wrong version number/.test(String(message))) reason = PLAIN_PORT;
   const isUnreached = NEVER_SENT.test(reason) || reason === GRPC_PORT || reason === PLAIN_PORT;
   const text = `${server} did not answer: ${reason}`;
-  return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", text, { ...details, isUnreached });
+  return new FolioError(isUnreached ? NOT_EXECUTED : OUTCOME_UNKNOWN, text, { ...details, isUnreached });
 }
 
 /** undici wraps what went wrong, and wraps several attempts to connect into one. Under Jest, these are no `instanceof Error`. */
@@ -227,14 +236,14 @@ export function explainUnreached(origins: readonly URL[], message: string): stri
 
 /** The codes of statuses without a problem body. The shop and proxies send 503 also for a call that may have been executed. */
 const STATUS_CODES: Readonly<Record<number, FolioErrorCode>> = {
-  400: "VALIDATION_ERROR",
+  400: VALIDATION_ERROR,
   401: "UNAUTHENTICATED",
   403: "FORBIDDEN",
   404: "NOT_FOUND",
   409: "CONFLICT",
   412: "PRECONDITION_FAILED",
   413: "PAYLOAD_TOO_LARGE",
-  422: "VALIDATION_ERROR",
+  422: VALIDATION_ERROR,
   429: "RATE_LIMIT_EXCEEDED",
 };
 
@@ -251,7 +260,7 @@ function decodeError(response: Response, body: unknown, server: string, sentId: 
   const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
   const text = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
   const about = { requestId: sentId, retryAfterMs };
-  return new RestError(STATUS_CODES[status] ?? "OUTCOME_UNKNOWN", text, about, status, body, false);
+  return new RestError(STATUS_CODES[status] ?? OUTCOME_UNKNOWN, text, about, status, body, false);
 }
 
 /** @returns undefined for a body that is not JSON */

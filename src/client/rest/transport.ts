@@ -1,6 +1,6 @@
 import { checkClientOptions, checkValue, invalid, snakeCase } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
-import { FolioError } from "../error.js";
+import { FolioError, NOT_EXECUTED } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
@@ -64,7 +64,7 @@ export class RestTransport {
     // fetch can't drop connections that a firewall has forgotten, so there must be time to lose one for each node.
     const rules = { ...call, attemptsInDeadline: this.#balancer.size + 2 };
     const response = await withToken(this.#token, deadlineMs, (authorization, callMs) => {
-      if (this.#balancer.closed) throw new FolioError("NOT_EXECUTED", "this client was closed");
+      if (this.#balancer.closed) throw new FolioError(NOT_EXECUTED, "this client was closed");
       const headers = { authorization, "x-api-key": this.#apiKey, "x-request-id": requestId };
       return sharedLanes
         .of(this.#addressesAndKey + subjectOf(authorization))

@@ -238,6 +238,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     const time = replayed ? record.replayTime : place.time;
     const date = dateOf(definition, documentDate, time);
     invariant(date !== undefined, "reserved numbers must have a date");
+    const skipped = skipOf(record);
     const reserved: Reserved = {
       kind: "reserved",
       prefix,
@@ -254,7 +255,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
       created,
       late,
       expiresAt: time + limitMs,
-      ...(record.skipped && { skipped: skipOf(record) }),
+      ...(skipped && { skipped }),
     };
     return reused.length === 0 ? reserved : { ...reserved, reused };
   },

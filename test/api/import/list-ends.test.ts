@@ -96,3 +96,14 @@ t.test("a new reset rule continues after the end, and a deletion forgets it", as
   world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
   t.equal(world.number("INV"), "2026-1");
 });
+
+t.test("reservations skip the list too, and the gap says why", async (t) => {
+  for (const binding of ["early", "late"]) {
+    const { send, asked } = await desk(t);
+    await send(["2026-1"], { last_numbers: ["2026-9"] });
+    const { body } = await asked("POST", "/reservations", { prefix: "INV", ttl_seconds: 60, binding });
+    await asked("POST", `/reservations/${body["reservation_id"]}/confirm`, {});
+    const gap = { first_counter: 2, last_counter: 9, reason: /^unfinished import/ };
+    t.match((await asked("GET", "/gaps/INV")).body["gaps"], [gap], binding);
+  }
+});
