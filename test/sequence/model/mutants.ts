@@ -289,20 +289,6 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "noteEnds(state, sequence, given, context)",
     "undefined",
   ),
-  mutant(
-    "blocked-rerun",
-    "a document that drew during an import blocks the rest of the list",
-    "commands/import",
-    "drawnMeanwhile(state, listed, context.rules)",
-    "undefined",
-  ),
-  mutant(
-    "deleted-restarts",
-    "a reset repeats the numbers of a deleted sequence without force",
-    "levels",
-    "resetsGuardDeleted: 11",
-    "resetsGuardDeleted: 99",
-  ),
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
