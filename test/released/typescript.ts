@@ -92,8 +92,11 @@ class TypeReader {
       return;
     }
     const isOptional = (member.flags & ts.SymbolFlags.Optional) !== 0;
+    // Only the records' converters take a wire message. They are exported as types, so no program can call them.
+    const isWire =
+      direction === "takes" && member.valueDeclaration?.getSourceFile().fileName.includes("src/generated/");
     const presence: Trait = direction === "takes" ? "required" : "always";
-    const traits = [`${direction}=${this.#text(type)}` as const, ...(isOptional ? [] : [presence])];
+    const traits = [`${direction}=${this.#text(type)}` as const, ...(isOptional || isWire ? [] : [presence])];
     this.surface.set(name, [...new Set([...(this.surface.get(name) ?? []), ...traits])]);
     this.#follow(type, direction);
   }
