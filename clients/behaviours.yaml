@@ -235,6 +235,38 @@
     - validate: { prefix: "${prefix}" }
       gives: { valid: true, series: [{ first_counter: 1, last_counter: 3, issued: 2, void: 1 }] }
 
+- name: tenants are added, listed, suspended and resumed, and a deleted one only starts again on request
+  steps:
+    - client: { api_key: administrator }
+    - update_config: { prefix: "${prefix}", change: { per_tenant: true, tenant_required: true } }
+      gives: { per_tenant: true }
+    - add_tenant: { tenant: "t${prefix}" }
+      gives: { tenant: "t${prefix}", restarted: [] }
+    - suspend_tenant: { tenant: "t${prefix}", reason: unpaid }
+      gives: { suspended: true, changed: true, warning: null }
+    - tenants: { search: "t${prefix}", limit: 1 }
+      gives: { tenants: [{ tenant: "t${prefix}", suspended: true }] }
+    - resume_tenant: { tenant: "t${prefix}", reason: paid }
+      gives: { suspended: false, changed: true }
+    - resume_tenant: { tenant: "misspelt${prefix}", reason: paid }
+      gives: { changed: false, warning: /has no sequences/ }
+    - next: { prefix: "t${prefix}:${prefix}" }
+      gives: { counter: 1 }
+    - unconfirmed: { prefix: "*:${prefix}", drawn_before: "2999-01-01T00:00:00Z" }
+      gives: { numbers: [{ prefix: "t${prefix}:${prefix}", document_date: /^20/ }] }
+    - void: { prefix: "t${prefix}:${prefix}", counter: 1, reason: spoilt }
+      gives: { state: void }
+    - explain: { prefix: "t${prefix}:${prefix}", full_number: "${prefix}000001", reason: the printer jammed }
+      gives: { message_id: /./ }
+    - gaps: { prefix: "*:${prefix}" }
+      gives: { gaps: [{ prefix: "t${prefix}:${prefix}", reason: spoilt }] }
+    - delete_sequence: { prefix: "t${prefix}:${prefix}", reason: left, force: true }
+      gives: { issued: 1 }
+    - add_tenant: { tenant: "t${prefix}" }
+      fails: { code: CONFLICT, field: restart_deleted }
+    - add_tenant: { tenant: "t${prefix}", restart_deleted: true }
+      gives: { restarted: ["t${prefix}:${prefix}"] }
+
 - name: numbers that were never confirmed are listed, and a document's number is found without a draw
   steps:
     - client: {}

@@ -53,14 +53,18 @@ records:
     always: config
   Reservation: { of: ReserveResponse, later: created }
   SettledNumbers: { of: SettledResponse, later: note }
-  Gap: { of: Gap, later: epoch }
+  Gap: { of: Gap, later: epoch prefix }
   GapPage: { of: ListGapsResponse }
-  UnconfirmedNumbers: { of: UnconfirmedNumbers }
+  UnconfirmedNumbers: { of: UnconfirmedNumbers, later: prefix document_date }
   UnconfirmedPage: { of: ListUnconfirmedResponse }
   SeriesCount: { of: SeriesCount }
   Validation: { of: ValidateResponse }
   ResetOutcome: { of: ResetCounterResponse, fields: old_value new_value message }
   DeletedSequence: { of: DeleteSequenceResponse }
+  Tenant: { of: Tenant }
+  TenantPage: { of: ListTenantsResponse }
+  AddedTenant: { of: AddTenantResponse }
+  ChangedTenant: { of: ChangeTenantResponse }
   Closing: { of: Closing }
   ClosedPeriod: { of: ClosePeriodResponse, extends: Closing, fields: message period }
   ExplainedRecords: { of: ExplainResponse }
@@ -123,7 +127,10 @@ options:
     in: typescript python
   CheckpointOptions: { of: ListCheckpointsRequest, fields: prefix after limit, in: typescript python }
   DeleteOptions: { of: DeleteSequenceRequest, fields: reason! force expected_version who }
-  ExplainOptions: { of: ExplainRequest, fields: reason! document_ref who }
+  TenantsOptions: { of: ListTenantsRequest, fields: search after limit }
+  AddTenantOptions: { of: AddTenantRequest, fields: restart_deleted who }
+  ChangeTenantOptions: { of: ChangeTenantRequest, fields: reason! who }
+  ExplainOptions: { of: ExplainRequest, fields: reason! document_ref who full_number message_id }
   CorrectDateOptions: { of: CorrectDateRequest, fields: reason! full_number document_ref who dry_run }
   ClosingOptions: { of: ClosePeriodRequest, fields: mode! reason! who }
   OldNumber:
@@ -195,6 +202,10 @@ calls:
     { rpc: UpdateConfig, takes: prefix change, options: UpdateOptions, part: config, gives: SequenceConfig, send: once }
   reset: { rpc: ResetCounter, takes: prefix new_value, options: ResetOptions, gives: ResetOutcome, send: once }
   delete_sequence: { rpc: DeleteSequence, takes: prefix, options: DeleteOptions, gives: DeletedSequence, send: once }
+  tenants: { rpc: ListTenants, options: TenantsOptions, gives: TenantPage, send: read }
+  add_tenant: { rpc: AddTenant, takes: tenant, options: AddTenantOptions, gives: AddedTenant, send: once }
+  suspend_tenant: { rpc: SuspendTenant, takes: tenant, options: ChangeTenantOptions, gives: ChangedTenant, send: once }
+  resume_tenant: { rpc: ResumeTenant, takes: tenant, options: ChangeTenantOptions, gives: ChangedTenant, send: once }
   close_period: { rpc: ClosePeriod, takes: prefix period, options: ClosingOptions, gives: ClosedPeriod, send: once }
   explain: { rpc: Explain, takes: prefix, options: ExplainOptions, gives: ExplainedRecords, send: once }
   correct_date:

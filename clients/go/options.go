@@ -148,6 +148,33 @@ type DeleteOptions struct {
 	GeneratedBy     string
 }
 
+// TenantsOptions are all optional. See Ptr.
+type TenantsOptions struct {
+	// Only ids that contain this text, in any letter case.
+	Search string
+	// The `next` value of the previous page.
+	After string
+	// 1 to 1000; 100 if absent.
+	Limit *int64
+}
+
+// AddTenantOptions are all optional. See Ptr.
+type AddTenantOptions struct {
+	// Also create sequences that were deleted. They count from their start again, and can repeat their earlier numbers.
+	RestartDeleted bool
+	ClientID       string
+	CorrelationID  string
+	GeneratedBy    string
+}
+
+// ChangeTenantOptions are all optional but Reason. See Ptr.
+type ChangeTenantOptions struct {
+	Reason        string
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
 // ExplainOptions are all optional but Reason. See Ptr.
 type ExplainOptions struct {
 	// The explanation, for readers of the audit trail.
@@ -157,6 +184,10 @@ type ExplainOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
+	// Instead of document_ref: the number that it concerns.
+	FullNumber string
+	// With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty.
+	MessageID string
 }
 
 // CorrectDateOptions are all optional but Reason. See Ptr.

@@ -107,13 +107,38 @@ func (c *Client) DeleteSequence(ctx context.Context, prefix string, options Dele
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.DeleteSequence, deletedSequenceOf)
 }
 
+// Tenants lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`.
+func (c *Client) Tenants(ctx context.Context, options TenantsOptions) (TenantPage, error) {
+	request := tenantsRequest(options)
+	return run(ctx, c, call{repeatability: read}, request, sequentialid.SequentialIDServiceClient.ListTenants, tenantPageOf)
+}
+
+// AddTenant gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't
+// restricted). Repeating it changes nothing.
+func (c *Client) AddTenant(ctx context.Context, tenant string, options AddTenantOptions) (AddedTenant, error) {
+	request := addTenantRequest(tenant, options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.AddTenant, addedTenantOf)
+}
+
+// SuspendTenant stops a tenant from getting new numbers (administrators). Retries and reads still work.
+func (c *Client) SuspendTenant(ctx context.Context, tenant string, options ChangeTenantOptions) (ChangedTenant, error) {
+	request := suspendTenantRequest(tenant, options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.SuspendTenant, changedTenantOf)
+}
+
+// ResumeTenant lets a suspended tenant get numbers again (administrators).
+func (c *Client) ResumeTenant(ctx context.Context, tenant string, options ChangeTenantOptions) (ChangedTenant, error) {
+	request := resumeTenantRequest(tenant, options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ResumeTenant, changedTenantOf)
+}
+
 // ClosePeriod closes a period to new numbers, or reopens it (operators).
 func (c *Client) ClosePeriod(ctx context.Context, prefix string, period string, options ClosingOptions) (ClosedPeriod, error) {
 	request := closePeriodRequest(prefix, period, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ClosePeriod, closedPeriodOf)
 }
 
-// Explain adds an explanation to the records of a sequence, or of one of its documents.
+// Explain adds an explanation to the records of a sequence, or of one of its documents or numbers.
 func (c *Client) Explain(ctx context.Context, prefix string, options ExplainOptions) (ExplainedRecords, error) {
 	request := explainRequest(prefix, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.Explain, explainedRecordsOf)

@@ -224,6 +224,44 @@ func deleteSequenceRequest(prefix string, options DeleteOptions) *sequentialid.D
 	}
 }
 
+func tenantsRequest(options TenantsOptions) *sequentialid.ListTenantsRequest {
+	return &sequentialid.ListTenantsRequest{
+		Search: options.Search,
+		After:  options.After,
+		Limit:  options.Limit,
+	}
+}
+
+func addTenantRequest(tenant string, options AddTenantOptions) *sequentialid.AddTenantRequest {
+	return &sequentialid.AddTenantRequest{
+		Tenant:         tenant,
+		RestartDeleted: options.RestartDeleted,
+		ClientId:       options.ClientID,
+		CorrelationId:  options.CorrelationID,
+		GeneratedBy:    options.GeneratedBy,
+	}
+}
+
+func suspendTenantRequest(tenant string, options ChangeTenantOptions) *sequentialid.ChangeTenantRequest {
+	return &sequentialid.ChangeTenantRequest{
+		Tenant:        tenant,
+		Reason:        options.Reason,
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
+func resumeTenantRequest(tenant string, options ChangeTenantOptions) *sequentialid.ChangeTenantRequest {
+	return &sequentialid.ChangeTenantRequest{
+		Tenant:        tenant,
+		Reason:        options.Reason,
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
 func closePeriodRequest(prefix string, period string, options ClosingOptions) *sequentialid.ClosePeriodRequest {
 	return &sequentialid.ClosePeriodRequest{
 		Prefix:        prefix,
@@ -244,6 +282,8 @@ func explainRequest(prefix string, options ExplainOptions) *sequentialid.Explain
 		ClientId:      options.ClientID,
 		CorrelationId: options.CorrelationID,
 		GeneratedBy:   options.GeneratedBy,
+		FullNumber:    options.FullNumber,
+		MessageId:     options.MessageID,
 	}
 }
 

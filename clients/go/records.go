@@ -312,6 +312,8 @@ type Gap struct {
 	DeclareBy string
 	// How many times the counter had been restarted.
 	Epoch int64
+	// The sequence.
+	Prefix string
 }
 
 func gapOf(message *sequentialid.Gap) Gap {
@@ -333,6 +335,7 @@ func gapOf(message *sequentialid.Gap) Gap {
 		DocumentRef:     message.GetDocumentRef(),
 		DeclareBy:       message.GetDeclareBy(),
 		Epoch:           message.GetEpoch(),
+		Prefix:          message.GetPrefix(),
 	}
 }
 
@@ -367,6 +370,10 @@ type UnconfirmedNumbers struct {
 	Principal   string
 	ClientID    string
 	GeneratedBy string
+	// The sequence.
+	Prefix string
+	// The date that decides which month's report counts them, YYYY-MM-DD.
+	DocumentDate string
 }
 
 func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedNumbers {
@@ -384,6 +391,8 @@ func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedN
 		Principal:       message.GetPrincipal(),
 		ClientID:        message.GetClientId(),
 		GeneratedBy:     message.GetGeneratedBy(),
+		Prefix:          message.GetPrefix(),
+		DocumentDate:    message.GetDocumentDate(),
 	}
 }
 
@@ -479,6 +488,74 @@ func deletedSequenceOf(message *sequentialid.DeleteSequenceResponse) DeletedSequ
 		Message: message.GetMessage(),
 		Version: message.GetVersion(),
 		Issued:  message.GetIssued(),
+	}
+}
+
+// Tenant is part of an answer.
+type Tenant struct {
+	Tenant    string
+	Suspended bool
+	// How many of its sequences the caller can read, counted up to 1000.
+	Sequences int64
+}
+
+func tenantOf(message *sequentialid.Tenant) Tenant {
+	return Tenant{
+		Tenant:    message.GetTenant(),
+		Suspended: message.GetSuspended(),
+		Sequences: message.GetSequences(),
+	}
+}
+
+// TenantPage is what Tenants answers.
+type TenantPage struct {
+	Tenants []Tenant
+	// Absent on the last page.
+	Next *string
+}
+
+func tenantPageOf(message *sequentialid.ListTenantsResponse) TenantPage {
+	return TenantPage{
+		Tenants: each(message.GetTenants(), tenantOf),
+		Next:    message.Next,
+	}
+}
+
+// AddedTenant is what AddTenant answers.
+type AddedTenant struct {
+	Tenant string
+	// The sequences that this call created, and those that the tenant already had.
+	Created  []string
+	Existing []string
+	// The created sequences that had been deleted.
+	Restarted []string
+}
+
+func addedTenantOf(message *sequentialid.AddTenantResponse) AddedTenant {
+	return AddedTenant{
+		Tenant:    message.GetTenant(),
+		Created:   append([]string{}, message.GetCreated()...),
+		Existing:  append([]string{}, message.GetExisting()...),
+		Restarted: append([]string{}, message.GetRestarted()...),
+	}
+}
+
+// ChangedTenant is what SuspendTenant, ResumeTenant answer.
+type ChangedTenant struct {
+	Tenant    string
+	Suspended bool
+	// False if the tenant was in that state already.
+	Changed bool
+	// Present if the tenant has no sequences, so its id may be misspelt.
+	Warning *string
+}
+
+func changedTenantOf(message *sequentialid.ChangeTenantResponse) ChangedTenant {
+	return ChangedTenant{
+		Tenant:    message.GetTenant(),
+		Suspended: message.GetSuspended(),
+		Changed:   message.GetChanged(),
+		Warning:   message.Warning,
 	}
 }
 

@@ -22,8 +22,10 @@ export { FolioError, type FolioErrorCode, type FolioErrorDetails } from "./error
 export type { RetryLimits } from "./failover.js";
 export { FolioClient } from "./folio-client.js";
 export type {
+  AddTenantOptions,
   AuditOptions,
   BatchOptions,
+  ChangeTenantOptions,
   CheckpointOptions,
   ClosingOptions,
   ConfigChange,
@@ -41,13 +43,16 @@ export type {
   ResetOptions,
   ScopeOptions,
   StatusOptions,
+  TenantsOptions,
   UnconfirmedOptions,
   UpdateOptions,
   ValidateOptions,
   VoidOptions,
 } from "./generated/options.js";
 export type {
+  AddedTenant,
   AuditPage,
+  ChangedTenant,
   Checkpoint,
   CheckpointPage,
   ClosedPeriod,
@@ -71,6 +76,8 @@ export type {
   SequenceStatus,
   SeriesCount,
   SettledNumbers,
+  Tenant,
+  TenantPage,
   UnconfirmedNumbers,
   UnconfirmedPage,
   Validation,

@@ -124,6 +124,10 @@ const SINCE = {
   notesListEnds: 11,
   /** A reset that brings back a deleted sequence needs force below its last number. */
   resetsGuardDeleted: 11,
+  /** An explanation can name a number, and is indexed by the draw that it is about. */
+  explainsNumbers: 11,
+  /** Adding a tenant can refuse to create a deleted sequence again. */
+  keepsDeleted: 11,
 } as const;
 
 export type Rule = keyof typeof SINCE;

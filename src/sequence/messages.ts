@@ -16,6 +16,7 @@ export const MESSAGES = {
   tenantMissing: "{prefix} requires a tenant: draw from TENANT:{prefix}",
   tenantNotAdded: "there is no sequence {prefix}: check the tenant's id, or add the tenant with folio tenants add {tenant}",
   tenantDeleted: "the sequence {prefix} was deleted: to continue after its last number, import its numbers or reset it to that number. folio tenants add {tenant} starts over, and repeats them",
+  restartNeedsOption: "the sequence {prefix} was deleted, and would repeat its numbers if it started again: import its numbers, or add the tenant with restart_deleted",
   tenantSuspended: "the tenant {tenant} is suspended: an administrator can resume it with folio tenants resume {tenant}",
   invalidTenant: "tenant must be 1 to 64 characters (A-Z a-z 0-9 . _ -) and can't start with a dot",
   copyChanged: "the definition of {prefix} changed during the import: run the import again",

@@ -13,7 +13,7 @@ import type { NumberSlot } from "./format/parse.js";
 import type { Refused } from "./rejection.js";
 import type { Calendar } from "./report/calendar.js";
 import type { ReportLists } from "./report/report.js";
-import type { GapsAnswer, GapsQuery, ValidationAnswer, ValidationQuery } from "./slot-query.js";
+import type { Gap, GapsAnswer, GapsQuery, ValidationAnswer, ValidationQuery } from "./slot-query.js";
 import type { KeyHoldersAnswer } from "./state/api-keys.js";
 import type { Drawn } from "./state/draw-request.js";
 import type { SlotState } from "./state/slot-states.js";
@@ -40,8 +40,7 @@ export type Query =
   | { readonly kind: "document"; readonly prefix: string; readonly documentRef: string }
   | NumberQuery
   | CounterQuery
-  /** Numbers with this counter in any series, of one sequence or of all. */
-  | { readonly kind: "counterSearch"; readonly prefix: string | undefined; readonly counter: number }
+  | CounterSearchQuery
   | PeriodQuery
   | PeriodReportQuery
   | GapsQuery
@@ -100,6 +99,14 @@ export interface NumberQuery {
   readonly prefix: string | undefined;
   /** Return only this many of the number's newest draws; absent: all. */
   readonly drawsMost?: number;
+  /** Also look up the numbers' explanations, or why the number was skipped. */
+  readonly withReasons?: true;
+}
+
+/** Numbers with this counter in any series, of one sequence or of all. */
+export interface CounterSearchQuery extends Pick<NumberQuery, "prefix" | "withReasons"> {
+  readonly kind: "counterSearch";
+  readonly counter: number;
 }
 
 /** Like NumberQuery, but finds the number by its counter. */
@@ -295,6 +302,13 @@ export interface FoundNumber extends NumberSlot {
   readonly draw: AuditRecord;
   /** Later changes, oldest first. */
   readonly changes: readonly AuditRecord[];
+  /** With `withReasons`: the explanations of the number and its document, oldest first. */
+  readonly explanations?: readonly AuditRecord[];
+}
+
+/** A reserved number gets its document when it is confirmed. @returns "" if it has none */
+export function documentOf({ draw, changes }: Pick<FoundNumber, "draw" | "changes">): string {
+  return [draw, ...changes].findLast(({ documentRef }) => documentRef)?.documentRef ?? "";
 }
 
 /** Names exactly this draw of a number in a command, whatever is drawn or reset before the command is applied. */
@@ -307,6 +321,8 @@ export interface NumberAnswer {
   readonly kind: "number";
   /** Oldest first within a sequence; several where it was released and drawn again, sequences write the same text, or a forced reset repeated it. */
   readonly numbers: readonly FoundNumber[];
+  /** With `withReasons`, if there are no numbers: a gap that starts with the number, because it was skipped. */
+  readonly skipped?: Gap | undefined;
 }
 
 export interface AuditAnswer {

@@ -5,9 +5,10 @@ import type { SlotState } from "./state/slot-states.js";
 /** Slots of a sequence that no document carries, in the order of their series and counters. */
 export interface GapsQuery {
   readonly kind: "gaps";
+  /** A sequence or a pattern. */
   readonly prefix: string;
   /** The previous page's `next`. */
-  readonly after: GapPosition | undefined;
+  readonly after: GapCursor | undefined;
   readonly limit: number;
   readonly states: readonly SlotState[];
   /**
@@ -15,6 +16,13 @@ export interface GapsQuery {
    * confirmed. In a system that confirms its numbers, they are gaps in its books.
    */
   readonly unconfirmed?: { readonly since: number; readonly before: number };
+}
+
+/** Where a page ended. */
+export interface GapCursor {
+  readonly prefix: string;
+  /** undefined: after the whole sequence. */
+  readonly position: GapPosition | undefined;
 }
 
 export interface GapPosition {
@@ -44,6 +52,7 @@ export interface SeriesRef {
 
 /** Consecutive slots with the same state and reason. */
 export interface Gap {
+  readonly prefix: string;
   readonly period: string;
   readonly scopeKey: string;
   readonly epoch: number;
@@ -57,6 +66,8 @@ export interface Gap {
   readonly draw: AuditRecord | undefined;
   /** Changes since that draw, oldest first. The last one made them a gap, unless their reservation expired. */
   readonly changes: readonly AuditRecord[];
+  /** For unconfirmed numbers: their document date, after any corrections. */
+  readonly date?: CivilDate;
   /** If the profile declares unused numbers and these are from an imported list: their date by that list. */
   readonly listedOn?: CivilDate;
 }
@@ -64,7 +75,7 @@ export interface Gap {
 export interface GapsAnswer {
   readonly kind: "gaps";
   readonly gaps: readonly Gap[];
-  readonly next: GapPosition | undefined;
+  readonly next: GapCursor | undefined;
 }
 
 export interface SeriesCount extends SeriesRef {

@@ -91,8 +91,8 @@ export function typescriptDriver(t: Test, open = overGrpc): Driver {
     }
     if (call === "find") return renamed(await client?.find(String(prefix), String(fields["document_ref"])), snakeCase);
     if (call === "export_records") return taken(client?.exportRecords(String(prefix), options as ExportOptions));
-    const { numbers, ...named } = options;
-    const asked = [prefix, numbers, period, count, renamed(change, camelCase), new_value].filter(
+    const { numbers, tenant, ...named } = options;
+    const asked = [prefix, tenant, numbers, period, count, renamed(change, camelCase), new_value].filter(
       (value) => value !== undefined,
     );
     const method: unknown = Reflect.get(client ?? {}, camelCase(call));

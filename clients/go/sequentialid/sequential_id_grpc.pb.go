@@ -55,11 +55,20 @@ type SequentialIDServiceClient interface {
 	UpdateConfig(ctx context.Context, in *UpdateConfigRequest, opts ...grpc.CallOption) (*UpdateConfigResponse, error)
 	// Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable.
 	DeleteSequence(ctx context.Context, in *DeleteSequenceRequest, opts ...grpc.CallOption) (*DeleteSequenceResponse, error)
+	// Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`.
+	ListTenants(ctx context.Context, in *ListTenantsRequest, opts ...grpc.CallOption) (*ListTenantsResponse, error)
+	// Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted).
+	// Repeating it changes nothing.
+	AddTenant(ctx context.Context, in *AddTenantRequest, opts ...grpc.CallOption) (*AddTenantResponse, error)
+	// Stops a tenant from getting new numbers (administrators). Retries and reads still work.
+	SuspendTenant(ctx context.Context, in *ChangeTenantRequest, opts ...grpc.CallOption) (*ChangeTenantResponse, error)
+	// Lets a suspended tenant get numbers again (administrators).
+	ResumeTenant(ctx context.Context, in *ChangeTenantRequest, opts ...grpc.CallOption) (*ChangeTenantResponse, error)
 	// Closes a period to new numbers, or reopens it (operators).
 	ClosePeriod(ctx context.Context, in *ClosePeriodRequest, opts ...grpc.CallOption) (*ClosePeriodResponse, error)
 	// Lists the closed days, ascending.
 	ListClosings(ctx context.Context, in *ListClosingsRequest, opts ...grpc.CallOption) (*ListClosingsResponse, error)
-	// Adds an explanation to the records of a sequence, or of one of its documents.
+	// Adds an explanation to the records of a sequence, or of one of its documents or numbers.
 	Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainResponse, error)
 	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
 	CorrectDate(ctx context.Context, in *CorrectDateRequest, opts ...grpc.CallOption) (*CorrectDateResponse, error)
@@ -270,6 +279,42 @@ func (c *sequentialIDServiceClient) DeleteSequence(ctx context.Context, in *Dele
 	return out, nil
 }
 
+func (c *sequentialIDServiceClient) ListTenants(ctx context.Context, in *ListTenantsRequest, opts ...grpc.CallOption) (*ListTenantsResponse, error) {
+	out := new(ListTenantsResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ListTenants", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) AddTenant(ctx context.Context, in *AddTenantRequest, opts ...grpc.CallOption) (*AddTenantResponse, error) {
+	out := new(AddTenantResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/AddTenant", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) SuspendTenant(ctx context.Context, in *ChangeTenantRequest, opts ...grpc.CallOption) (*ChangeTenantResponse, error) {
+	out := new(ChangeTenantResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/SuspendTenant", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) ResumeTenant(ctx context.Context, in *ChangeTenantRequest, opts ...grpc.CallOption) (*ChangeTenantResponse, error) {
+	out := new(ChangeTenantResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ResumeTenant", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) ClosePeriod(ctx context.Context, in *ClosePeriodRequest, opts ...grpc.CallOption) (*ClosePeriodResponse, error) {
 	out := new(ClosePeriodResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ClosePeriod", in, out, opts...)
@@ -439,11 +484,20 @@ type SequentialIDServiceServer interface {
 	UpdateConfig(context.Context, *UpdateConfigRequest) (*UpdateConfigResponse, error)
 	// Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable.
 	DeleteSequence(context.Context, *DeleteSequenceRequest) (*DeleteSequenceResponse, error)
+	// Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`.
+	ListTenants(context.Context, *ListTenantsRequest) (*ListTenantsResponse, error)
+	// Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted).
+	// Repeating it changes nothing.
+	AddTenant(context.Context, *AddTenantRequest) (*AddTenantResponse, error)
+	// Stops a tenant from getting new numbers (administrators). Retries and reads still work.
+	SuspendTenant(context.Context, *ChangeTenantRequest) (*ChangeTenantResponse, error)
+	// Lets a suspended tenant get numbers again (administrators).
+	ResumeTenant(context.Context, *ChangeTenantRequest) (*ChangeTenantResponse, error)
 	// Closes a period to new numbers, or reopens it (operators).
 	ClosePeriod(context.Context, *ClosePeriodRequest) (*ClosePeriodResponse, error)
 	// Lists the closed days, ascending.
 	ListClosings(context.Context, *ListClosingsRequest) (*ListClosingsResponse, error)
-	// Adds an explanation to the records of a sequence, or of one of its documents.
+	// Adds an explanation to the records of a sequence, or of one of its documents or numbers.
 	Explain(context.Context, *ExplainRequest) (*ExplainResponse, error)
 	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
 	CorrectDate(context.Context, *CorrectDateRequest) (*CorrectDateResponse, error)
@@ -520,6 +574,18 @@ func (UnimplementedSequentialIDServiceServer) UpdateConfig(context.Context, *Upd
 }
 func (UnimplementedSequentialIDServiceServer) DeleteSequence(context.Context, *DeleteSequenceRequest) (*DeleteSequenceResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method DeleteSequence not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) ListTenants(context.Context, *ListTenantsRequest) (*ListTenantsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListTenants not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) AddTenant(context.Context, *AddTenantRequest) (*AddTenantResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method AddTenant not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) SuspendTenant(context.Context, *ChangeTenantRequest) (*ChangeTenantResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SuspendTenant not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) ResumeTenant(context.Context, *ChangeTenantRequest) (*ChangeTenantResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ResumeTenant not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) ClosePeriod(context.Context, *ClosePeriodRequest) (*ClosePeriodResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ClosePeriod not implemented")
@@ -893,6 +959,78 @@ func _SequentialIDService_DeleteSequence_Handler(srv interface{}, ctx context.Co
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequentialIDService_ListTenants_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListTenantsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).ListTenants(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/ListTenants",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).ListTenants(ctx, req.(*ListTenantsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_AddTenant_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AddTenantRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).AddTenant(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/AddTenant",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).AddTenant(ctx, req.(*AddTenantRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_SuspendTenant_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ChangeTenantRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).SuspendTenant(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/SuspendTenant",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).SuspendTenant(ctx, req.(*ChangeTenantRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_ResumeTenant_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ChangeTenantRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).ResumeTenant(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/ResumeTenant",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).ResumeTenant(ctx, req.(*ChangeTenantRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_ClosePeriod_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ClosePeriodRequest)
 	if err := dec(in); err != nil {
@@ -1132,6 +1270,22 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteSequence",
 			Handler:    _SequentialIDService_DeleteSequence_Handler,
+		},
+		{
+			MethodName: "ListTenants",
+			Handler:    _SequentialIDService_ListTenants_Handler,
+		},
+		{
+			MethodName: "AddTenant",
+			Handler:    _SequentialIDService_AddTenant_Handler,
+		},
+		{
+			MethodName: "SuspendTenant",
+			Handler:    _SequentialIDService_SuspendTenant_Handler,
+		},
+		{
+			MethodName: "ResumeTenant",
+			Handler:    _SequentialIDService_ResumeTenant_Handler,
 		},
 		{
 			MethodName: "ClosePeriod",

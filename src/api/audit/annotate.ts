@@ -1,6 +1,12 @@
 import { Type } from "typebox";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
+import { documentOf } from "../../sequence/query.js";
+import { positionOf } from "../../sequence/report/records.js";
+import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { prefixField, reasonField, textField } from "../schema/fields.js";
+import { expectAnswer } from "../endpoint/results.js";
+import { fullNumberField, messageIdField, prefixField, reasonField, textField } from "../schema/fields.js";
+import { invalidField, Problem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 
 /** Adds an explanation to the audit trail, such as why a number is missing. */
@@ -10,8 +16,9 @@ export const EXPLAIN = defineEndpoint({
   route: "POST /audit/:prefix",
   access: "drawer",
   tag: "audit",
-  summary: "Add an explanation to the records of a sequence, or of one of its documents",
-  request: { prefix: prefixField, reason: reasonField, document_ref: Type.Optional(textField), ...authorProperties },
+  summary: "Add an explanation to the records of a sequence, or of one of its documents or numbers",
+  request: {
+ prefix: prefixField, reason: reasonField, document_ref: Type.Optional(textField), full_number: Type.Optional(fullNumberField), message_id: Type.Optional(messageIdField), ...authorProperties },
   response: Type.Object({ message_id: Type.String({ description: "The id of the new record" }) }),
   example: {
     request: {
@@ -20,8 +27,27 @@ export const EXPLAIN = defineEndpoint({
     },
     response: { message_id: "57-0" },
   },
-  handler: async ({ prefix, reason, document_ref: documentRef = "" }, { propose }) => {
-    const { messageId } = await propose({ kind: "explain", prefix, reason, documentRef }, "explained");
+  handler: async (request, { backend, propose }) => {
+    const { prefix, reason, document_ref: documentRef = "", full_number: fullNumber, message_id: drawId } = request;
+    if (fullNumber !== undefined && documentRef !== "") throw invalidField("document_ref", "omitted when full_number is set");
+    if (fullNumber === undefined && drawId !== undefined) throw invalidField("full_number", "set when message_id is set");
+    const about = fullNumber === undefined ? { documentRef } : await findUse(backend, prefix, fullNumber, drawId);
+    const { messageId } = await propose({ kind: "explain", prefix, reason, ...about }, "explained");
     return { message_id: messageId };
   },
 });
+
+/** Any use of a number can be explained, even one that can no longer be changed, such as the first of a repeat. */
+async function findUse(backend: Backend, prefix: string, text: string, drawId: string | undefined) {
+  const { answer } = await backend.query({ kind: "number", prefix, fullNumber: text }, "linearizable");
+  const { numbers } = expectAnswer(answer, "number", prefix);
+  const found = numbers.findLast(({ draw }) => drawId === undefined || draw.messageId === drawId);
+  if (found === undefined) {
+    const [field, by] = numbers.length === 0 ? ["full_number", `from ${prefix}`] : ["message_id", `by ${drawId}`];
+    const message = `${text} was never drawn ${by}`;
+    throw new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number and its draw", message }] });
+  }
+  const { fullNumber, counter, date, draw } = found;
+  const number = { fullNumber, counter, date: formatCivilDate(date), ...positionOf(draw.messageId) };
+  return { documentRef: documentOf(found), number };
+}

@@ -2,8 +2,11 @@ import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
-import type { Gap, GapPosition } from "../../sequence/slot-query.js";
+import type { Gap, GapCursor, GapPosition } from "../../sequence/slot-query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
+import { isPattern, selects } from "../../sequence/tenants.js";
+import { isPrefix } from "../../sequence/text.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
@@ -14,7 +17,7 @@ import {
   instantField,
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
-  prefixField,
+  patternField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { nextPage, nullableText } from "../schema/responses.js";
@@ -41,6 +44,7 @@ const gapSchema = Type.Object({
     description:
       "The deadline for reporting these numbers to the tax authority as unused, YYYY-MM-DD; empty if there is none",
   }),
+  prefix: Type.String({ description: "The sequence" }),
 });
 
 export const LIST_GAPS = defineEndpoint({
@@ -49,9 +53,10 @@ export const LIST_GAPS = defineEndpoint({
   rpc: "listGaps",
   access: "reader",
   tag: "audit",
-  summary: "List the gaps in a sequence, including who caused each one, when and why",
+  summary: "List the gaps in a sequence or pattern, including who caused each one, when and why",
+  description: "A page can be empty and still have a `next`.",
   request: {
-    prefix: prefixField,
+    prefix: patternField,
     state: Type.Optional(gapStateField),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
@@ -60,13 +65,16 @@ export const LIST_GAPS = defineEndpoint({
   example: { response: gapsExample },
   handler: async ({ prefix, state, after: cursor = "", limit = PAGE_LIMIT_DEFAULT }, { backend, readOptions }) => {
     const states = state === undefined ? GAP_STATES : [state];
-    const after = cursor === "" ? undefined : parseCursor(cursor);
+    const after = parseCursor(cursor, prefix);
     const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", readOptions);
     const { gaps, next } = expectAnswer(answer, "gaps", prefix);
-    const known = gaps.length === 0 ? undefined : await backend.query({ kind: "definition", prefix }, "local");
-    const definition = known?.answer.kind === "definition" ? known.answer.definition : undefined;
-    const listed = gaps.map((gap) => gapJson(gap, definition));
-    return { prefix, gaps: listed, next: next === undefined ? null : formatCursor(next) };
+    const definitions = new Map<string, Definition>();
+    for (const owner of new Set(gaps.map((gap) => gap.prefix))) {
+      const { answer: known } = await backend.query({ kind: "definition", prefix: owner }, "local");
+      if (known.kind === "definition") definitions.set(owner, known.definition);
+    }
+    const listed = gaps.map((gap) => gapJson(gap, definitions.get(gap.prefix)));
+    return { prefix, gaps: listed, next: formatCursor(next, prefix) };
   },
 });
 
@@ -87,6 +95,8 @@ const unconfirmedSchema = Type.Object({
   principal: Type.String(),
   client_id: Type.String(),
   generated_by: Type.String(),
+  prefix: gapSchema.properties.prefix,
+  document_date: Type.String({ description: "The date that decides which month's report counts them, YYYY-MM-DD" }),
 });
 
 export const LIST_UNCONFIRMED = defineEndpoint({
@@ -98,7 +108,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
   summary: "List the numbers that were drawn before a given time and never confirmed, released or voided",
   description: "Imported numbers are excluded. A page can be empty and still have a `next`.",
   request: {
-    prefix: prefixField,
+    prefix: patternField,
     drawn_before: Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
     drawn_since: Type.Optional(instantField),
     after: Type.Optional(cursorField),
@@ -113,7 +123,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
       parseTime("drawn_before", request.drawn_before),
     ];
     if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
-    const after = cursor === "" ? undefined : parseCursor(cursor);
+    const after = parseCursor(cursor, prefix);
     const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed: { since, before } } as const;
     const { gaps, next } = expectAnswer(
       (await backend.query(query, "linearizable", readOptions)).answer,
@@ -123,9 +133,10 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     const numbers = gaps.map((gap) => {
       const { state, since: time, reason, declare_by, epoch, ...entry } = gapJson({ ...gap, changes: [] }, undefined);
       const { first = "", last = "" } = gap.numbers ?? {};
-      return { ...entry, first_full_number: first, last_full_number: last, generated_at: time ?? "" };
+      const dates = { generated_at: time ?? "", document_date: gap.date === undefined ? "" : formatCivilDate(gap.date) };
+      return { ...entry, first_full_number: first, last_full_number: last, ...dates };
     });
-    return { prefix, numbers, next: next === undefined ? null : formatCursor(next) };
+    return { prefix, numbers, next: formatCursor(next, prefix) };
   },
 });
 
@@ -134,11 +145,24 @@ const GAP_STATES = ["reserved", "released", "void", "skipped"] as const satisfie
 
 const GAP_CURSOR = /^([0-9A-Z-]{0,11})~([0-9]{1,15})~(-?[0-9]{1,16})~(.*)$/;
 
-function formatCursor({ period, epoch, counter, scopeKey }: GapPosition): string {
-  return [period, epoch, counter, scopeKey].join("~");
+/** Under a pattern, a cursor starts with its sequence and a tilde. */
+function formatCursor(cursor: GapCursor | undefined, pattern: string): string | null {
+  if (cursor === undefined) return null;
+  const { prefix, position: at } = cursor;
+  const position = at === undefined ? "" : [at.period, at.epoch, at.counter, at.scopeKey].join("~");
+  return isPattern(pattern) ? `${prefix}~${position}` : position;
 }
 
-function parseCursor(text: string): GapPosition {
+/** Only the pattern was checked against the caller's key, so a cursor must not lead outside it. */
+function parseCursor(text: string, pattern: string): GapCursor | undefined {
+  if (text === "") return undefined;
+  if (!isPattern(pattern)) return { prefix: pattern, position: parsePosition(text) };
+  const [, prefix = "", rest = ""] = /^([^~]*)~(.*)$/.exec(text) ?? [];
+  if (!isPrefix(prefix) || !selects(pattern, prefix)) throw invalidField("after", CURSOR_EXPECTED);
+  return { prefix, position: rest === "" ? undefined : parsePosition(rest) };
+}
+
+function parsePosition(text: string): GapPosition {
   const [, period = "", epoch, counter, scopeKey = ""] = GAP_CURSOR.exec(text) ?? [];
   if (epoch === undefined || !Number.isSafeInteger(Number(counter))) {
     throw invalidField("after", CURSOR_EXPECTED);
@@ -178,6 +202,7 @@ function gapJson(
     generated_by: record?.generatedBy ?? "",
     document_ref: documents.at(-1) ?? "",
     declare_by: declarationDeadline(gap, time, definition),
+    prefix: gap.prefix,
   };
 }
 

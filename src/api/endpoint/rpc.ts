@@ -21,6 +21,8 @@ export interface Rpc<Request, Response> {
   readonly access: Role | "open";
   /** The RPC concerns no sequence, or checks the caller's restrictions itself. */
   readonly allowsRestrictedKeys?: true;
+  /** With `allowsRestrictedKeys`: the RPC filters by tenant, unlike a plugin's. */
+  readonly allowsTenants?: true;
   /** The sequences that a request names. Default: its `prefix` or `reservation_id`. */
   sequencesIn?(request: Request): readonly unknown[];
   run(request: Request, context: CallContext): Promise<Response>;

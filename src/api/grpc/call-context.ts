@@ -59,7 +59,7 @@ export function requireAdmitted(authorisation: Authorisation): Authorisation & {
   throw authProblem(authorisation);
 }
 
-type AccessRules<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "sequencesIn">;
+type AccessRules<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "allowsTenants" | "sequencesIn">;
 
 /**
  * Restricted keys can't call an RPC whose messages don't name a sequence.
@@ -71,8 +71,7 @@ export function requireInScope<Request>(
   rpc: AccessRules<Request>,
 ): void {
   if (rpc.allowsRestrictedKeys === true) {
-    // Only plugins have such RPCs.
-    const tenantError = tenantProblem(caller);
+    const tenantError = rpc.allowsTenants === true ? undefined : tenantProblem(caller);
     if (tenantError !== undefined) throw tenantError;
     return;
   }

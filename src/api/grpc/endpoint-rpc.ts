@@ -23,7 +23,7 @@ export function endpointRpc(
   }
   const handle = messageHandler(dependencies, endpoint.request, endpoint.handler);
   const { access, allowsRestrictedKeys } = endpoint;
-  const rules = { access, ...(allowsRestrictedKeys && { allowsRestrictedKeys }) };
+  const rules = { access, ...(allowsRestrictedKeys && { allowsRestrictedKeys, allowsTenants: true as const }) };
   if (endpoint.route === undefined) {
     return { ...rules, ...(endpoint.sequencesIn && { sequencesIn: endpoint.sequencesIn }), run: handle };
   }

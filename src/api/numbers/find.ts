@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import type { FoundNumber, Query } from "../../sequence/query.js";
-import { FOUND_MAX } from "../../sequence/query.js";
+import { documentOf, FOUND_MAX } from "../../sequence/query.js";
 import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -45,6 +45,8 @@ const foundNumber = Type.Object({
   request_id: Type.String(),
   state: Type.String({ description: "issued, reserved, confirmed, released or void" }),
   changes: Type.Array(recordSchema, { description: "Later audit records of this number, oldest first" }),
+  imported: Type.Boolean({ description: "Another system issued it, and `generated_at` is the time of its import" }),
+  explanations: Type.Array(recordSchema, { description: "The explanations of this number or its document, oldest first" }),
 });
 
 const numberResponse = Type.Object({
@@ -132,11 +134,17 @@ async function findByNumber(
 ): Promise<Static<typeof numberResponse>> {
   const { prefix } = query;
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
-  const reading = await backend.query(query, "linearizable", readOptions);
-  const { numbers } = expectAnswer(reading.answer, "number", prefix ?? "");
+  const reading = await backend.query({ ...query, withReasons: true }, "linearizable", readOptions);
+  const { numbers, skipped } = expectAnswer(reading.answer, "number", prefix ?? "");
   const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
   if (numbers.length > 0)
     return { full_number: fullNumber, numbers: numbers.map(foundNumberJson), ...(truncated && { truncated }) };
+  if (skipped !== undefined) {
+    const why = skipped.changes.at(-1)?.reason;
+    const message = `the number ${fullNumber} was never drawn from ${skipped.prefix}: it was skipped${why ? ` (${why})` : ""}`;
+    const field = query.kind === "number" ? "full_number" : "counter";
+    throw new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that wasn't skipped", message }] });
+  }
   throw new Problem(
     "NOT_FOUND",
     `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`,
@@ -151,6 +159,7 @@ function foundNumberJson({
   state,
   draw,
   changes,
+  explanations = [],
 }: FoundNumber): Static<typeof foundNumber> {
   return {
     full_number: fullNumber,
@@ -163,7 +172,7 @@ function foundNumberJson({
     generated_at: instantText(draw.time),
     message_id: draw.messageId,
     count: draw.count ?? 1,
-    document_ref: [draw, ...changes].findLast((one) => (one.documentRef ?? "") !== "")?.documentRef ?? "",
+    document_ref: documentOf({ draw, changes }),
     document_date: (changes.findLast(({ kind }) => kind === "dateCorrected") ?? draw).documentDate ?? "",
     principal: draw.principal,
     client_id: draw.clientId,
@@ -172,6 +181,8 @@ function foundNumberJson({
     request_id: draw.requestId,
     state,
     changes: changes.map(recordJson),
+    imported: draw.kind === "takenOver",
+    explanations: explanations.map(recordJson),
   };
 }
 

@@ -59,7 +59,7 @@ async function importUnused(
   const gapAt = async (epoch: number) => {
     const after = { period, scopeKey, epoch, counter: counter - 1 };
     const { answer } = await backend.query(
-      { kind: "gaps", prefix, after, limit: 1, states: ["skipped"] },
+      { kind: "gaps", prefix, after: { prefix, position: after }, limit: 1, states: ["skipped"] },
       "linearizable",
     );
     return expectAnswer(answer, "gaps", prefix).gaps[0];

@@ -161,6 +161,8 @@ export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   search: "Only include ids that contain this text, in any letter case",
   or_shared: "If the tenant doesn't have this sequence yet, use the per-tenant definition, with version 0",
   with_status: "Include each sequence's status",
+  restart_deleted:
+    "Also create sequences that were deleted, which can then repeat their numbers. Defaults to true for administrators, and to false for operators",
   starts_with: "Only include sequences whose prefix starts with this text",
   order: "The sort order",
   kind: "Only include records of this kind",
@@ -209,6 +211,12 @@ export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string,
   validateNumbers: {
     prefix: "Limit the results to this sequence",
     issued_twice: "Only include series with duplicates (a number issued twice without being released in between)",
+  },
+  listGaps: { prefix: "A sequence or a pattern" },
+  listUnconfirmed: { prefix: "A sequence or a pattern" },
+  explain: {
+    full_number: "The number to explain, instead of document_ref",
+    message_id: "With full_number: the draw that is meant; defaults to the latest",
   },
   listCheckpoints: { prefix: "Limit the results to this sequence" },
   findNumbers: {

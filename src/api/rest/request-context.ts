@@ -14,6 +14,7 @@ export function requestCaller(request: FastifyRequest): Caller {
     requestId,
     isAdministrator,
     keyId,
+    isRestricted: request.isRestricted,
     readablePrefixes,
     traceparent: span?.traceparent,
   };

@@ -58,6 +58,8 @@ export const foundNumberExample = {
       epoch: 0,
       generated_at: TIME,
       message_id: "12-0",
+      imported: false,
+      explanations: [],
       count: 1,
       document_ref: "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
       document_date: "",
@@ -206,6 +208,7 @@ export const gapsExample = {
   prefix: "INV",
   gaps: [
     {
+      prefix: "INV",
       state: "released",
       period: "2026",
       scope_key: "",

@@ -1,16 +1,20 @@
 import { Type } from "typebox";
+import { restartProblem } from "../../sequence/commands/configure.js";
+import { rulesAt } from "../../sequence/levels.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
+import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { definitionsOf, expectAnswer } from "../endpoint/results.js";
-import { PAGE_LIMIT_DEFAULT, pageLimitField, reasonField, tenantField, textField } from "../schema/fields.js";
-import { Problem } from "../schema/problem.js";
+import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, reasonField, tenantField, textField } from "../schema/fields.js";
+import { Problem, refusalProblem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 
 const LIST_TENANTS = defineEndpoint({
   name: "listTenants",
   route: "GET /tenants",
+  rpc: "listTenants",
   access: "reader",
   allowsRestrictedKeys: true,
   tag: "sequences",
@@ -44,10 +48,12 @@ const LIST_TENANTS = defineEndpoint({
 const ADD_TENANT = defineEndpoint({
   name: "addTenant",
   route: "POST /tenants/:tenant",
-  access: "administrator",
+  rpc: "addTenant",
+  access: "operator",
   tag: "administration",
   summary: "Give a tenant its copy of every per-tenant definition that it doesn't have yet",
-  request: { tenant: tenantField, ...authorProperties },
+  description: "The key must not be restricted to sequences or sites.",
+  request: { tenant: tenantField, restart_deleted: Type.Optional(flagField), ...authorProperties },
   response: Type.Object({
     tenant: Type.String(),
     created: Type.Array(Type.String()),
@@ -57,14 +63,19 @@ const ADD_TENANT = defineEndpoint({
     }),
   }),
   example: { request: {}, response: { tenant: "acme", created: ["acme:INV"], existing: [], restarted: [] } },
-  handler: async ({ tenant }, context) => {
-    const [created, existing, restarted]: [string[], string[], string[]] = [[], [], []];
-    for await (const { prefix: name, perTenant } of definitionsOf(context.backend, ANY, "linearizable")) {
-      if (!perTenant) continue;
-      const prefix = withTenant(tenant, name);
+  handler: async ({ tenant, restart_deleted: option }, { backend, caller, propose }) => {
+    const { principal, isRestricted, isAdministrator = false } = caller;
+    if (isRestricted) throw new Problem("FORBIDDEN", `${principal} is restricted, so it can't add tenants`, { principal });
+    // Only REST can omit the option, and administrators' programs rely on the restart there.
+    const mayRestart = option ?? isAdministrator;
+    const { existing, missing } = await copiesOf(backend, tenant, mayRestart);
+    const [created, restarted]: [string[], string[]] = [[], []];
+    // Apply checks again, because a sequence can be created and deleted in between.
+    const guard = !mayRestart && rulesAt(backend.cluster().level).keepsDeleted && { keepsDeleted: true };
+    for (const prefix of missing) {
       // As in a first draw, there is no overlap check: the per-tenant format was checked when it was defined.
-      const command = { kind: "configure", prefix, change: {}, ifAbsent: true, onlyCopy: true } as const;
-      const done = await context.propose(command, "configured", () => "tenant");
+      const command = { kind: "configure", prefix, change: {}, ifAbsent: true, onlyCopy: true, ...guard } as const;
+      const done = await propose(command, "configured", fieldName);
       (done.created ? created : existing).push(prefix);
       if (done.created && done.definition.version > 1) restarted.push(prefix);
     }
@@ -72,6 +83,23 @@ const ADD_TENANT = defineEndpoint({
     throw new Problem("NOT_FOUND", "there is no per-tenant definition to copy: set per_tenant on a sequence first");
   },
 });
+
+function fieldName(field: string): string {
+  return field === "restartDeleted" ? "restart_deleted" : "tenant";
+}
+
+/** Sorts the tenant's copies of the shared definitions. @throws Problem if one was deleted, before any is created */
+async function copiesOf(backend: Backend, tenant: string, mayRestart: boolean) {
+  const [existing, missing]: [string[], string[]] = [[], []];
+  for await (const { prefix: name, perTenant } of definitionsOf(backend, ANY, "linearizable")) {
+    if (!perTenant) continue;
+    const prefix = withTenant(tenant, name);
+    const { answer } = await backend.query({ kind: "definition", prefix }, "local");
+    if (answer.kind === "absent" && answer.wasDeleted && !mayRestart) throw refusalProblem(restartProblem(prefix), fieldName);
+    (answer.kind === "absent" ? missing : existing).push(prefix);
+  }
+  return { existing, missing };
+}
 
 const changeRequest = { tenant: tenantField, reason: reasonField, ...authorProperties };
 
@@ -84,11 +112,15 @@ function changing(suspended: boolean, reason: string) {
       tenant: Type.String(),
       suspended: Type.Boolean(),
       changed: Type.Boolean({ description: "False if the tenant was in that state already" }),
+      warning: Type.Optional(Type.String({ description: "Present if the tenant has no sequences, so its id may be misspelt" })),
     }),
     example: { request: { reason }, response: { tenant: "acme", suspended, changed: true } },
-    handler: async ({ tenant, reason }: Fields<typeof changeRequest>, { propose }: EndpointContext) => {
+    handler: async ({ tenant, reason }: Fields<typeof changeRequest>, { backend, propose }: EndpointContext) => {
       const { changed } = await propose({ kind: "changeTenant", tenant, suspended, reason }, "tenantChanged");
-      return { tenant, suspended, changed };
+      // The change is made, so a failure of this lookup must not look like a rejection.
+      const first = await definitionsOf(backend, withTenant(tenant, ANY)).next().catch(() => undefined);
+      const warning = `${tenant} has no sequences: check its spelling and letter case`;
+      return { tenant, suspended, changed, ...(first?.done && { warning }) };
     },
   } as const;
 }
@@ -99,12 +131,14 @@ export const TENANT_ENDPOINTS = [
   defineEndpoint({
     ...changing(true, "the contract has ended"),
     name: "suspendTenant",
+    rpc: "suspendTenant",
     route: "POST /tenants/:tenant/suspend",
     summary: "Stop a tenant from getting new numbers; retries and reads still work",
   }),
   defineEndpoint({
     ...changing(false, "the contract was renewed"),
     name: "resumeTenant",
+    rpc: "resumeTenant",
     route: "POST /tenants/:tenant/resume",
     summary: "Let a suspended tenant get numbers again",
   }),

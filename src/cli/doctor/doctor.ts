@@ -118,7 +118,7 @@ function writeFindings(answered: readonly string[], findings: readonly Finding[]
 async function findExplanation(client: Reader, prefix: string): Promise<string | undefined> {
   const latest = async (kind: string, isWanted: (record: AuditEntry) => unknown) =>
     (await auditPage(client, prefix, { kind, order: "desc", limit: 100 })).records.find(isWanted);
-  const explanation = await latest("explained", (record) => !record.document_ref);
+  const explanation = await latest("explained", (record) => !record.document_ref && !record.first_full_number);
   if (explanation === undefined) return undefined;
   const causes = [await latest("reset", ({ force }) => force), await latest("deleted", ({ force }) => force)];
   const ids = causes.flatMap((cause) => cause?.message_id ?? []);

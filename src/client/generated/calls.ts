@@ -5,8 +5,10 @@ import { optionalInt32, optionalInt64, present } from "../fields.js";
 import { shapes } from "./shapes.js";
 import { drawCall, namedNumber, onceCall, readCall, settleCall } from "../call-rules.js";
 import {
+  type AddTenantOptions,
   type AuditOptions,
   type BatchOptions,
+  type ChangeTenantOptions,
   type CheckpointOptions,
   type ClosingOptions,
   type ConfigChange,
@@ -21,13 +23,16 @@ import {
   type ReserveOptions,
   type ResetOptions,
   type StatusOptions,
+  type TenantsOptions,
   type UnconfirmedOptions,
   type UpdateOptions,
   type ValidateOptions,
   type VoidOptions,
 } from "./options.js";
 import {
+  addedTenantOf,
   auditPageOf,
+  changedTenantOf,
   checkpointPageOf,
   closedPeriodOf,
   closingOf,
@@ -43,7 +48,10 @@ import {
   sequenceConfigOf,
   sequenceStatusOf,
   settledNumbersOf,
+  tenantPageOf,
+  type AddedTenant,
   type AuditPage,
+  type ChangedTenant,
   type CheckpointPage,
   type ClosedPeriod,
   type Closing,
@@ -59,6 +67,7 @@ import {
   type SequenceConfig,
   type SequenceStatus,
   type SettledNumbers,
+  type TenantPage,
   type UnconfirmedPage,
   type Validation,
   unconfirmedPageOf,
@@ -186,6 +195,36 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return deletedSequenceOf(await this.caller.run("deleteSequence", { ...options, prefix: prefix, force: options.force ?? false, expectedVersion: optionalInt64(options.expectedVersion, "expected_version") }, onceCall(options)));
   }
 
+  /** Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`. */
+  async tenants(options: TenantsOptions = {}): Promise<TenantPage> {
+    options = checkObject(options, shapes.TenantsOptions);
+    return tenantPageOf(await this.caller.run("listTenants", { ...options, limit: optionalInt64(options.limit, "limit") }, readCall(options)));
+  }
+
+  /**
+   * Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted). Repeating it
+   * changes nothing.
+   */
+  async addTenant(tenant: string, options: AddTenantOptions = {}): Promise<AddedTenant> {
+    tenant = checkValue(tenant, "text!", "tenant");
+    options = checkObject(options, shapes.AddTenantOptions);
+    return addedTenantOf(await this.caller.run("addTenant", { ...options, tenant: tenant, restartDeleted: options.restartDeleted ?? false }, onceCall(options)));
+  }
+
+  /** Stops a tenant from getting new numbers (administrators). Retries and reads still work. */
+  async suspendTenant(tenant: string, options: ChangeTenantOptions): Promise<ChangedTenant> {
+    tenant = checkValue(tenant, "text!", "tenant");
+    options = checkObject(options, shapes.ChangeTenantOptions);
+    return changedTenantOf(await this.caller.run("suspendTenant", { ...options, tenant: tenant }, onceCall(options)));
+  }
+
+  /** Lets a suspended tenant get numbers again (administrators). */
+  async resumeTenant(tenant: string, options: ChangeTenantOptions): Promise<ChangedTenant> {
+    tenant = checkValue(tenant, "text!", "tenant");
+    options = checkObject(options, shapes.ChangeTenantOptions);
+    return changedTenantOf(await this.caller.run("resumeTenant", { ...options, tenant: tenant }, onceCall(options)));
+  }
+
   /** Closes a period to new numbers, or reopens it (operators). */
   async closePeriod(prefix: string, period: string, options: ClosingOptions): Promise<ClosedPeriod> {
     prefix = checkPrefix(prefix);
@@ -194,7 +233,7 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return closedPeriodOf(await this.caller.run("closePeriod", { ...options, prefix: prefix, period: period }, onceCall(options)));
   }
 
-  /** Adds an explanation to the records of a sequence, or of one of its documents. */
+  /** Adds an explanation to the records of a sequence, or of one of its documents or numbers. */
   async explain(prefix: string, options: ExplainOptions): Promise<ExplainedRecords> {
     prefix = checkPrefix(prefix);
     options = checkObject(options, shapes.ExplainOptions);

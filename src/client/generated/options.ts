@@ -165,6 +165,30 @@ export interface DeleteOptions extends CallOptions {
   readonly generatedBy?: string;
 }
 
+export interface TenantsOptions extends CallOptions {
+  /** Only ids that contain this text, in any letter case. */
+  readonly search?: string;
+  /** The `next` value of the previous page. */
+  readonly after?: string;
+  /** 1 to 1000; 100 if absent. */
+  readonly limit?: number;
+}
+
+export interface AddTenantOptions extends CallOptions {
+  /** Also create sequences that were deleted. They count from their start again, and can repeat their earlier numbers. */
+  readonly restartDeleted?: boolean;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
+export interface ChangeTenantOptions extends CallOptions {
+  readonly reason: string;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
 export interface ExplainOptions extends CallOptions {
   /** The explanation, for readers of the audit trail. */
   readonly reason: string;
@@ -173,6 +197,10 @@ export interface ExplainOptions extends CallOptions {
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;
+  /** Instead of document_ref: the number that it concerns. */
+  readonly fullNumber?: string;
+  /** With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty. */
+  readonly messageId?: string;
 }
 
 export interface CorrectDateOptions extends CallOptions {

@@ -244,6 +244,8 @@ export interface Gap {
   readonly declareBy: string;
   /** How many times the counter had been restarted. */
   readonly epoch: number;
+  /** The sequence. */
+  readonly prefix: string;
 }
 
 export const gapOf: (message: wire.Gap) => Gap = toNumbers;
@@ -279,6 +281,10 @@ export interface UnconfirmedNumbers {
   readonly principal: string;
   readonly clientId: string;
   readonly generatedBy: string;
+  /** The sequence. */
+  readonly prefix: string;
+  /** The date that decides which month's report counts them, YYYY-MM-DD. */
+  readonly documentDate: string;
 }
 
 export const unconfirmedNumbersOf: (message: wire.UnconfirmedNumbers) => UnconfirmedNumbers = toNumbers;
@@ -350,6 +356,51 @@ export interface DeletedSequence {
 }
 
 export const deletedSequenceOf: (message: wire.DeleteSequenceResponse) => DeletedSequence = toNumbers;
+
+export interface Tenant {
+  readonly tenant: string;
+  readonly suspended: boolean;
+  /** How many of its sequences the caller can read, counted up to 1000. */
+  readonly sequences: number;
+}
+
+export const tenantOf: (message: wire.Tenant) => Tenant = toNumbers;
+
+export interface TenantPage {
+  readonly tenants: readonly Tenant[];
+  /** Absent on the last page. */
+  readonly next: string | undefined;
+}
+
+export function tenantPageOf(message: wire.ListTenantsResponse): TenantPage {
+  const fields = toNumbers(message);
+  return {
+    ...fields,
+    tenants: fields.tenants.map(tenantOf),
+  };
+}
+
+export interface AddedTenant {
+  readonly tenant: string;
+  /** The sequences that this call created, and those that the tenant already had. */
+  readonly created: readonly string[];
+  readonly existing: readonly string[];
+  /** The created sequences that had been deleted. */
+  readonly restarted: readonly string[];
+}
+
+export const addedTenantOf: (message: wire.AddTenantResponse) => AddedTenant = toNumbers;
+
+export interface ChangedTenant {
+  readonly tenant: string;
+  readonly suspended: boolean;
+  /** False if the tenant was in that state already. */
+  readonly changed: boolean;
+  /** Present if the tenant has no sequences, so its id may be misspelt. */
+  readonly warning: string | undefined;
+}
+
+export const changedTenantOf: (message: wire.ChangeTenantResponse) => ChangedTenant = toNumbers;
 
 export interface Closing {
   /** YYYY-MM-DD. */

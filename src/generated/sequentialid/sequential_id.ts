@@ -256,6 +256,7 @@ export interface SettledResponse {
 }
 
 export interface ListGapsRequest {
+  /** A sequence, or a pattern such as *:INV. */
   prefix: string;
   /** All if absent. */
   state: string;
@@ -298,9 +299,12 @@ export interface Gap {
   declareBy: string;
   /** How many times the counter had been restarted. */
   epoch: bigint;
+  /** The sequence. */
+  prefix: string;
 }
 
 export interface ListUnconfirmedRequest {
+  /** A sequence, or a pattern such as *:INV. */
   prefix: string;
   /** RFC 3339, exclusive. Exclude the last few minutes, since those documents may still be in progress. */
   drawnBefore: string;
@@ -335,6 +339,10 @@ export interface UnconfirmedNumbers {
   principal: string;
   clientId: string;
   generatedBy: string;
+  /** The sequence. */
+  prefix: string;
+  /** The date that decides which month's report counts them, YYYY-MM-DD. */
+  documentDate: string;
 }
 
 export interface FindDocumentRequest {
@@ -577,6 +585,63 @@ export interface DeleteSequenceResponse {
   issued: bigint;
 }
 
+export interface ListTenantsRequest {
+  /** Only ids that contain this text, in any letter case. */
+  search: string;
+  /** The `next` value of the previous page. */
+  after: string;
+  /** 1 to 1000; 100 if absent. */
+  limit?: bigint | undefined;
+}
+
+export interface ListTenantsResponse {
+  tenants: Tenant[];
+  /** Absent on the last page. */
+  next?: string | undefined;
+}
+
+export interface Tenant {
+  tenant: string;
+  suspended: boolean;
+  /** How many of its sequences the caller can read, counted up to 1000. */
+  sequences: bigint;
+}
+
+export interface AddTenantRequest {
+  tenant: string;
+  /** Also create sequences that were deleted. They count from their start again, and can repeat their earlier numbers. */
+  restartDeleted: boolean;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface AddTenantResponse {
+  tenant: string;
+  /** The sequences that this call created, and those that the tenant already had. */
+  created: string[];
+  existing: string[];
+  /** The created sequences that had been deleted. */
+  restarted: string[];
+}
+
+export interface ChangeTenantRequest {
+  tenant: string;
+  reason: string;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface ChangeTenantResponse {
+  tenant: string;
+  suspended: boolean;
+  /** False if the tenant was in that state already. */
+  changed: boolean;
+  /** Present if the tenant has no sequences, so its id may be misspelt. */
+  warning?: string | undefined;
+}
+
 export interface ClosePeriodRequest {
   prefix: string;
   /** 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20, whatever the reset rule. */
@@ -624,6 +689,10 @@ export interface ExplainRequest {
   clientId: string;
   correlationId: string;
   generatedBy: string;
+  /** Instead of document_ref: the number that it concerns. */
+  fullNumber: string;
+  /** With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty. */
+  messageId: string;
 }
 
 export interface ExplainResponse {
@@ -3522,6 +3591,7 @@ function createBaseGap(): Gap {
     documentRef: "",
     declareBy: "",
     epoch: 0n,
+    prefix: "",
   };
 }
 
@@ -3589,6 +3659,9 @@ export const Gap: MessageFns<Gap> = {
         throw new globalThis.Error("value provided for field message.epoch of type int64 too large");
       }
       writer.uint32(136).int64(message.epoch);
+    }
+    if (message.prefix !== "") {
+      writer.uint32(146).string(message.prefix);
     }
     return writer;
   },
@@ -3742,6 +3815,14 @@ export const Gap: MessageFns<Gap> = {
             message.epoch = reader.int64() as bigint;
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3780,6 +3861,7 @@ export const Gap: MessageFns<Gap> = {
     message.documentRef = object.documentRef ?? "";
     message.declareBy = object.declareBy ?? "";
     message.epoch = (object.epoch !== undefined && object.epoch !== null) ? BigInt(object.epoch) : 0n;
+    message.prefix = object.prefix ?? "";
     return message;
   },
 };
@@ -3972,6 +4054,8 @@ function createBaseUnconfirmedNumbers(): UnconfirmedNumbers {
     principal: "",
     clientId: "",
     generatedBy: "",
+    prefix: "",
+    documentDate: "",
   };
 }
 
@@ -4024,6 +4108,12 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
     }
     if (message.generatedBy !== "") {
       writer.uint32(106).string(message.generatedBy);
+    }
+    if (message.prefix !== "") {
+      writer.uint32(114).string(message.prefix);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(122).string(message.documentDate);
     }
     return writer;
   },
@@ -4145,6 +4235,22 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
             message.generatedBy = reader.string();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4179,6 +4285,8 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
     message.principal = object.principal ?? "";
     message.clientId = object.clientId ?? "";
     message.generatedBy = object.generatedBy ?? "";
+    message.prefix = object.prefix ?? "";
+    message.documentDate = object.documentDate ?? "";
     return message;
   },
 };
@@ -6421,6 +6529,625 @@ export const DeleteSequenceResponse: MessageFns<DeleteSequenceResponse> = {
   },
 };
 
+function createBaseListTenantsRequest(): ListTenantsRequest {
+  return { search: "", after: "", limit: undefined };
+}
+
+export const ListTenantsRequest: MessageFns<ListTenantsRequest> = {
+  encode(message: ListTenantsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.search !== "") {
+      writer.uint32(10).string(message.search);
+    }
+    if (message.after !== "") {
+      writer.uint32(18).string(message.after);
+    }
+    if (message.limit !== undefined) {
+      if (BigInt.asIntN(64, message.limit) !== message.limit) {
+        throw new globalThis.Error("value provided for field message.limit of type int64 too large");
+      }
+      writer.uint32(24).int64(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTenantsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTenantsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.search = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.after = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.limit = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListTenantsRequest>): ListTenantsRequest {
+    return ListTenantsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListTenantsRequest>): ListTenantsRequest {
+    const message = createBaseListTenantsRequest();
+    message.search = object.search ?? "";
+    message.after = object.after ?? "";
+    message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : undefined;
+    return message;
+  },
+};
+
+function createBaseListTenantsResponse(): ListTenantsResponse {
+  return { tenants: [], next: undefined };
+}
+
+export const ListTenantsResponse: MessageFns<ListTenantsResponse> = {
+  encode(message: ListTenantsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.tenants) {
+      Tenant.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.next !== undefined) {
+      writer.uint32(18).string(message.next);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTenantsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTenantsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.tenants.push(Tenant.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.next = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListTenantsResponse>): ListTenantsResponse {
+    return ListTenantsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListTenantsResponse>): ListTenantsResponse {
+    const message = createBaseListTenantsResponse();
+    message.tenants = object.tenants?.map((e) => Tenant.fromPartial(e)) || [];
+    message.next = object.next ?? undefined;
+    return message;
+  },
+};
+
+function createBaseTenant(): Tenant {
+  return { tenant: "", suspended: false, sequences: 0n };
+}
+
+export const Tenant: MessageFns<Tenant> = {
+  encode(message: Tenant, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.tenant !== "") {
+      writer.uint32(10).string(message.tenant);
+    }
+    if (message.suspended !== false) {
+      writer.uint32(16).bool(message.suspended);
+    }
+    if (message.sequences !== 0n) {
+      if (BigInt.asIntN(64, message.sequences) !== message.sequences) {
+        throw new globalThis.Error("value provided for field message.sequences of type int64 too large");
+      }
+      writer.uint32(24).int64(message.sequences);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Tenant {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTenant();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.tenant = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.suspended = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.sequences = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Tenant>): Tenant {
+    return Tenant.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Tenant>): Tenant {
+    const message = createBaseTenant();
+    message.tenant = object.tenant ?? "";
+    message.suspended = object.suspended ?? false;
+    message.sequences = (object.sequences !== undefined && object.sequences !== null) ? BigInt(object.sequences) : 0n;
+    return message;
+  },
+};
+
+function createBaseAddTenantRequest(): AddTenantRequest {
+  return { tenant: "", restartDeleted: false, clientId: "", correlationId: "", generatedBy: "" };
+}
+
+export const AddTenantRequest: MessageFns<AddTenantRequest> = {
+  encode(message: AddTenantRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.tenant !== "") {
+      writer.uint32(10).string(message.tenant);
+    }
+    if (message.restartDeleted !== false) {
+      writer.uint32(16).bool(message.restartDeleted);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(26).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(34).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(42).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AddTenantRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAddTenantRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.tenant = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.restartDeleted = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AddTenantRequest>): AddTenantRequest {
+    return AddTenantRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AddTenantRequest>): AddTenantRequest {
+    const message = createBaseAddTenantRequest();
+    message.tenant = object.tenant ?? "";
+    message.restartDeleted = object.restartDeleted ?? false;
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseAddTenantResponse(): AddTenantResponse {
+  return { tenant: "", created: [], existing: [], restarted: [] };
+}
+
+export const AddTenantResponse: MessageFns<AddTenantResponse> = {
+  encode(message: AddTenantResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.tenant !== "") {
+      writer.uint32(10).string(message.tenant);
+    }
+    for (const v of message.created) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.existing) {
+      writer.uint32(26).string(v!);
+    }
+    for (const v of message.restarted) {
+      writer.uint32(34).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AddTenantResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAddTenantResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.tenant = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.created.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.existing.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.restarted.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AddTenantResponse>): AddTenantResponse {
+    return AddTenantResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AddTenantResponse>): AddTenantResponse {
+    const message = createBaseAddTenantResponse();
+    message.tenant = object.tenant ?? "";
+    message.created = object.created?.map((e) => e) || [];
+    message.existing = object.existing?.map((e) => e) || [];
+    message.restarted = object.restarted?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseChangeTenantRequest(): ChangeTenantRequest {
+  return { tenant: "", reason: "", clientId: "", correlationId: "", generatedBy: "" };
+}
+
+export const ChangeTenantRequest: MessageFns<ChangeTenantRequest> = {
+  encode(message: ChangeTenantRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.tenant !== "") {
+      writer.uint32(10).string(message.tenant);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(26).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(34).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(42).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangeTenantRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangeTenantRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.tenant = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ChangeTenantRequest>): ChangeTenantRequest {
+    return ChangeTenantRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ChangeTenantRequest>): ChangeTenantRequest {
+    const message = createBaseChangeTenantRequest();
+    message.tenant = object.tenant ?? "";
+    message.reason = object.reason ?? "";
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseChangeTenantResponse(): ChangeTenantResponse {
+  return { tenant: "", suspended: false, changed: false, warning: undefined };
+}
+
+export const ChangeTenantResponse: MessageFns<ChangeTenantResponse> = {
+  encode(message: ChangeTenantResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.tenant !== "") {
+      writer.uint32(10).string(message.tenant);
+    }
+    if (message.suspended !== false) {
+      writer.uint32(16).bool(message.suspended);
+    }
+    if (message.changed !== false) {
+      writer.uint32(24).bool(message.changed);
+    }
+    if (message.warning !== undefined) {
+      writer.uint32(34).string(message.warning);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangeTenantResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangeTenantResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.tenant = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.suspended = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.changed = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.warning = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ChangeTenantResponse>): ChangeTenantResponse {
+    return ChangeTenantResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ChangeTenantResponse>): ChangeTenantResponse {
+    const message = createBaseChangeTenantResponse();
+    message.tenant = object.tenant ?? "";
+    message.suspended = object.suspended ?? false;
+    message.changed = object.changed ?? false;
+    message.warning = object.warning ?? undefined;
+    return message;
+  },
+};
+
 function createBaseClosePeriodRequest(): ClosePeriodRequest {
   return { prefix: "", period: "", mode: "", reason: "", clientId: "", correlationId: "", generatedBy: "" };
 }
@@ -6841,7 +7568,16 @@ export const Closing: MessageFns<Closing> = {
 };
 
 function createBaseExplainRequest(): ExplainRequest {
-  return { prefix: "", reason: "", documentRef: "", clientId: "", correlationId: "", generatedBy: "" };
+  return {
+    prefix: "",
+    reason: "",
+    documentRef: "",
+    clientId: "",
+    correlationId: "",
+    generatedBy: "",
+    fullNumber: "",
+    messageId: "",
+  };
 }
 
 export const ExplainRequest: MessageFns<ExplainRequest> = {
@@ -6863,6 +7599,12 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
     }
     if (message.generatedBy !== "") {
       writer.uint32(50).string(message.generatedBy);
+    }
+    if (message.fullNumber !== "") {
+      writer.uint32(58).string(message.fullNumber);
+    }
+    if (message.messageId !== "") {
+      writer.uint32(66).string(message.messageId);
     }
     return writer;
   },
@@ -6928,6 +7670,22 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
             message.generatedBy = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6951,6 +7709,8 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
     message.clientId = object.clientId ?? "";
     message.correlationId = object.correlationId ?? "";
     message.generatedBy = object.generatedBy ?? "";
+    message.fullNumber = object.fullNumber ?? "";
+    message.messageId = object.messageId ?? "";
     return message;
   },
 };
@@ -9789,6 +10549,51 @@ export const SequentialIDServiceService = {
       Buffer.from(DeleteSequenceResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteSequenceResponse => DeleteSequenceResponse.decode(value),
   },
+  /** Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`. */
+  listTenants: {
+    path: "/sequentialid.SequentialIDService/ListTenants" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListTenantsRequest): Buffer => Buffer.from(ListTenantsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListTenantsRequest => ListTenantsRequest.decode(value),
+    responseSerialize: (value: ListTenantsResponse): Buffer => Buffer.from(ListTenantsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListTenantsResponse => ListTenantsResponse.decode(value),
+  },
+  /**
+   * Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted).
+   * Repeating it changes nothing.
+   */
+  addTenant: {
+    path: "/sequentialid.SequentialIDService/AddTenant" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: AddTenantRequest): Buffer => Buffer.from(AddTenantRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): AddTenantRequest => AddTenantRequest.decode(value),
+    responseSerialize: (value: AddTenantResponse): Buffer => Buffer.from(AddTenantResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): AddTenantResponse => AddTenantResponse.decode(value),
+  },
+  /** Stops a tenant from getting new numbers (administrators). Retries and reads still work. */
+  suspendTenant: {
+    path: "/sequentialid.SequentialIDService/SuspendTenant" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ChangeTenantRequest): Buffer => Buffer.from(ChangeTenantRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ChangeTenantRequest => ChangeTenantRequest.decode(value),
+    responseSerialize: (value: ChangeTenantResponse): Buffer =>
+      Buffer.from(ChangeTenantResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ChangeTenantResponse => ChangeTenantResponse.decode(value),
+  },
+  /** Lets a suspended tenant get numbers again (administrators). */
+  resumeTenant: {
+    path: "/sequentialid.SequentialIDService/ResumeTenant" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ChangeTenantRequest): Buffer => Buffer.from(ChangeTenantRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ChangeTenantRequest => ChangeTenantRequest.decode(value),
+    responseSerialize: (value: ChangeTenantResponse): Buffer =>
+      Buffer.from(ChangeTenantResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ChangeTenantResponse => ChangeTenantResponse.decode(value),
+  },
   /** Closes a period to new numbers, or reopens it (operators). */
   closePeriod: {
     path: "/sequentialid.SequentialIDService/ClosePeriod" as const,
@@ -9810,7 +10615,7 @@ export const SequentialIDServiceService = {
       Buffer.from(ListClosingsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListClosingsResponse => ListClosingsResponse.decode(value),
   },
-  /** Adds an explanation to the records of a sequence, or of one of its documents. */
+  /** Adds an explanation to the records of a sequence, or of one of its documents or numbers. */
   explain: {
     path: "/sequentialid.SequentialIDService/Explain" as const,
     requestStream: false as const,
@@ -9936,11 +10741,22 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   updateConfig: handleUnaryCall<UpdateConfigRequest, UpdateConfigResponse>;
   /** Deletes a sequence that was created by mistake (operators). Its documents and audit trail stay readable. */
   deleteSequence: handleUnaryCall<DeleteSequenceRequest, DeleteSequenceResponse>;
+  /** Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`. */
+  listTenants: handleUnaryCall<ListTenantsRequest, ListTenantsResponse>;
+  /**
+   * Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted).
+   * Repeating it changes nothing.
+   */
+  addTenant: handleUnaryCall<AddTenantRequest, AddTenantResponse>;
+  /** Stops a tenant from getting new numbers (administrators). Retries and reads still work. */
+  suspendTenant: handleUnaryCall<ChangeTenantRequest, ChangeTenantResponse>;
+  /** Lets a suspended tenant get numbers again (administrators). */
+  resumeTenant: handleUnaryCall<ChangeTenantRequest, ChangeTenantResponse>;
   /** Closes a period to new numbers, or reopens it (operators). */
   closePeriod: handleUnaryCall<ClosePeriodRequest, ClosePeriodResponse>;
   /** Lists the closed days, ascending. */
   listClosings: handleUnaryCall<ListClosingsRequest, ListClosingsResponse>;
-  /** Adds an explanation to the records of a sequence, or of one of its documents. */
+  /** Adds an explanation to the records of a sequence, or of one of its documents or numbers. */
   explain: handleUnaryCall<ExplainRequest, ExplainResponse>;
   /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
   correctDate: handleUnaryCall<CorrectDateRequest, CorrectDateResponse>;
@@ -10249,6 +11065,73 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteSequenceResponse) => void,
   ): ClientUnaryCall;
+  /** Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`. */
+  listTenants(
+    request: ListTenantsRequest,
+    callback: (error: ServiceError | null, response: ListTenantsResponse) => void,
+  ): ClientUnaryCall;
+  listTenants(
+    request: ListTenantsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListTenantsResponse) => void,
+  ): ClientUnaryCall;
+  listTenants(
+    request: ListTenantsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListTenantsResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted).
+   * Repeating it changes nothing.
+   */
+  addTenant(
+    request: AddTenantRequest,
+    callback: (error: ServiceError | null, response: AddTenantResponse) => void,
+  ): ClientUnaryCall;
+  addTenant(
+    request: AddTenantRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: AddTenantResponse) => void,
+  ): ClientUnaryCall;
+  addTenant(
+    request: AddTenantRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: AddTenantResponse) => void,
+  ): ClientUnaryCall;
+  /** Stops a tenant from getting new numbers (administrators). Retries and reads still work. */
+  suspendTenant(
+    request: ChangeTenantRequest,
+    callback: (error: ServiceError | null, response: ChangeTenantResponse) => void,
+  ): ClientUnaryCall;
+  suspendTenant(
+    request: ChangeTenantRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ChangeTenantResponse) => void,
+  ): ClientUnaryCall;
+  suspendTenant(
+    request: ChangeTenantRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ChangeTenantResponse) => void,
+  ): ClientUnaryCall;
+  /** Lets a suspended tenant get numbers again (administrators). */
+  resumeTenant(
+    request: ChangeTenantRequest,
+    callback: (error: ServiceError | null, response: ChangeTenantResponse) => void,
+  ): ClientUnaryCall;
+  resumeTenant(
+    request: ChangeTenantRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ChangeTenantResponse) => void,
+  ): ClientUnaryCall;
+  resumeTenant(
+    request: ChangeTenantRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ChangeTenantResponse) => void,
+  ): ClientUnaryCall;
   /** Closes a period to new numbers, or reopens it (operators). */
   closePeriod(
     request: ClosePeriodRequest,
@@ -10281,7 +11164,7 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListClosingsResponse) => void,
   ): ClientUnaryCall;
-  /** Adds an explanation to the records of a sequence, or of one of its documents. */
+  /** Adds an explanation to the records of a sequence, or of one of its documents or numbers. */
   explain(
     request: ExplainRequest,
     callback: (error: ServiceError | null, response: ExplainResponse) => void,

@@ -1,16 +1,16 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { daysFromCivil } from "../definition/civil-date.js";
+import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { dayText } from "../definition/closed-periods.js";
 import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { dateOf } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../rejection.js";
 import { parseFingerprint } from "../retries/earlier-draw.js";
 import { correctedDay } from "../slots/slot-dates.js";
-import { markOf } from "../slots/slots.js";
-import { messageIdOf } from "../state/idempotency-record.js";
+import { type ChangePosition, markOf } from "../slots/slots.js";
+import { type IdempotencyRecord, messageIdOf } from "../state/idempotency-record.js";
 import { normalizedDocument } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { scopeKeyOf } from "../state/series-identity.js";
@@ -22,8 +22,17 @@ export interface Explain {
   readonly provenance: Provenance;
   readonly prefix: string;
   readonly reason: string;
-  /** The document that it is about; "": the sequence as a whole. */
+  /** The document that it is about; "": none. Without a document or a number, it is about the whole sequence. */
   readonly documentRef: string;
+  readonly number?: ExplainedNumber | undefined;
+}
+
+/** One use of a number, with the position of its draw. Only the journal has these, so the API looks them up. */
+export interface ExplainedNumber extends ChangePosition {
+  readonly fullNumber: string;
+  readonly counter: number;
+  /** Its document date, YYYY-MM-DD. */
+  readonly date: string;
 }
 
 export interface Explained {
@@ -32,31 +41,38 @@ export interface Explained {
   readonly messageId: string;
   /** The date of the explained document, YYYY-MM-DD: the explanation appears in that period's report. */
   readonly documentDate?: string | undefined;
+  readonly fullNumber?: string | undefined;
 }
 
-function applyExplain(
-  state: SequenceState,
-  { prefix, documentRef }: Explain,
-  context: CommandContext,
-): Explained | Refused {
+function applyExplain(state: SequenceState, command: Explain, context: CommandContext): Explained | Refused {
+  const { prefix, documentRef } = command;
+  const { rules } = context;
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const number = rules.explainsNumbers ? command.number : undefined;
+  const date = number && parseCivilDate(number.date);
+  if (number !== undefined && date === undefined) return invalid("date", "invalidDate");
   state.indexAudit(prefix, context.index);
   if (documentRef !== "") state.indexExplanation(prefix, context.index);
-  const day = context.rules.monthIndex ? documentDay(state, prefix, documentRef, context.rules) : undefined;
+  const draw = rules.monthIndex && number === undefined ? latestDraw(state, command, rules) : undefined;
+  const explained = number ?? draw?.place;
+  if (rules.explainsNumbers && explained !== undefined) state.indexExplainedDraw(explained, number?.counter, context);
+  const day = date === undefined ? draw && documentDay(state, prefix, draw) : daysFromCivil(date);
   state.dates.touch(day ?? daysFromCivil(localDate(context.time, sequence.definition.zoneTransitions)));
   return {
     kind: "explained",
     messageId: messageIdOf(context),
     ...(day !== undefined && { documentDate: dayText(day) }),
+    ...(number !== undefined && { fullNumber: number.fullNumber }),
   };
 }
 
-/** The date of a document's latest draw, even if its numbers were voided since; undefined if it never had one. */
-function documentDay(state: SequenceState, prefix: string, documentRef: string, rules: Rules): number | undefined {
-  const record =
-    state.documentDraw(prefix, normalizedDocument({ documentRef }, rules)) ?? state.documentDraw(prefix, documentRef);
-  if (record === undefined) return undefined;
+/** A document's latest draw, even if its numbers were voided since; undefined if it never had one. */
+function latestDraw(state: SequenceState, { prefix, documentRef }: Explain, rules: Rules) {
+  return state.documentDraw(prefix, normalizedDocument({ documentRef }, rules)) ?? state.documentDraw(prefix, documentRef);
+}
+
+function documentDay(state: SequenceState, prefix: string, record: IdempotencyRecord): number | undefined {
   const definition = state.definitionVersion(prefix, record.definitionVersion);
   const { documentDate, scope } = parseFingerprint(record.fingerprint);
   const date = dateOf(definition, documentDate, record.place.time);
@@ -68,22 +84,24 @@ function documentDay(state: SequenceState, prefix: string, documentRef: string, 
   return corrected ?? daysFromCivil(date);
 }
 
-const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text" } as const;
+const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text", firstFullNumber: "text", lastFullNumber: "text" } as const;
 
 export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   result: "explained",
   needs: "explanations",
-  toMessage: (command) => command,
-  fromMessage: (message, provenance) => ({ kind: "explain", provenance, ...message }),
+  fieldsNeed: ({ number }) => [number && "explainsNumbers"],
+  toMessage: (command) => ({ ...command, number: command.number }),
+  fromMessage: (message, provenance) => ({ kind: "explain", provenance, ...message, number: message.number }),
   apply: applyExplain,
-  toRecord: ({ documentDate }) => ({ documentDate }),
-  fromRecord: ({ documentDate }, _command, place) => ({
+  toRecord: ({ documentDate, fullNumber }) => ({ documentDate, fullNumber }),
+  fromRecord: ({ documentDate, fullNumber }, _command, place) => ({
     kind: "explained",
     messageId: messageIdOf(place),
     ...(documentDate && { documentDate }),
+    ...(fullNumber !== undefined && { fullNumber }),
   }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ documentDate }, { reason, documentRef }) => ({ reason, documentRef, documentDate }),
+    detailsOf: ({ documentDate, fullNumber }, { reason, documentRef }) => ({ reason, documentRef, documentDate, firstFullNumber: fullNumber, lastFullNumber: fullNumber }),
   },
 };

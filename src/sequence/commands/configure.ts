@@ -45,6 +45,8 @@ export interface Configure {
   readonly formatChanges?: number | undefined;
   /** A new sequence must be a copy of a `perTenant` definition, and never gets the default format. */
   readonly onlyCopy?: boolean | undefined;
+  /** A deleted sequence must not be created again. */
+  readonly keepsDeleted?: boolean | undefined;
 }
 
 export interface Configured {
@@ -61,10 +63,8 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   if (problem !== undefined) return problem;
   const current = state.sequence(prefix)?.definition;
   if (current !== undefined && command.ifAbsent) return unchanged(current);
-  const mustCopy = current === undefined && command.onlyCopy === true && context.rules.copiesBeforeDraw;
-  if (mustCopy && tenantCopy(state, prefix, context.time) === undefined) {
-    return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name: localName(prefix) });
-  }
+  const unwanted = current === undefined ? creationProblem(state, command, context) : undefined;
+  if (unwanted !== undefined) return unwanted;
   const stale = versionProblem(prefix, current?.version ?? 0, command.expectedVersion);
   if (stale !== undefined) return stale;
   const next = changeDefinition(
@@ -79,6 +79,19 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   const violation = context.rules.profiles ? profileProblem(next, command.change, context.time) : undefined;
   if (violation !== undefined) return violation;
   return define(state, command, next, context);
+}
+
+function creationProblem(state: SequenceState, command: Configure, { rules, time }: CommandContext): Refused | undefined {
+  const { prefix, onlyCopy, keepsDeleted } = command;
+  if (onlyCopy === true && rules.copiesBeforeDraw && tenantCopy(state, prefix, time) === undefined) {
+    return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name: localName(prefix) });
+  }
+  const isKept = keepsDeleted === true && rules.keepsDeleted && state.formerSequence(prefix) !== undefined;
+  return isKept ? restartProblem(prefix) : undefined;
+}
+
+export function restartProblem(prefix: string): Refused {
+  return refused("CONFLICT", "restartDeleted", "restartNeedsOption", { prefix });
 }
 
 /** Activates a valid definition. */
@@ -174,11 +187,12 @@ const AUDIT_FIELDS = { version: "integer", change: "settings" } as const;
 
 export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
   result: "configured",
-  fieldsNeed: ({ change, onlyCopy }) => [
+  fieldsNeed: ({ change, onlyCopy, keepsDeleted }) => [
+    keepsDeleted === true ? "keepsDeleted" : undefined,
     onlyCopy === true ? "copiesBeforeDraw" : undefined,
     ...settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
   ],
-  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy }) => {
+  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, keepsDeleted }) => {
     const { zoneTransitions = [], ...settings } = change;
     return {
       ...settings,
@@ -189,10 +203,11 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
       allowsOverlap,
       formatChanges,
       onlyCopy,
+      keepsDeleted,
     };
   },
   fromMessage: (
-    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, zoneTransitions, ...rest },
+    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, keepsDeleted, zoneTransitions, ...rest },
     provenance,
   ) => {
     // Every setting has its field in the message, or this does not compile.
@@ -210,6 +225,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
       allowsOverlap,
       formatChanges,
       onlyCopy,
+      keepsDeleted,
     };
   },
   apply: applyConfigure,

@@ -9,11 +9,11 @@ export async function describeChange(
   { record = {}, settlesOpen = false }: Partial<Change>,
   fullNumbers: (record: ExportedRecord) => Promise<{ first_full_number: string; last_full_number: string }>,
 ): Promise<string> {
-  const { kind, document_ref: document } = record;
+  const { kind, document_ref: document, first_full_number: number } = record;
   const forDocument = document === undefined ? "" : ` for ${document}`;
   if (kind === "periodClosed") return describeClosing(record);
   if (kind === "deleted") return "sequence deleted: its numbers can be issued twice";
-  if (kind === "explained") return `explanation${forDocument}`;
+  if (kind === "explained") return `explanation${number === undefined ? "" : ` of ${number}`}${forDocument}`;
   if (kind === "configured") return describeSettings(record);
   if (kind === "reset") return describeReset(record);
   if (kind === "dateCorrected") {

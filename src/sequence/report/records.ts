@@ -47,9 +47,14 @@ export function monthText(day: number): string {
   return formatCivilDate(civilFromDays(day)).slice(0, "YYYY-MM".length);
 }
 
+/** The position in the log that a message id names. */
+export function positionOf(messageId: string): { readonly index: number; readonly ordinal: number } {
+  const [index = 0, ordinal = 0] = messageId.split("-").map(Number);
+  return { index, ordinal };
+}
+
 /** Orders message ids as the log does. */
 export function compareMessageIds(a: string, b: string): number {
-  const [index = 0, ordinal = 0] = a.split("-").map(Number);
-  const [otherIndex = 0, otherOrdinal = 0] = b.split("-").map(Number);
-  return index - otherIndex || ordinal - otherOrdinal;
+  const [one, other] = [positionOf(a), positionOf(b)];
+  return one.index - other.index || one.ordinal - other.ordinal;
 }

@@ -140,6 +140,8 @@ export interface SequenceState {
   indexAudit(prefix: string, index: number): void;
   /** Indexes an explanation of a document. The document's own row only names the entry that numbered it. */
   indexExplanation(prefix: string, index: number): void;
+  /** Indexes an explanation by the draw that it is about. @param counter undefined: all numbers of that draw */
+  indexExplainedDraw(draw: ChangePosition, counter: number | undefined, explanation: ChangePosition): void;
   /** Records that the entry drew or skipped slots of this epoch, starting at `first`. */
   indexSlot(series: Series, first: number, index: number, isDated?: true): void;
   /** Records that the command moved the counter within the hole after the series' last run. */

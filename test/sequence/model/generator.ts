@@ -221,9 +221,14 @@ const SEQUENCE_STEPS = {
     const { prefix, provenance } = requestOf(fields, scene);
     return { kind: "delete", prefix, provenance, force, reason: "a mistake" };
   }),
-  explain: kind(1, {}, (_, fields, scene) => {
+  explain: kind(2, { back: pick(undefined, 0, 0, 1, 5) }, ({ back }, fields, scene) => {
     const { prefix, provenance, documentRef } = requestOf(fields, scene);
-    return { kind: "explain", prefix, provenance, documentRef, reason: "printed twice" };
+    const command = { kind: "explain", prefix, provenance, documentRef, reason: "printed twice" } as const;
+    const holding = back === undefined ? undefined : newest(scene.books.holdings(prefix), back);
+    if (holding === undefined || scene.books.level < 11) return command;
+    const { text: fullNumber, counter, date, drawId } = holding;
+    const [index = 0, ordinal = 0] = drawId.split("-").map(Number);
+    return { ...command, documentRef: "", number: { fullNumber, counter, date, index, ordinal } };
   }),
 };
 
@@ -287,9 +292,9 @@ const TENANT_STEPS = {
   shareWith: kind(6, { change: pick(...SHARING), which: pick(0, 0, 1) }, ({ change, which }, fields, scene) =>
     configureOf({ change, ifAbsent: false, version: "any" }, { ...fields, prefix: which }, scene),
   ),
-  addTenant: kind(2, {}, (_, fields, scene) => {
+  addTenant: kind(3, { keepsDeleted: pick(false, true) }, ({ keepsDeleted }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
-    return build.configure(prefix, {}, { provenance, ifAbsent: true, onlyCopy: true });
+    return build.configure(prefix, {}, { provenance, ifAbsent: true, onlyCopy: true, ...(keepsDeleted && { keepsDeleted }) });
   }),
   misspell: kind(1, {}, (_, fields) => build.draw("initech:a", { provenance: provenanceOf(fields) })),
   suspend: kind(

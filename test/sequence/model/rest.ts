@@ -103,8 +103,11 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
       const { prefix, force, reason } = command;
       return { command, method: "DELETE", url: `/sequences/${prefix}`, fields: { force, reason } };
     }
-    case "explain":
-      return post(`/audit/${command.prefix}`, { reason: command.reason, document_ref: command.documentRef });
+    case "explain": {
+      const { prefix, reason, documentRef, number } = command;
+      const use = number && { full_number: number.fullNumber, message_id: `${number.index}-${number.ordinal}` };
+      return post(`/audit/${prefix}`, { reason, document_ref: documentRef, ...use });
+    }
     case "changeTenant": {
       const { tenant, suspended, reason } = command;
       return post(`/tenants/${tenant}/${suspended ? "suspend" : "resume"}`, { reason });

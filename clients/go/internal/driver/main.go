@@ -185,6 +185,19 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 		return client.Closings(ctx, prefix)
 	case "delete_sequence":
 		return client.DeleteSequence(ctx, prefix, rest[folio.DeleteOptions](given))
+	case "explain":
+		return client.Explain(ctx, prefix, rest[folio.ExplainOptions](given))
+	case "tenants":
+		return client.Tenants(ctx, rest[folio.TenantsOptions](given))
+	case "add_tenant":
+		tenant := take[string](given, "tenant")
+		return client.AddTenant(ctx, tenant, rest[folio.AddTenantOptions](given))
+	case "suspend_tenant":
+		tenant := take[string](given, "tenant")
+		return client.SuspendTenant(ctx, tenant, rest[folio.ChangeTenantOptions](given))
+	case "resume_tenant":
+		tenant := take[string](given, "tenant")
+		return client.ResumeTenant(ctx, tenant, rest[folio.ChangeTenantOptions](given))
 	case "health":
 		return client.Health(ctx)
 	case "close":

@@ -6,7 +6,9 @@ from .errors import FolioError, FolioErrorCode
 from .failover import RetryLimits
 from .options import ConfigChange, OldNumber
 from .records import (
+    AddedTenant,
     AuditPage,
+    ChangedTenant,
     Checkpoint,
     CheckpointPage,
     ClosedPeriod,
@@ -30,6 +32,8 @@ from .records import (
     SequenceStatus,
     SeriesCount,
     SettledNumbers,
+    Tenant,
+    TenantPage,
     UnconfirmedNumbers,
     UnconfirmedPage,
     Validation,
@@ -37,8 +41,10 @@ from .records import (
 from .tls import TlsOptions
 
 __all__ = [
+    "AddedTenant",
     "AsyncFolioClient",
     "AuditPage",
+    "ChangedTenant",
     "Checkpoint",
     "CheckpointPage",
     "ClosedPeriod",
@@ -68,6 +74,8 @@ __all__ = [
     "SequenceStatus",
     "SeriesCount",
     "SettledNumbers",
+    "Tenant",
+    "TenantPage",
     "TlsOptions",
     "UnconfirmedNumbers",
     "UnconfirmedPage",

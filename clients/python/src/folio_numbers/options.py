@@ -180,12 +180,39 @@ class DeleteOptions(CallOptions, total=False):
     generated_by: Optional[str]
 
 
+class TenantsOptions(CallOptions, total=False):
+    #: Only ids that contain this text, in any letter case.
+    search: Optional[str]
+    #: The `next` value of the previous page.
+    after: Optional[str]
+    #: 1 to 1000; 100 if absent.
+    limit: Optional[int]
+
+
+class AddTenantOptions(CallOptions, total=False):
+    #: Also create sequences that were deleted. They count from their start again, and can repeat their earlier numbers.
+    restart_deleted: Optional[bool]
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
+class ChangeTenantOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
 class ExplainOptions(CallOptions, total=False):
     #: The document that it concerns; empty for the whole sequence.
     document_ref: Optional[Union[str, int, UUID]]
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
+    #: Instead of document_ref: the number that it concerns.
+    full_number: Optional[str]
+    #: With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty.
+    message_id: Optional[str]
 
 
 class CorrectDateOptions(CallOptions, total=False):

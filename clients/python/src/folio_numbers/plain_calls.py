@@ -103,6 +103,31 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return self._run(calls.change("DeleteSequence", wire.DeleteSequenceRequest(), fields, records.deleted_sequence_of))
 
+    def tenants(self, **given: Unpack[options.TenantsOptions]) -> records.TenantPage:
+        """Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`."""
+        return self._run(calls.read("ListTenants", wire.ListTenantsRequest(), given, records.tenant_page_of))
+
+    def add_tenant(self, tenant: str, **given: Unpack[options.AddTenantOptions]) -> records.AddedTenant:
+        """Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't
+        restricted). Repeating it changes nothing.
+        """
+        fields: dict[str, object] = {"tenant": tenant, **given}
+        return self._run(calls.change("AddTenant", wire.AddTenantRequest(), fields, records.added_tenant_of))
+
+    def suspend_tenant(
+        self, tenant: str, *, reason: str, **given: Unpack[options.ChangeTenantOptions]
+    ) -> records.ChangedTenant:
+        """Stops a tenant from getting new numbers (administrators). Retries and reads still work."""
+        fields: dict[str, object] = {"tenant": tenant, "reason": reason, **given}
+        return self._run(calls.change("SuspendTenant", wire.ChangeTenantRequest(), fields, records.changed_tenant_of))
+
+    def resume_tenant(
+        self, tenant: str, *, reason: str, **given: Unpack[options.ChangeTenantOptions]
+    ) -> records.ChangedTenant:
+        """Lets a suspended tenant get numbers again (administrators)."""
+        fields: dict[str, object] = {"tenant": tenant, "reason": reason, **given}
+        return self._run(calls.change("ResumeTenant", wire.ChangeTenantRequest(), fields, records.changed_tenant_of))
+
     def close_period(
         self, prefix: str, period: str, *, mode: str, reason: str, **given: Unpack[options.ClosingOptions]
     ) -> records.ClosedPeriod:
@@ -111,7 +136,7 @@ class PlainCalls:
         return self._run(calls.change("ClosePeriod", wire.ClosePeriodRequest(), fields, records.closed_period_of))
 
     def explain(self, prefix: str, *, reason: str, **given: Unpack[options.ExplainOptions]) -> records.ExplainedRecords:
-        """Adds an explanation to the records of a sequence, or of one of its documents."""
+        """Adds an explanation to the records of a sequence, or of one of its documents or numbers."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
 
@@ -234,6 +259,31 @@ class AsyncPlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return await self._run(calls.change("DeleteSequence", wire.DeleteSequenceRequest(), fields, records.deleted_sequence_of))
 
+    async def tenants(self, **given: Unpack[options.TenantsOptions]) -> records.TenantPage:
+        """Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`."""
+        return await self._run(calls.read("ListTenants", wire.ListTenantsRequest(), given, records.tenant_page_of))
+
+    async def add_tenant(self, tenant: str, **given: Unpack[options.AddTenantOptions]) -> records.AddedTenant:
+        """Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't
+        restricted). Repeating it changes nothing.
+        """
+        fields: dict[str, object] = {"tenant": tenant, **given}
+        return await self._run(calls.change("AddTenant", wire.AddTenantRequest(), fields, records.added_tenant_of))
+
+    async def suspend_tenant(
+        self, tenant: str, *, reason: str, **given: Unpack[options.ChangeTenantOptions]
+    ) -> records.ChangedTenant:
+        """Stops a tenant from getting new numbers (administrators). Retries and reads still work."""
+        fields: dict[str, object] = {"tenant": tenant, "reason": reason, **given}
+        return await self._run(calls.change("SuspendTenant", wire.ChangeTenantRequest(), fields, records.changed_tenant_of))
+
+    async def resume_tenant(
+        self, tenant: str, *, reason: str, **given: Unpack[options.ChangeTenantOptions]
+    ) -> records.ChangedTenant:
+        """Lets a suspended tenant get numbers again (administrators)."""
+        fields: dict[str, object] = {"tenant": tenant, "reason": reason, **given}
+        return await self._run(calls.change("ResumeTenant", wire.ChangeTenantRequest(), fields, records.changed_tenant_of))
+
     async def close_period(
         self, prefix: str, period: str, *, mode: str, reason: str, **given: Unpack[options.ClosingOptions]
     ) -> records.ClosedPeriod:
@@ -244,7 +294,7 @@ class AsyncPlainCalls:
     async def explain(
         self, prefix: str, *, reason: str, **given: Unpack[options.ExplainOptions]
     ) -> records.ExplainedRecords:
-        """Adds an explanation to the records of a sequence, or of one of its documents."""
+        """Adds an explanation to the records of a sequence, or of one of its documents or numbers."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return await self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
 

@@ -318,6 +318,8 @@ class Gap:
     declare_by: str
     #: How many times the counter had been restarted.
     epoch: int = 0
+    #: The sequence.
+    prefix: str = ""
 
 
 def gap_of(message: wire.Gap) -> Gap:
@@ -339,6 +341,7 @@ def gap_of(message: wire.Gap) -> Gap:
         document_ref=message.document_ref,
         declare_by=message.declare_by,
         epoch=message.epoch,
+        prefix=message.prefix,
     )
 
 
@@ -374,6 +377,10 @@ class UnconfirmedNumbers:
     principal: str
     client_id: str
     generated_by: str
+    #: The sequence.
+    prefix: str = ""
+    #: The date that decides which month's report counts them, YYYY-MM-DD.
+    document_date: str = ""
 
 
 def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbers:
@@ -391,6 +398,8 @@ def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbe
         principal=message.principal,
         client_id=message.client_id,
         generated_by=message.generated_by,
+        prefix=message.prefix,
+        document_date=message.document_date,
     )
 
 
@@ -487,6 +496,74 @@ def deleted_sequence_of(message: wire.DeleteSequenceResponse) -> DeletedSequence
         message=message.message,
         version=message.version,
         issued=message.issued,
+    )
+
+
+@dataclass(frozen=True)
+class Tenant:
+    tenant: str
+    suspended: bool
+    #: How many of its sequences the caller can read, counted up to 1000.
+    sequences: int
+
+
+def tenant_of(message: wire.Tenant) -> Tenant:
+    return Tenant(
+        tenant=message.tenant,
+        suspended=message.suspended,
+        sequences=message.sequences,
+    )
+
+
+@dataclass(frozen=True)
+class TenantPage:
+    tenants: tuple[Tenant, ...]
+    #: Absent on the last page.
+    next: Optional[str]
+
+
+def tenant_page_of(message: wire.ListTenantsResponse) -> TenantPage:
+    return TenantPage(
+        tenants=tuple(map(tenant_of, message.tenants)),
+        next=message.next if message.HasField("next") else None,
+    )
+
+
+@dataclass(frozen=True)
+class AddedTenant:
+    tenant: str
+    #: The sequences that this call created, and those that the tenant already had.
+    created: tuple[str, ...]
+    existing: tuple[str, ...]
+    #: The created sequences that had been deleted.
+    restarted: tuple[str, ...]
+
+
+def added_tenant_of(message: wire.AddTenantResponse) -> AddedTenant:
+    return AddedTenant(
+        tenant=message.tenant,
+        created=tuple(message.created),
+        existing=tuple(message.existing),
+        restarted=tuple(message.restarted),
+    )
+
+
+@dataclass(frozen=True)
+class ChangedTenant:
+    tenant: str
+    suspended: bool
+    #: False if the tenant was in that state already.
+    changed: bool
+    #: Present if the tenant has no sequences, so its id may be misspelt.
+    warning: Optional[str]
+
+
+def changed_tenant_of(message: wire.ChangeTenantResponse) -> ChangedTenant:
+    return ChangedTenant(
+        tenant=message.tenant,
+        suspended=message.suspended,
+        changed=message.changed,
+        warning=message.warning if message.HasField("warning") else None,
     )
 
 

@@ -3,6 +3,7 @@ import { indexKey } from "../../../raft/state-machine/journal.js";
 import type { RowRange } from "../../../raft/state-machine/state-machine.js";
 import type { KeyScope } from "../../state/idempotency-record.js";
 import type { Series } from "../../state/series.js";
+import type { ChangePosition } from "../../state/slot-mark.js";
 import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js";
 
 /**
@@ -31,6 +32,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before `auditChain` |
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
+ * | m1/notes/entry-ordinal/counter/entry/ordinal | a command explains that number of a draw, or without a counter all of them; empty |
  * | m1/i/prefix/period/scope/epoch/first | StoredSlotIndex: the entry whose first new number that is, or that passed over it |
  * | m1/m/prefix/period/scope/epoch/first/entry/ordinal | a reset within the hole that begins at that counter; empty |
  * | m1/f/prefix/period/scope/epoch | StoredFills: runs that imports added between the others |
@@ -193,7 +195,8 @@ export function resetRange(series: Series, hole: number): RowRange {
   return { gte: `${path}/`, lt: `${path}0` };
 }
 
-export function parseResetKey(key: string): { readonly index: number; readonly ordinal: number } {
+/** The command that a row of resets or of explained draws stands for. */
+export function positionOfKey(key: string): ChangePosition {
   return { index: Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1)), ordinal: Number(key.slice(-WIDTH)) };
 }
 
@@ -314,6 +317,15 @@ export function explanationKey(prefix: string, index: number): string {
 /** The explanation rows of one sequence, or of all. */
 export function explanationRange(prefix: string | undefined): RowRange {
   return prefix === undefined ? { gte: "m1/n/", lt: "m1/n0" } : { gte: `m1/n/${prefix}/`, lt: `m1/n/${prefix}0` };
+}
+
+export function explainedDrawKey(draw: ChangePosition, counter: number | undefined, { index, ordinal }: ChangePosition): string {
+  return `${explainedDrawRange(draw, counter).gte}${fixed(index)}/${fixed(ordinal)}`;
+}
+
+export function explainedDrawRange({ index, ordinal }: ChangePosition, counter: number | undefined): RowRange {
+  const path = `m1/notes/${index}-${ordinal}/${counter ?? ""}`;
+  return { gte: `${path}/`, lt: `${path}0` };
 }
 
 /** The entry that a row of the audit trail or of explanations stands for. */

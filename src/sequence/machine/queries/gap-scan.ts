@@ -2,12 +2,10 @@ import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import { declaresUnused } from "../../definition-checks/profiles.js";
-import type { FoundNumber } from "../../query.js";
+import type { CounterSearchQuery, FoundNumber, NumberQuery } from "../../query.js";
 import type {
   Gap,
   GapPosition,
-  GapsAnswer,
-  GapsQuery,
   SeriesCount,
   ValidationAnswer,
   ValidationQuery,
@@ -23,6 +21,7 @@ import { decodeMarks, seriesOfRow } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { eachPrefix } from "../tables/documents.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
+import type { GapPage } from "./gap-page.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
 import type { SlotHistory, SlotUse } from "./slot-history.js";
 
@@ -30,8 +29,6 @@ const ROWS_PER_SCAN = 100;
 /** Limits a search by counter: a daily sequence has a number 1 for every day. */
 const SAME_COUNTER_MAX = 50;
 const RUNS_PER_SLICE = 100;
-/** A page ends after this many stretches even without a gap. Its `next` continues the scan. */
-export const STRETCHES_PER_PAGE = 50_000;
 
 /**
  * Consecutive slots in the same state. Without a mark, slots in a run are issued and slots between runs are skipped.
@@ -72,30 +69,44 @@ export class GapScan {
     this.#repeated = new RepeatedNumberSearch(state, machine, search, { lives, pause });
   }
 
-  /** Lists the numbers that no document uses, with who caused each gap, when and why. */
-  async gaps({ prefix, after, limit, states }: GapsQuery, steadyTime: number): Promise<GapsAnswer> {
-    const gaps: Gap[] = [];
+  /** Adds the numbers that no document uses, with who caused each gap, when and why. */
+  async fill(page: GapPage, prefix: string, after: GapPosition | undefined): Promise<GapPosition | undefined> {
+    const { states } = page.query;
     // The released numbers are the list that gets declared, so the gaps of an imported list belong on it.
     const listsUnused = states.includes("released") && this.#declaresUnused(prefix);
     const wanted = listsUnused ? [...states, "skipped"] : states;
-    let seen = 0;
     for await (const series of this.seriesOf(prefix, after)) {
+      const { period, scopeKey, epoch } = series;
       const from = counterAfter(after, series);
-      for await (const stretch of this.stretchesOf(series, from, steadyTime, wanted.includes("skipped"))) {
-        const { period, scopeKey, epoch } = series;
-        const place = { period, scopeKey, epoch, counter: stretch.first - 1 };
-        if (gaps.length === limit || ++seen > STRETCHES_PER_PAGE) return { kind: "gaps", gaps, next: place };
+      for await (const stretch of this.stretchesOf(series, from, page.steadyTime, wanted.includes("skipped"))) {
+        if (page.isFull) return { period, scopeKey, epoch, counter: stretch.first - 1 };
+        page.work++;
         if (!wanted.includes(stretch.state)) continue;
         const gap = await this.#gapOf(series, stretch);
-        if (states.includes(gap.state) || gap.listedOn !== undefined) gaps.push(gap);
+        if (states.includes(gap.state) || gap.listedOn !== undefined) page.gaps.push(gap);
       }
     }
-    return { kind: "gaps", gaps, next: undefined };
+    return undefined;
+  }
+
+  /** Finds a gap in which the number or counter was skipped. */
+  async skippedWith(query: NumberQuery | CounterSearchQuery, steadyTime: number): Promise<Gap | undefined> {
+    const slots =
+      query.kind === "number"
+        ? await this.#search.slotsNamed(query, this.#pause)
+        : (await this.#recentSeries(query)).map((series) => ({ ...series, counter: query.counter }));
+    for (const { prefix, period, scopeKey, counter } of slots) {
+      const series = this.#machine.tables.series(prefix, period, scopeKey);
+      if (series === undefined || counter > series.current) continue;
+      const { value: stretch } = await this.stretchesOf(series, counter, steadyTime).next();
+      if (stretch?.state === "skipped" && stretch.first === counter) return this.#gapOf(series, stretch);
+    }
+    return undefined;
   }
 
   async #gapOf(series: Series, { first, last, step, state, mark, passing }: Stretch): Promise<Gap> {
     const { prefix, period, scopeKey, epoch } = series;
-    const slots = { period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
+    const slots = { prefix, period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
     const isDeclared = this.#declaresUnused(prefix);
     const unwritten = {
       ...slots,
@@ -149,10 +160,17 @@ export class GapScan {
   }
 
   /** Finds the numbers with a given counter in the series that drew most recently. */
-  async withCounter(
-    { prefix, counter }: { readonly prefix: string | undefined; readonly counter: number },
-    steadyTime: number,
-  ): Promise<readonly FoundNumber[]> {
+  async withCounter(query: CounterSearchQuery, steadyTime: number): Promise<readonly FoundNumber[]> {
+    const { counter } = query;
+    const found: FoundNumber[] = [];
+    for (const { prefix, period, scopeKey } of await this.#recentSeries(query)) {
+      found.push(...(await this.#search.numbersAt(this.#lives, prefix, { period, scopeKey, counter }, steadyTime)));
+      await this.#pause();
+    }
+    return found;
+  }
+
+  async #recentSeries({ prefix, counter }: CounterSearchQuery): Promise<readonly Series[]> {
     const recent: Series[] = [];
     for await (const series of this.#seriesBehind({ prefix, after: undefined })) {
       // One lookup finds the numbers of all epochs.
@@ -160,12 +178,7 @@ export class GapScan {
       recent.push(series);
       recent.sort((a, b) => b.lastIndex - a.lastIndex).splice(SAME_COUNTER_MAX);
     }
-    const found: FoundNumber[] = [];
-    for (const { prefix: owner, period, scopeKey } of recent) {
-      found.push(...(await this.#search.numbersAt(this.#lives, owner, { period, scopeKey, counter }, steadyTime)));
-      await this.#pause();
-    }
-    return found;
+    return recent;
   }
 
   async *#seriesBehind({ prefix, after }: Pick<ValidationQuery, "prefix" | "after">): AsyncGenerator<Series> {

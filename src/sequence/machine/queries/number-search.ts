@@ -93,6 +93,17 @@ export class NumberSearch {
     return numbers;
   }
 
+  /** The slots that the text can name in the selected sequences, whether or not they were drawn. */
+  async slotsNamed({ fullNumber, prefix: pattern }: NumberQuery, pause: Pause) {
+    const text = fullNumber.normalize("NFC");
+    const slots: (NumberSlot & { readonly prefix: string })[] = [];
+    for (const prefix of (await this.#writers(text, pattern, pause)).slice(0, FOUND_MAX)) {
+      slots.push(...this.slotsOf(prefix, text).map((slot) => ({ ...slot, prefix })));
+      await pause();
+    }
+    return slots;
+  }
+
   /** The sequences among the selected ones that may have written the text. */
   async #writers(text: string, pattern: string | undefined, pause: Pause): Promise<readonly string[]> {
     const among = (tenant: string) => this.#machine.knownNumbers.of(tenant).writersOf(text, pause);

@@ -3,7 +3,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { daysFromCivil } from "../../definition/civil-date.js";
 import { closingIn, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";
-import type { PeriodAnswer, PeriodReportAnswer, PeriodReportQuery } from "../../query.js";
+import { documentOf, type PeriodAnswer, type PeriodReportAnswer, type PeriodReportQuery } from "../../query.js";
 import { type Calendar, RecordDays, toCalendar } from "../../report/calendar.js";
 import { PeriodRecords } from "../../report/period-records.js";
 import type { SeriesName } from "../../report/records.js";
@@ -145,7 +145,7 @@ export class PeriodQueries {
         if (use === undefined) return undefined;
         return {
           day: daysFromCivil(documentDate(use)),
-          documentRef: [use.draw, ...use.changes].findLast(({ documentRef }) => documentRef)?.documentRef ?? "",
+          documentRef: documentOf(use),
           write: (one, date = use.date) => renderers.renderer(use.definition, date, use.scope)(one),
         };
       },

@@ -20,23 +20,26 @@ import type {
   CheckpointsQuery,
   CorrectionQuery,
   CounterQuery,
+  CounterSearchQuery,
   DefinitionsQuery,
   DryRunQuery,
   EventsQuery,
   ExportQuery,
+  FoundNumber,
   ImportDryRunQuery,
+  NumberAnswer,
+  NumberQuery,
   Query,
   QueryAnswer,
 } from "../../query.js";
 import { numbersOfDocument } from "../../retries/retry.js";
-import type { Gap, GapsAnswer, GapsQuery } from "../../slot-query.js";
+import type { GapsAnswer, GapsQuery } from "../../slot-query.js";
 import { lowestFree, NO_REUSE, poolCounts, type ReuseLimits, reuseLimits } from "../../slots/pool.js";
 import type { Sequence } from "../../state/ledger.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
-import { sizeOf } from "../../state/slot-ranges.js";
 import { isOneSequence, isPattern, localName, selects, tenantOf } from "../../tenants.js";
 import { chainHead } from "../audit/chain.js";
 import { EventCursors } from "../audit/event-cursors.js";
@@ -49,13 +52,15 @@ import type { Moment } from "../dry-run.js";
 import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
-import { counterAfter, GapScan, STRETCHES_PER_PAGE, type Stretch } from "./gap-scan.js";
+import { GapPage } from "./gap-page.js";
+import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
 import { OverlapSearch } from "./overlaps.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
 import { listTenants } from "./tenant-list.js";
 import { TextChecks } from "./text-checks.js";
+import { UnconfirmedScan } from "./unconfirmed-scan.js";
 
 /** The current state of a series, for a status or a preview. */
 interface SeriesStatus {
@@ -142,15 +147,7 @@ export class SequenceQueries {
       return new OverlapSearch(this.#machine, this.#node.pause).unallowed(query);
     }
     if (query.kind === "keyHolders") return { kind: "keyHolders", holders: this.#tables.keyRing().holders };
-    if (query.kind === "number") {
-      return {
-        kind: "number",
-        numbers: await this.#numbers.find(query, this.#steadyTime(now), pause),
-      };
-    }
-    if (query.kind === "counterSearch") {
-      return { kind: "number", numbers: await this.#survey(pause).withCounter(query, this.#steadyTime(now)) };
-    }
+    if (query.kind === "number" || query.kind === "counterSearch") return this.#search(query, this.#steadyTime(now), pause);
     if (query.kind === "events") return this.#newEvents(query, rules, pause);
     if (query.kind === "audit") return this.#auditTrail(query, now, pause);
     if (query.kind === "export") return this.#exported(query, now, pause);
@@ -159,6 +156,7 @@ export class SequenceQueries {
   }
 
   async #ofSequence(query: SequenceQuery, now: number, rules: Rules, pause: Pause): Promise<QueryAnswer> {
+    if (query.kind === "gaps" && isPattern(query.prefix)) return this.#gaps(query, now, pause);
     const { prefix } = query;
     const sequence =
       prefix === undefined ? undefined : (this.#tables.sequence(prefix) ?? this.#copy(query, prefix, now, rules));
@@ -190,15 +188,28 @@ export class SequenceQueries {
       case "periodReport":
         return this.#periods.report(sequence, query, pause);
       case "gaps":
-        return query.unconfirmed === undefined
-          ? this.#survey(pause).gaps(query, this.#steadyTime(now))
-          : new UnconfirmedScan(this.#survey(pause), this.#renderers, this.#node.setBackMs()).page(
-              query,
-              this.#steadyTime(now),
-            );
+        return this.#gaps(query, now, pause);
       case "counter":
         return this.#numberAt(sequence, query, { now, rules, pause });
     }
+  }
+
+  #gaps(query: GapsQuery, now: number, pause: Pause): Promise<GapsAnswer> {
+    const survey = this.#survey(pause);
+    const scan = query.unconfirmed === undefined ? survey : new UnconfirmedScan(survey, this.#renderers, this.#node.setBackMs());
+    this.#tables.flush();
+    return new GapPage(query, this.#steadyTime(now)).read(this.#state, scan, pause);
+  }
+
+  async #search(query: NumberQuery | CounterSearchQuery, steadyTime: number, pause: Pause): Promise<NumberAnswer> {
+    const survey = this.#survey(pause);
+    const numbers = await (query.kind === "number" ? this.#numbers.find(query, steadyTime, pause) : survey.withCounter(query, steadyTime));
+    if (query.withReasons !== true) return { kind: "number", numbers };
+    if (numbers.length === 0) return { kind: "number", numbers, skipped: await survey.skippedWith(query, steadyTime) };
+    const history = new SlotHistory(this.#state, this.#machine, pause);
+    const explained: FoundNumber[] = [];
+    for (const found of numbers) explained.push({ ...found, explanations: await history.explanations(found) });
+    return { kind: "number", numbers: explained };
   }
 
   /** An unsaved copy of the shared definition, for previews and dry runs before a tenant has the sequence. */
@@ -444,77 +455,4 @@ function releasedNumbers(
   return ranges.flatMap(({ first, last }) =>
     Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
   );
-}
-
-/** Looking up a draw reads the journal, so it counts as this many stretches. */
-const LOOKUP_COST = 10;
-
-/** Lists numbers that are still `issued`, one entry per draw. Imported numbers are left out: another system issued them. */
-class UnconfirmedScan {
-  readonly #scan: GapScan;
-  readonly #renderers: NumberRenderers;
-  readonly #setBackMs: number;
-
-  /** @param setBackMs how far the cluster's clock has been set back in total */
-  constructor(scan: GapScan, renderers: NumberRenderers, setBackMs: number) {
-    this.#setBackMs = setBackMs;
-    this.#scan = scan;
-    this.#renderers = renderers;
-  }
-
-  async page({ prefix, after, limit, unconfirmed }: GapsQuery, steadyTime: number): Promise<GapsAnswer> {
-    const { since = 0, before = Number.POSITIVE_INFINITY } = unconfirmed ?? {};
-    const gaps: Gap[] = [];
-    let work = 0;
-    for await (const series of this.#scan.seriesOf(prefix, after)) {
-      const { period, scopeKey, epoch } = series;
-      for await (const [first, gap] of this.#issuedByDraw(series, counterAfter(after, series), since, steadyTime)) {
-        const next = { period, scopeKey, epoch, counter: first - 1 };
-        if (gaps.length === limit || work > STRETCHES_PER_PAGE) return { kind: "gaps", gaps, next };
-        work += gap === undefined ? 1 : LOOKUP_COST;
-        const { kind, time = since } = gap?.draw ?? {};
-        if (gap !== undefined && kind !== "takenOver" && time >= since && time < before) gaps.push(gap);
-      }
-    }
-    return { kind: "gaps", gaps, next: undefined };
-  }
-
-  /** Yields each draw's issued numbers, and only the first counter of any other stretch, so that a page can end there. */
-  async *#issuedByDraw(
-    series: Series,
-    from: number,
-    since: number,
-    steadyTime: number,
-  ): AsyncGenerator<[number, Gap?]> {
-    for await (const stretch of this.#scan.stretchesOf(series, from, steadyTime, false)) {
-      // A stretch is drawn in order, so one lookup passes over all that was drawn before a system began to confirm.
-      if (stretch.state !== "issued" || (since > 0 && (await this.#wasDrawnBefore(series, stretch, since)))) {
-        yield [stretch.first];
-        continue;
-      }
-      for (let first = stretch.first; first <= stretch.last; ) {
-        const gap = await this.#drawAt(series, { ...stretch, first });
-        yield [first, gap];
-        first = gap.last + stretch.step;
-      }
-    }
-  }
-
-  async #wasDrawnBefore(series: Series, { last, mark }: Stretch, time: number): Promise<boolean> {
-    const draw = mark === undefined ? (await this.#scan.latestUse(series, last))?.draw : undefined;
-    // If the clock was set back, earlier draws can have later times.
-    return draw?.kind === "drawn" && draw.time + this.#setBackMs < time;
-  }
-
-  /** The slots at the start of a stretch that one command drew. */
-  async #drawAt(series: Series, { first, last: end, step, state }: Stretch): Promise<Gap> {
-    const { period, scopeKey, epoch } = series;
-    const use = await this.#scan.latestUse(series, first);
-    const range = use?.draw.ranges?.find((range) => range.first <= first && first <= range.last);
-    const last = Math.min(end, range?.last ?? first);
-    const render = use && this.#renderers.renderer(use.definition, use.date, use.scope);
-    const numbers = render && { first: render(first), last: render(last) };
-    const slots = { period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-    return { ...slots, numbers, draw: use?.draw, changes: use?.changes ?? [] };
-  }
 }

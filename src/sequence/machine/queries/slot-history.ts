@@ -6,8 +6,8 @@ import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import type { NumberSlot } from "../../format/parse.js";
 import { type Rules, rulesAt } from "../../levels.js";
-import type { AuditRecord } from "../../query.js";
-import { compareMessageIds } from "../../report/records.js";
+import type { AuditRecord, FoundNumber } from "../../query.js";
+import { compareMessageIds, positionOf } from "../../report/records.js";
 import type { NumberRange } from "../../result.js";
 import { type ChangePosition, hasSlot, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
@@ -18,10 +18,11 @@ import {
   auditKey,
   auditRange,
   epochOfRow,
+  explainedDrawRange,
   filledSlotRange,
   filledSlotRangeUpTo,
   marksRangeUpTo,
-  parseResetKey,
+  positionOfKey,
   resetRange,
   slotKey,
   slotRange,
@@ -96,6 +97,19 @@ export class SlotHistory {
     return uses.slice(-most);
   }
 
+  /** Lists the newest explanations of a number and of its document, oldest first. */
+  async explanations({ draw, counter }: FoundNumber): Promise<readonly AuditRecord[]> {
+    const records: AuditRecord[] = [];
+    for (const about of [counter, undefined]) {
+      const range = { ...explainedDrawRange(positionOf(draw.messageId), about), limit: CHANGES_MAX, reverse: true };
+      for (const { key } of await scanRows(this.#state, range)) {
+        const event = await this.#entries.at(positionOfKey(key));
+        if (event?.record.prefix === draw.prefix) records.push(event.record);
+      }
+    }
+    return records.sort((a, b) => compareMessageIds(a.messageId, b.messageId));
+  }
+
   /**
    * Lists the skipped slots of a hole between two runs, ascending, each with the command that skipped it. Any other
    * counters there were jumped over after a change of settings.
@@ -137,7 +151,7 @@ export class SlotHistory {
     }
     const resets = { ...resetRange(series, hole.first), limit: ROWS_PER_SCAN };
     for await (const { key } of eachRow(this.#state, resets, this.#pause)) {
-      const event = await this.#entries.at(parseResetKey(key));
+      const event = await this.#entries.at(positionOfKey(key));
       if (event !== undefined) moves.push(event);
     }
     return moves.sort((a, b) => compareMessageIds(a.record.messageId, b.record.messageId));

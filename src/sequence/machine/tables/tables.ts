@@ -45,6 +45,7 @@ import {
   definitionKey,
   documentKey,
   endedEpochKey,
+  explainedDrawKey,
   explanationKey,
   FORMAT_CHANGES_KEY,
   formerKey,
@@ -484,6 +485,10 @@ export class SequenceTables implements SequenceState {
 
   indexExplanation(prefix: string, index: number): void {
     this.#state.put(explanationKey(prefix, index), NOTHING);
+  }
+
+  indexExplainedDraw(draw: ChangePosition, counter: number | undefined, explanation: ChangePosition): void {
+    this.#state.put(explainedDrawKey(draw, counter, explanation), NOTHING);
   }
 
   indexSlot(series: Series, first: number, index: number, isDated?: true): void {

@@ -251,6 +251,9 @@ export class Books {
   readonly documents = new Map<string, Grant>();
   /** The entry in which each of these grants was made. */
   readonly grantedIn = new WeakMap<Grant, number>();
+  /** Each document's latest draw. Unlike `documents`, it outlasts releases, resets and deletions. */
+  readonly documentDraws = new Map<string, string | undefined>();
+  readonly explanations: { readonly holding: Holding; readonly id: string }[] = [];
   /** Every use of each key, oldest first, by caller, prefix and key. */
   readonly keys = new Map<string, KeyUse[]>();
   /** The newest key of each lane, by caller and lane. */
@@ -378,6 +381,7 @@ export class Books {
     insist(this.document(prefix, documentRef) === undefined, `the document ${documentRef} got a second number`);
     this.documents.set(`${prefix} ${documentRef.trim()}`, grant);
     this.grantedIn.set(grant, entryIndex(this.calls.at(-1) as Call));
+    this.documentDraws.set(`${prefix} ${documentRef.trim()}`, grant.holdings[0]?.drawId);
   }
 
   /**

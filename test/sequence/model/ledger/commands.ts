@@ -8,6 +8,7 @@ import {
   type Form,
   findSeries,
   gapDate,
+  type Holding,
   hasHardClose,
   insist,
   MANUAL_LEVEL,
@@ -55,7 +56,7 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   delete: judgeDelete,
   closePeriod: judgeClosePeriod,
   seedSettings: judgeSeed,
-  explain: (books, call) => books.wasAccepted(call, sequenceReasons(books, call.command)),
+  explain: judgeExplain,
   changeKey: judgeKey,
   changeTenant: (books, call) => {
     const { tenant, suspended } = call.command;
@@ -118,6 +119,17 @@ function sequenceReasons(
     "NOT_FOUND: there is no such sequence": !exists,
     "PRECONDITION_FAILED: the version differs": exists && expectedVersion !== version,
   } satisfies Reasons;
+}
+
+/** An explanation stays with its number, or with the numbers that its document got last. */
+function judgeExplain(books: Books, call: CallOf<"explain">): void {
+  const { prefix, documentRef, number } = call.command;
+  if (!books.wasAccepted(call, sequenceReasons(books, call.command)) || call.level < 11) return;
+  const drawId = number ? `${number.index}-${number.ordinal}` : books.documentDraws.get(`${prefix} ${documentRef.trim()}`);
+  const isMeant = ({ drawId: id, counter }: Holding) => id === drawId && counter === (number?.counter ?? counter);
+  const holdings = books.holdings(prefix).filter(isMeant);
+  for (const holding of holdings) books.explanations.push({ holding, id: call.id });
+  if (number !== undefined) expectSame(call, "date", Object(call.result).documentDate, holdings[0]?.date);
 }
 
 function judgeSeed(books: Books, call: CallOf<"seedSettings">): void {

@@ -118,6 +118,8 @@ export function configureReasons(books: Books, command: Configure): Reasons {
     "VALIDATION_ERROR: a tenant's sequence has no tenants": next.perTenant && tenantPart(prefix) !== "",
     "VALIDATION_ERROR: only a per-tenant definition can require tenants": next.tenantRequired && !next.perTenant,
     "NOT_FOUND: there is nothing to copy": onlyCopy && !books.existsOrIsCopied(prefix),
+    "CONFLICT: it was deleted, and must stay so":
+      command.keepsDeleted === true && books.level >= 11 && existing === undefined && books.history(prefix).length > 0,
     "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
     "CONFLICT: the maximum is below an issued number": next.maximum < sequence.highest,
     "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),

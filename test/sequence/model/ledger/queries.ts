@@ -339,9 +339,14 @@ async function judgeNumbers(books: Books, folio: Folio): Promise<void> {
     const lives = all.filter(({ text }) => text === fullNumber);
     const owner = lives.at(-1)?.series.sequence.prefix ?? prefixes[0];
     for (const prefix of index % 4 === 0 ? [undefined, ...prefixes] : [owner]) {
-      const { numbers } = await read(folio, { kind: "number", prefix, fullNumber });
+      const { numbers } = await read(folio, { kind: "number", prefix, fullNumber, withReasons: true });
       const own = lives.filter(({ series }) => prefix === undefined || series.sequence.prefix === prefix);
       sameLives(`lookup of ${fullNumber} in ${prefix ?? "all sequences"}`, books, numbers, own);
+      same(
+        `explanations of ${fullNumber}`,
+        numbers.flatMap(({ draw, explanations = [] }) => explanations.map(({ messageId }) => `${draw.messageId} ${messageId}`)).sort(),
+        books.explanations.filter(({ holding }) => own.includes(holding)).map(({ holding, id }) => `${holding.drawId} ${id}`).sort(),
+      );
     }
   }
 }

@@ -1,7 +1,7 @@
 /** How the judges of queries read Folio. */
 import type { Finding } from "../../../../src/admin/import/reconcile.js";
 import type { ExportAnswer, Query, QueryAnswer } from "../../../../src/sequence/query.js";
-import type { Gap, GapPosition, GapsQuery } from "../../../../src/sequence/slot-query.js";
+import type { Gap, GapCursor, GapsQuery } from "../../../../src/sequence/slot-query.js";
 import { type Books, type Call, insist } from "./books.js";
 
 export interface SummaryLine {
@@ -38,7 +38,7 @@ export async function read<Kind extends Query["kind"]>(folio: Folio, query: Quer
 
 export async function listGaps(folio: Folio, query: Pick<GapsQuery, "prefix" | "states" | "unconfirmed">) {
   const gaps: Gap[] = [];
-  let after: GapPosition | undefined;
+  let after: GapCursor | undefined;
   do {
     const page = await read(folio, { kind: "gaps", after, limit: 7, ...query });
     gaps.push(...page.gaps);

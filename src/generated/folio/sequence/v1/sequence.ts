@@ -161,7 +161,11 @@ export interface Configure {
     | number
     | undefined;
   /** A new sequence must be a copy of a per-tenant definition. */
-  onlyCopy?: boolean | undefined;
+  onlyCopy?:
+    | boolean
+    | undefined;
+  /** A deleted sequence must not be created again. Ignored below level 11. */
+  keepsDeleted?: boolean | undefined;
 }
 
 /** Initial values of replicated settings, from the environment. Only the first such command takes effect. */
@@ -196,6 +200,18 @@ export interface Explain {
   reason: string;
   /** Empty if it concerns the whole sequence. */
   documentRef: string;
+  /** The number that it concerns. Ignored below level 11. */
+  number: ExplainedNumber | undefined;
+}
+
+export interface ExplainedNumber {
+  fullNumber: string;
+  counter: number;
+  /** The position of its draw in the log. */
+  index: number;
+  ordinal: number;
+  /** Its document date, YYYY-MM-DD. */
+  date: string;
 }
 
 /** Records that a backup was taken and verified. */
@@ -997,7 +1013,11 @@ export interface StoredClock {
 /** The explanation itself is in the command. */
 export interface Explained {
   /** The date of the document that it is about, from level 7 on; YYYY-MM-DD. */
-  documentDate?: string | undefined;
+  documentDate?:
+    | string
+    | undefined;
+  /** The number that it is about, from level 11 on. */
+  fullNumber?: string | undefined;
 }
 
 export interface DayCount {
@@ -2048,6 +2068,7 @@ function createBaseConfigure(): Configure {
     allowsOverlap: undefined,
     formatChanges: undefined,
     onlyCopy: undefined,
+    keepsDeleted: undefined,
   };
 }
 
@@ -2151,6 +2172,9 @@ export const Configure: MessageFns<Configure> = {
     }
     if (message.onlyCopy !== undefined) {
       writer.uint32(416).bool(message.onlyCopy);
+    }
+    if (message.keepsDeleted !== undefined) {
+      writer.uint32(424).bool(message.keepsDeleted);
     }
     return writer;
   },
@@ -2432,6 +2456,14 @@ export const Configure: MessageFns<Configure> = {
             message.onlyCopy = reader.bool();
             continue;
           }
+          case 53: {
+            if (tag !== 424) {
+              break;
+            }
+
+            message.keepsDeleted = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2683,7 +2715,7 @@ export const NoteMember: MessageFns<NoteMember> = {
 };
 
 function createBaseExplain(): Explain {
-  return { prefix: "", reason: "", documentRef: "" };
+  return { prefix: "", reason: "", documentRef: "", number: undefined };
 }
 
 export const Explain: MessageFns<Explain> = {
@@ -2696,6 +2728,9 @@ export const Explain: MessageFns<Explain> = {
     }
     if (message.documentRef !== "") {
       writer.uint32(26).string(message.documentRef);
+    }
+    if (message.number !== undefined) {
+      ExplainedNumber.encode(message.number, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -2735,6 +2770,104 @@ export const Explain: MessageFns<Explain> = {
             }
 
             message.documentRef = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.number = ExplainedNumber.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseExplainedNumber(): ExplainedNumber {
+  return { fullNumber: "", counter: 0, index: 0, ordinal: 0, date: "" };
+}
+
+export const ExplainedNumber: MessageFns<ExplainedNumber> = {
+  encode(message: ExplainedNumber, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.fullNumber !== "") {
+      writer.uint32(10).string(message.fullNumber);
+    }
+    if (message.counter !== 0) {
+      writer.uint32(16).uint64(message.counter);
+    }
+    if (message.index !== 0) {
+      writer.uint32(24).uint64(message.index);
+    }
+    if (message.ordinal !== 0) {
+      writer.uint32(32).uint32(message.ordinal);
+    }
+    if (message.date !== "") {
+      writer.uint32(42).string(message.date);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ExplainedNumber {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExplainedNumber();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.ordinal = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.date = reader.string();
             continue;
           }
         }
@@ -9693,13 +9826,16 @@ export const StoredClock: MessageFns<StoredClock> = {
 };
 
 function createBaseExplained(): Explained {
-  return { documentDate: undefined };
+  return { documentDate: undefined, fullNumber: undefined };
 }
 
 export const Explained: MessageFns<Explained> = {
   encode(message: Explained, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.documentDate !== undefined) {
       writer.uint32(10).string(message.documentDate);
+    }
+    if (message.fullNumber !== undefined) {
+      writer.uint32(18).string(message.fullNumber);
     }
     return writer;
   },
@@ -9723,6 +9859,14 @@ export const Explained: MessageFns<Explained> = {
             }
 
             message.documentDate = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
             continue;
           }
         }

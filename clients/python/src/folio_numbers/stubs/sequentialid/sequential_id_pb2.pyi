@@ -6,6 +6,32 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class AddTenantRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "restart_deleted", "tenant"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    RESTART_DELETED_FIELD_NUMBER: _ClassVar[int]
+    TENANT_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    restart_deleted: bool
+    tenant: str
+    def __init__(self, tenant: _Optional[str] = ..., restart_deleted: bool = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class AddTenantResponse(_message.Message):
+    __slots__ = ["created", "existing", "restarted", "tenant"]
+    CREATED_FIELD_NUMBER: _ClassVar[int]
+    EXISTING_FIELD_NUMBER: _ClassVar[int]
+    RESTARTED_FIELD_NUMBER: _ClassVar[int]
+    TENANT_FIELD_NUMBER: _ClassVar[int]
+    created: _containers.RepeatedScalarFieldContainer[str]
+    existing: _containers.RepeatedScalarFieldContainer[str]
+    restarted: _containers.RepeatedScalarFieldContainer[str]
+    tenant: str
+    def __init__(self, tenant: _Optional[str] = ..., created: _Optional[_Iterable[str]] = ..., existing: _Optional[_Iterable[str]] = ..., restarted: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class AuditRequest(_message.Message):
     __slots__ = ["after", "client_id", "correlation_id", "document_ref", "from_time", "generated_by", "kind", "limit", "newest_first", "prefix", "site", "to_time"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
@@ -41,6 +67,32 @@ class AuditResponse(_message.Message):
     next: str
     records: _containers.RepeatedCompositeFieldContainer[Event]
     def __init__(self, records: _Optional[_Iterable[_Union[Event, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
+
+class ChangeTenantRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "reason", "tenant"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    TENANT_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    reason: str
+    tenant: str
+    def __init__(self, tenant: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class ChangeTenantResponse(_message.Message):
+    __slots__ = ["changed", "suspended", "tenant", "warning"]
+    CHANGED_FIELD_NUMBER: _ClassVar[int]
+    SUSPENDED_FIELD_NUMBER: _ClassVar[int]
+    TENANT_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    changed: bool
+    suspended: bool
+    tenant: str
+    warning: str
+    def __init__(self, tenant: _Optional[str] = ..., suspended: bool = ..., changed: bool = ..., warning: _Optional[str] = ...) -> None: ...
 
 class Checkpoint(_message.Message):
     __slots__ = ["cluster_id", "link", "prefix", "public_key", "record", "signature", "time"]
@@ -334,20 +386,24 @@ class Event(_message.Message):
     def __init__(self, message_id: _Optional[str] = ..., kind: _Optional[str] = ..., prefix: _Optional[str] = ..., time: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., correlation_id: _Optional[str] = ..., request_id: _Optional[str] = ..., period: _Optional[str] = ..., epoch: _Optional[int] = ..., scope_key: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., count: _Optional[int] = ..., ranges: _Optional[_Iterable[_Union[CounterRange, _Mapping]]] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., document_ref: _Optional[str] = ..., document_date: _Optional[str] = ..., details: _Optional[_Mapping[str, str]] = ..., numbers: _Optional[_Iterable[_Union[Number, _Mapping]]] = ..., cursor: _Optional[str] = ...) -> None: ...
 
 class ExplainRequest(_message.Message):
-    __slots__ = ["client_id", "correlation_id", "document_ref", "generated_by", "prefix", "reason"]
+    __slots__ = ["client_id", "correlation_id", "document_ref", "full_number", "generated_by", "message_id", "prefix", "reason"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     client_id: str
     correlation_id: str
     document_ref: str
+    full_number: str
     generated_by: str
+    message_id: str
     prefix: str
     reason: str
-    def __init__(self, prefix: _Optional[str] = ..., reason: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., reason: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., full_number: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
 
 class ExplainResponse(_message.Message):
     __slots__ = ["message_id"]
@@ -394,7 +450,7 @@ class FindDocumentResponse(_message.Message):
     def __init__(self, found: bool = ..., numbers: _Optional[_Union[GetNextBatchResponse, _Mapping]] = ...) -> None: ...
 
 class Gap(_message.Message):
-    __slots__ = ["client_id", "count", "declare_by", "document_ref", "epoch", "first_counter", "first_full_number", "generated_by", "last_counter", "last_full_number", "message_id", "period", "principal", "reason", "scope_key", "since", "state"]
+    __slots__ = ["client_id", "count", "declare_by", "document_ref", "epoch", "first_counter", "first_full_number", "generated_by", "last_counter", "last_full_number", "message_id", "period", "prefix", "principal", "reason", "scope_key", "since", "state"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DECLARE_BY_FIELD_NUMBER: _ClassVar[int]
@@ -407,6 +463,7 @@ class Gap(_message.Message):
     LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
     PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
@@ -424,12 +481,13 @@ class Gap(_message.Message):
     last_full_number: str
     message_id: str
     period: str
+    prefix: str
     principal: str
     reason: str
     scope_key: str
     since: str
     state: str
-    def __init__(self, state: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., since: _Optional[str] = ..., reason: _Optional[str] = ..., message_id: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., document_ref: _Optional[str] = ..., declare_by: _Optional[str] = ..., epoch: _Optional[int] = ...) -> None: ...
+    def __init__(self, state: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., since: _Optional[str] = ..., reason: _Optional[str] = ..., message_id: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., document_ref: _Optional[str] = ..., declare_by: _Optional[str] = ..., epoch: _Optional[int] = ..., prefix: _Optional[str] = ...) -> None: ...
 
 class GetConfigRequest(_message.Message):
     __slots__ = ["prefix"]
@@ -735,6 +793,24 @@ class ListGapsResponse(_message.Message):
     next: str
     def __init__(self, gaps: _Optional[_Iterable[_Union[Gap, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
 
+class ListTenantsRequest(_message.Message):
+    __slots__ = ["after", "limit", "search"]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    SEARCH_FIELD_NUMBER: _ClassVar[int]
+    after: str
+    limit: int
+    search: str
+    def __init__(self, search: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ...) -> None: ...
+
+class ListTenantsResponse(_message.Message):
+    __slots__ = ["next", "tenants"]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    TENANTS_FIELD_NUMBER: _ClassVar[int]
+    next: str
+    tenants: _containers.RepeatedCompositeFieldContainer[Tenant]
+    def __init__(self, tenants: _Optional[_Iterable[_Union[Tenant, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
+
 class ListUnconfirmedRequest(_message.Message):
     __slots__ = ["after", "drawn_before", "drawn_since", "limit", "prefix"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
@@ -1009,10 +1085,21 @@ class StreamedFailure(_message.Message):
     status: int
     def __init__(self, status: _Optional[int] = ..., code: _Optional[str] = ..., message: _Optional[str] = ..., field: _Optional[str] = ..., retry_after_seconds: _Optional[int] = ...) -> None: ...
 
+class Tenant(_message.Message):
+    __slots__ = ["sequences", "suspended", "tenant"]
+    SEQUENCES_FIELD_NUMBER: _ClassVar[int]
+    SUSPENDED_FIELD_NUMBER: _ClassVar[int]
+    TENANT_FIELD_NUMBER: _ClassVar[int]
+    sequences: int
+    suspended: bool
+    tenant: str
+    def __init__(self, tenant: _Optional[str] = ..., suspended: bool = ..., sequences: _Optional[int] = ...) -> None: ...
+
 class UnconfirmedNumbers(_message.Message):
-    __slots__ = ["client_id", "count", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "period", "principal", "scope_key"]
+    __slots__ = ["client_id", "count", "document_date", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "period", "prefix", "principal", "scope_key"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
     FIRST_COUNTER_FIELD_NUMBER: _ClassVar[int]
     FIRST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
@@ -1022,10 +1109,12 @@ class UnconfirmedNumbers(_message.Message):
     LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
     PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
     SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
     client_id: str
     count: int
+    document_date: str
     document_ref: str
     first_counter: int
     first_full_number: str
@@ -1035,9 +1124,10 @@ class UnconfirmedNumbers(_message.Message):
     last_full_number: str
     message_id: str
     period: str
+    prefix: str
     principal: str
     scope_key: str
-    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., prefix: _Optional[str] = ..., document_date: _Optional[str] = ...) -> None: ...
 
 class UpdateConfigRequest(_message.Message):
     __slots__ = ["allow_overlap", "client_id", "config", "correlation_id"]

@@ -104,6 +104,26 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.DeleteSequenceRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.DeleteSequenceResponse.FromString,
                 )
+        self.ListTenants = channel.unary_unary(
+                '/sequentialid.SequentialIDService/ListTenants',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ListTenantsRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ListTenantsResponse.FromString,
+                )
+        self.AddTenant = channel.unary_unary(
+                '/sequentialid.SequentialIDService/AddTenant',
+                request_serializer=sequentialid_dot_sequential__id__pb2.AddTenantRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.AddTenantResponse.FromString,
+                )
+        self.SuspendTenant = channel.unary_unary(
+                '/sequentialid.SequentialIDService/SuspendTenant',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ChangeTenantRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ChangeTenantResponse.FromString,
+                )
+        self.ResumeTenant = channel.unary_unary(
+                '/sequentialid.SequentialIDService/ResumeTenant',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ChangeTenantRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ChangeTenantResponse.FromString,
+                )
         self.ClosePeriod = channel.unary_unary(
                 '/sequentialid.SequentialIDService/ClosePeriod',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ClosePeriodRequest.SerializeToString,
@@ -282,6 +302,35 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListTenants(self, request, context):
+        """Lists the tenants that have sequences or are suspended. A page can be empty and still have a `next`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def AddTenant(self, request, context):
+        """Gives a tenant its copy of every per-tenant definition that it lacks (operators whose key isn't restricted).
+        Repeating it changes nothing.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SuspendTenant(self, request, context):
+        """Stops a tenant from getting new numbers (administrators). Retries and reads still work.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ResumeTenant(self, request, context):
+        """Lets a suspended tenant get numbers again (administrators).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ClosePeriod(self, request, context):
         """Closes a period to new numbers, or reopens it (operators).
         """
@@ -297,7 +346,7 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Explain(self, request, context):
-        """Adds an explanation to the records of a sequence, or of one of its documents.
+        """Adds an explanation to the records of a sequence, or of one of its documents or numbers.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -440,6 +489,26 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     servicer.DeleteSequence,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.DeleteSequenceRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.DeleteSequenceResponse.SerializeToString,
+            ),
+            'ListTenants': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListTenants,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ListTenantsRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ListTenantsResponse.SerializeToString,
+            ),
+            'AddTenant': grpc.unary_unary_rpc_method_handler(
+                    servicer.AddTenant,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.AddTenantRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.AddTenantResponse.SerializeToString,
+            ),
+            'SuspendTenant': grpc.unary_unary_rpc_method_handler(
+                    servicer.SuspendTenant,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ChangeTenantRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ChangeTenantResponse.SerializeToString,
+            ),
+            'ResumeTenant': grpc.unary_unary_rpc_method_handler(
+                    servicer.ResumeTenant,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ChangeTenantRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ChangeTenantResponse.SerializeToString,
             ),
             'ClosePeriod': grpc.unary_unary_rpc_method_handler(
                     servicer.ClosePeriod,
@@ -799,6 +868,74 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/DeleteSequence',
             sequentialid_dot_sequential__id__pb2.DeleteSequenceRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.DeleteSequenceResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListTenants(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ListTenants',
+            sequentialid_dot_sequential__id__pb2.ListTenantsRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ListTenantsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AddTenant(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/AddTenant',
+            sequentialid_dot_sequential__id__pb2.AddTenantRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.AddTenantResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SuspendTenant(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/SuspendTenant',
+            sequentialid_dot_sequential__id__pb2.ChangeTenantRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ChangeTenantResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ResumeTenant(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ResumeTenant',
+            sequentialid_dot_sequential__id__pb2.ChangeTenantRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ChangeTenantResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

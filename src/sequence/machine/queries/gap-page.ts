@@ -1,0 +1,66 @@
+import { eachRow } from "../../../raft/state-machine/row-scan.js";
+import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { Gap, GapCursor, GapPosition, GapsAnswer, GapsQuery } from "../../slot-query.js";
+import { ANY, isPattern, localName, tenantOf, withTenant } from "../../tenants.js";
+import type { Pause } from "../audit/reader.js";
+import { definitionKey, definitionRange, prefixOfKey } from "../codec/row-keys.js";
+
+/** A page ends after this many stretches even without a gap. Its `next` continues the scan. */
+const STRETCHES_PER_PAGE = 50_000;
+/** Opening a sequence takes several reads, so it counts as this many stretches. */
+const SEQUENCE_COST = 50;
+const ROWS_PER_SCAN = 200;
+
+export interface SequenceScan {
+  /** Adds a sequence's entries to the page. @returns where it stopped; undefined at the sequence's end */
+  fill(page: GapPage, prefix: string, after: GapPosition | undefined): Promise<GapPosition | undefined>;
+}
+
+/** One page of gaps or unconfirmed numbers. All sequences of a pattern share its limits. */
+export class GapPage {
+  readonly gaps: Gap[] = [];
+  /** Counted in stretches. */
+  work = 0;
+
+  constructor(
+    readonly query: GapsQuery,
+    readonly steadyTime: number,
+  ) {}
+
+  get isFull(): boolean {
+    return this.gaps.length >= this.query.limit || this.work >= STRETCHES_PER_PAGE;
+  }
+
+  /** Flush first. */
+  async read(state: StateStore, scan: SequenceScan, pause: Pause): Promise<GapsAnswer> {
+    return { kind: "gaps", gaps: this.gaps, next: await this.#fill(state, scan, pause) };
+  }
+
+  async #fill(state: StateStore, scan: SequenceScan, pause: Pause): Promise<GapCursor | undefined> {
+    const { prefix: pattern, after } = this.query;
+    const fillFrom = async (prefix: string, from?: GapPosition) => {
+      const position = await scan.fill(this, prefix, from);
+      return position && { prefix, position };
+    };
+    if (!isPattern(pattern)) return fillFrom(pattern, after?.position);
+    const rest = after?.position && (await fillFrom(after.prefix, after.position));
+    if (rest !== undefined) return rest;
+    const name = localName(pattern);
+    let done = after?.prefix ?? "";
+    // "~" sorts after every name, so this skips the rest of the tenant.
+    const from = name === ANY || done === "" ? done : withTenant(tenantOf(done), "~");
+    for await (const { key } of eachRow(state, { ...definitionRange(from, "", pattern), limit: ROWS_PER_SCAN }, pause)) {
+      if (this.isFull) return { prefix: done, position: undefined };
+      this.work++;
+      // Under *:INV, a tenant's other sequences stand for its INV, so that a cursor never names them.
+      const prefix = name === ANY ? prefixOfKey(key) : withTenant(tenantOf(prefixOfKey(key)), name);
+      if (prefix === done) continue;
+      done = prefix;
+      if (state.get(definitionKey(prefix)) === undefined) continue;
+      const next = await fillFrom(prefix);
+      if (next !== undefined) return next;
+      this.work += SEQUENCE_COST;
+    }
+    return undefined;
+  }
+}
