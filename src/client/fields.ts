@@ -7,10 +7,14 @@ import { FolioError } from "./error.js";
  */
 
 type WithNumbers<Message> = {
-  [Name in keyof Message]-?: bigint extends Message[Name] ? Exclude<Message[Name], bigint> | number : Message[Name];
+  [Name in keyof Message]-?: bigint extends Message[Name]
+    ? Exclude<Message[Name], bigint> | number
+    : Message[Name] extends readonly (infer Item extends object)[]
+      ? WithNumbers<Item>[]
+      : Message[Name];
 };
 
-/** Copies a message, with its own int64 fields as numbers. */
+/** Copies a message, with its int64 fields and those in its lists as numbers. */
 export function toNumbers<Message extends object>(message: Message): WithNumbers<Message> {
   const copy: Record<string, unknown> = {};
   for (const name in message) {
@@ -20,7 +24,8 @@ export function toNumbers<Message extends object>(message: Message): WithNumbers
       const field = snakeCase(name);
       throw new FolioError("INTERNAL_ERROR", `response ${field} is not a safe integer: ${value}`, { field });
     }
-    copy[name] = isInt64 ? Number(value) : value;
+    const isList = Array.isArray(value) && typeof value[0] === "object";
+    copy[name] = isInt64 ? Number(value) : isList ? value.map(toNumbers) : value;
   }
   return copy as WithNumbers<Message>;
 }
@@ -35,6 +40,24 @@ export function optionalInt64(value: number | undefined, field: string): bigint 
 export function optionalInt32(value: number | undefined, field: string): number | undefined {
   if (value === undefined || (Number.isInteger(value) && Math.abs(value) < 2 ** 31)) return value;
   throw invalid(field, "must be an integer of at most 2^31-1");
+}
+
+/** Converts the fields that have the same name in the request. */
+export function integers<Name extends string, Wire>(
+  convert: (value: number | undefined, field: string) => Wire,
+  source: { readonly [Key in NoInfer<Name>]?: number | undefined },
+  ...names: readonly Name[]
+): Record<Name, Wire> {
+  return Object.fromEntries(names.map((name) => [name, convert(source[name], name)])) as Record<Name, Wire>;
+}
+
+/** Fills in the fields that a node didn't send. */
+export function withPresets<Fields extends object, Presets extends { [Name in keyof Fields]?: unknown }>(
+  fields: Fields,
+  presets: Presets,
+) {
+  const filled = Object.entries(presets).map(([name, preset]) => [name, fields[name as keyof Fields] ?? preset]);
+  return Object.fromEntries(filled) as { [Name in keyof Presets & keyof Fields]-?: NonNullable<Fields[Name]> };
 }
 
 /** Asserts that a response has a required part. */
