@@ -18,12 +18,17 @@ export function exampleOf(name: string): string {
   return readFileSync(join(root, "docs/examples", name), "utf8");
 }
 
+/** Compiles a page's program, and imports it. @returns its exports */
+export async function programOf(t: Test, source: string, addresses: readonly string[]): Promise<unknown> {
+  return import(await compiledProgram(t, source, addresses));
+}
+
 /**
  * Type-checks and compiles a page's program, as its readers would.
  * @param addresses replace those of `npm start`
- * @returns its exports
+ * @returns the module's URL
  */
-export async function programOf(t: Test, source: string, addresses: readonly string[]): Promise<unknown> {
+export async function compiledProgram(t: Test, source: string, addresses: readonly string[]): Promise<string> {
   // The file must be inside the package, so that importing the package's name works.
   mkdirSync(join(root, "dist/docs"), { recursive: true });
   const folder = mkdtempSync(join(root, "dist/docs/"));
@@ -36,7 +41,7 @@ export async function programOf(t: Test, source: string, addresses: readonly str
       " ",
     );
   await outputOf({ program: process.execPath, parameters: [compiler, ...options, "program.mts"], cwd: folder });
-  return import(pathToFileURL(join(folder, "program.mjs")).href);
+  return pathToFileURL(join(folder, "program.mjs")).href;
 }
 
 /** A command that a reader types. */

@@ -9,6 +9,7 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { WAIT_MS, within } from "../../cluster/harness/wait.js";
+import type { Draft, InvoiceService } from "../../docs/invoice-service.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
@@ -39,18 +40,6 @@ function foldersSynced(t: Test): readonly string[] {
     syncBuiltinESMExports();
   });
   return synced;
-}
-
-/** The exports of invoices.mts. */
-interface Recipes {
-  readonly folio: FolioClient;
-  readonly db: pg.Pool;
-  readonly issue: (id: string) => Promise<string>;
-  readonly issueAndConfirm: (id: string) => Promise<string>;
-  readonly drop: (id: string, reason: string) => Promise<void>;
-  readonly inTransaction: (work: (transaction: pg.PoolClient) => Promise<void>) => Promise<void>;
-  readonly issueAll: (day: string) => Promise<number>;
-  readonly submitted: (form: { readonly id: string; readonly amount: string }) => Promise<string>;
 }
 
 /** The exports of drizzle-invoice.mts. */
@@ -85,7 +74,7 @@ function commandOf(name: string): string {
 t.test("the recipes page matches the example source code exactly", async (t) => {
   t.strictSame(
     blocksOf(PAGE, "ts").map((block) => exampleOf("invoices.mts").includes(block)),
-    [true, true, true],
+    [true, true, true, true],
   );
 });
 
@@ -94,18 +83,21 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
   const addresses = cluster.ids.map((id) => cluster.grpc(id));
   const admin = new FolioClient({ addresses, apiKey: ADMIN_KEY });
   t.teardown(() => admin.close());
-  await admin.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
+  await admin.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true });
   for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
-  const { folio, db, issue, issueAndConfirm, drop, inTransaction, issueAll, submitted } = (await programOf(
-    t,
-    exampleOf("invoices.mts"),
-    addresses,
-  )) as Recipes;
+  process.env["FOLIO_API_KEY"] = ADMIN_KEY;
+  const service = (await programOf(t, exampleOf("invoices.mts"), addresses)) as InvoiceService;
+  const { folio, db, inTransaction } = service;
+  const issue = (id: string) => service.issue("acme", id);
+  const drop = (id: string, reason: string) => service.drop("acme", id, reason);
+  const issueAll = (day: string) => service.issueAll("acme", day);
+  const submitted = (form: Draft) => service.submitted("acme", form);
   t.teardown(async () => {
     folio.close();
     await db.end();
   });
   await db.query(exampleOf("invoices.sql"));
+  await service.signUp("acme", "Acme Ltd");
   /** Runs a command of the page in a shell. */
   const run = (name: string): Promise<string> => {
     const folio = `"${process.execPath}" "${join(root, "dist/bin/folio/main.js")}"`;
@@ -113,7 +105,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     return outputOf({ program: "sh", parameters: ["-c", `${folio} ${commandOf(name)}`], cwd: root, env });
   };
   const draft = async (dated = "2026-05-04", id: string = randomUUID()) => {
-    await db.query("INSERT INTO invoices (id, dated, amount) VALUES ($1, $2, 12.5)", [id, dated]);
+    await service.saveDraft("acme", { id, dated, amount: "12.50" });
     return id;
   };
 
@@ -124,7 +116,8 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [
       { number: "INV2026-0001" },
     ]);
-    await t.rejects(issue(randomUUID()), { message: /^there is no invoice/ });
+    t.equal(await issue(randomUUID()), undefined);
+    t.equal(await service.issue("globex", id), undefined, "another company can't read it");
   });
 
   await t.test("a rolled-back transaction doesn't waste a number", async (t) => {
@@ -143,8 +136,8 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await t.rejects(issue(id), { message: /constraint "broken"/ });
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
     for (const _ of ["once", "again"]) await drop(id, "the order was cancelled");
-    await t.rejects(issue(id), { message: /^there is no invoice/ }, "a discarded invoice can't be issued");
-    t.match((await admin.gaps("INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
+    t.equal(await issue(id), undefined, "a discarded invoice can't be issued");
+    t.match((await admin.gaps("acme:INV")).gaps, [{ state: "released", reason: "the order was cancelled" }]);
   });
 
   await t.test("a nightly batch can be rerun, even concurrently", async (t) => {
@@ -171,7 +164,11 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.equal(await submitted(form), numbers[0], "a reload returns the same number");
     t.match(numbers[0], `INV${year}-`);
     t.equal((await db.query("SELECT FROM invoices WHERE amount = 99.90")).rowCount, 1);
-    t.equal((await admin.status("INV")).currentCounter, Number(numbers[0]?.split("-")[1]), "no other number was drawn");
+    t.equal(
+      (await admin.status("acme:INV")).currentCounter,
+      Number(numbers[0]?.split("-")[1]),
+      "no other number was drawn",
+    );
   });
 
   await t.test("an invoice that is discarded while being issued keeps its number", async (t) => {
@@ -190,7 +187,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     const number = await issue(id);
     folio.next = next;
     t.match(await dropping, { message: /^there is no draft/ });
-    t.match(await admin.find("INV", id), { fullNumbers: [number] });
+    t.match(await admin.find("acme:INV", id), { fullNumbers: [number] });
   });
 
   await t.test("losing the database connection during a draw rejects the promise", async (t) => {
@@ -204,9 +201,9 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
   });
 
   await t.test("a number whose draft was deleted is listed as unconfirmed", async (t) => {
-    const drawnSince = (await folio.next("INV", { documentRef: "deleted" })).generatedAt;
-    await issueAndConfirm(await draft());
-    const { numbers } = await folio.unconfirmed("INV", { drawnSince, drawnBefore: "2999-01-01T00:00:00Z" });
+    const drawnSince = (await folio.next("acme:INV", { documentRef: "deleted" })).generatedAt;
+    await service.issueAndConfirm("acme", await draft());
+    const { numbers } = await folio.unconfirmed("acme:INV", { drawnSince, drawnBefore: "2999-01-01T00:00:00Z" });
     t.same(
       numbers.map(({ documentRef }) => documentRef),
       ["deleted"],
@@ -228,7 +225,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
       return folio.next(...call);
     };
     await t.rejects(issue(id));
-    const { numbers } = await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z", limit: 1000 });
+    const { numbers } = await folio.unconfirmed("acme:INV", { drawnBefore: "2999-01-01T00:00:00Z", limit: 1000 });
     t.ok(numbers.some(({ documentRef }) => documentRef === id));
   });
 

@@ -1,0 +1,25 @@
+import type pg from "pg";
+import type { FolioClient } from "../../src/client/folio-client.js";
+
+export interface Draft {
+  readonly id: string;
+  readonly amount: string;
+  readonly dated?: string;
+}
+
+/** The exports of docs/examples/invoices.mts. */
+export interface InvoiceService {
+  readonly folio: FolioClient;
+  readonly db: pg.Pool;
+  readonly inTransaction: (work: (transaction: pg.PoolClient) => Promise<void>) => Promise<void>;
+  setUp(): Promise<void>;
+  signUp(company: string, name: string): Promise<void>;
+  saveDraft(company: string, draft: Draft): Promise<void>;
+  issue(company: string, id: string): Promise<string | undefined>;
+  issueAndConfirm(company: string, id: string): Promise<string | undefined>;
+  submitted(company: string, form: Draft): Promise<string | undefined>;
+  drop(company: string, id: string, reason: string): Promise<void>;
+  issueAll(company: string, day: string): Promise<number>;
+  settleAll(drawnBefore?: string): Promise<{ confirmed: number; voided: number; problems: string[] }>;
+  invoiceList(): Promise<string>;
+}
