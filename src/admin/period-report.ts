@@ -201,7 +201,7 @@ export function fingerprint(link: string): string {
   return link.slice(0, 32).replace(/.{4}(?!$)/g, "$& ");
 }
 
-function rangeText(range: Range): string {
+export function rangeText(range: Range): string {
   const { first_full_number: first, last_full_number: last, count } = range;
   return count === 1 ? first : `${first} to ${last} (${count})`;
 }

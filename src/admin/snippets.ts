@@ -30,7 +30,11 @@ export function buildSnippets({ bases, grpcAddresses, prefix, scope }: Target): 
   return [
     { language: "curl", text: curl(urls[0] ?? "", members) },
     { language: "TypeScript", text: typescript({ bases, grpcAddresses, prefix, scope }, usesTls) },
-    { language: "Python", text: python(grpcAddresses, prefix, scope, usesTls) },
+    // Python's client needs the gRPC addresses, which a tenant's key isn't told.
+    {
+      language: "Python",
+      text: grpcAddresses.length > 0 ? python(grpcAddresses, prefix, scope, usesTls) : pythonOverRest(nodes, members),
+    },
     { language: "Go", text: go(nodes, members) },
     { language: "PHP", text: php(nodes.replaceAll("$", "\\$"), members.replaceAll('": "', '" => "')) },
     { language: "Java", text: java(nodes, quote(`{${members}, "document_ref": "`)) },
@@ -74,6 +78,35 @@ from folio_numbers import FolioClient
 with FolioClient([${addresses.map(quote).join(", ")}], api_key=os.environ.get("FOLIO_API_KEY")${usesTls ? ", tls=True" : ""}) as folio:
     # ${WHY}
     print(folio.next(${quote(prefix)}, document_ref="${DOCUMENT}"${scopeArgument}).full_number)`;
+}
+
+function pythonOverRest(nodes: string, members: string): string {
+  return `import http.client, itertools, json, os, time, urllib.error, urllib.request
+
+NODES = [${nodes}]
+
+def draw(document_id):
+    if not document_id.strip():
+        raise ValueError("a retry needs the document's id")
+    body = json.dumps({${members}, "document_ref": document_id}).encode()
+    headers = {"Content-Type": "application/json", "X-API-Key": os.environ.get("FOLIO_API_KEY", "")}
+    end = time.monotonic() + 30
+    for node in itertools.cycle(list(NODES)):
+        try:
+            with urllib.request.urlopen(urllib.request.Request(node, body, headers), timeout=5) as response:
+                number = json.load(response)["full_number"]
+            NODES.sort(key=lambda other: other != node)  # The next draw starts with the node that answered.
+            return number
+        except urllib.error.HTTPError as error:
+            if (error.code < 500 and error.code != 429) or time.monotonic() > end:
+                raise RuntimeError(error.read().decode()) from error
+        except (OSError, http.client.HTTPException):
+            if time.monotonic() > end:
+                raise
+        time.sleep(0.5)
+
+# ${WHY}
+print(draw("${DOCUMENT}"))`;
 }
 
 function go(nodes: string, members: string): string {

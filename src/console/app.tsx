@@ -188,11 +188,20 @@ export function App({ connection }: { readonly connection: Connection }) {
 }
 
 function Health({ cluster, error }: { readonly cluster: Cluster | undefined; readonly error: Error | undefined }) {
+  const { isTenantKey } = useShared();
   if (error instanceof CallFailure && error.needsKey) return <p class="health">A valid key is needed</p>;
   if (cluster === undefined) {
     return <p class="health">{error === undefined ? "Connecting …" : <Dot kind="bad" text="No node reachable" />}</p>;
   }
   const { nodes, leader_id: leader, healthy } = cluster;
+  if (isTenantKey) {
+    const isUp = healthy && error === undefined;
+    return (
+      <p class="health">
+        <Dot kind={isUp ? "good" : "bad"} text={isUp ? "Available" : "Unavailable"} />
+      </p>
+    );
+  }
   const present = nodes.filter((node) => node.reachable).length;
   const isWhole = healthy && present === nodes.length;
   const text = `${present} of ${nodes.length} nodes${leader === null ? ", no leader" : `, node ${leader} leads`}`;

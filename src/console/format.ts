@@ -1,6 +1,8 @@
 const number = new Intl.NumberFormat("en");
 const day = new Intl.DateTimeFormat("en-CA", { year: "numeric", month: "2-digit", day: "2-digit" });
-const time = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
+const TIME = { hour: "2-digit", minute: "2-digit", second: "2-digit" } as const;
+const time = new Intl.DateTimeFormat("en-GB", TIME);
+const zonedTime = new Intl.DateTimeFormat("en-GB", { ...TIME, timeZoneName: "short" });
 
 export function count(value: number): string {
   return number.format(value);
@@ -11,14 +13,23 @@ export function pluralize(value: number, one: string, many = `${one}s`): string 
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 
-/** Formats a timestamp as 2026-12-18 07:05:24, in the browser's time zone. */
+/** Formats a timestamp as 2026-12-18 07:05:24 CET, in the browser's time zone. */
 export function instant(text: string): string {
   const date = new Date(text);
-  return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${time.format(date)}`;
+  return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${zonedTime.format(date)}`;
 }
 
 export function clock(date: Date): string {
   return time.format(date);
+}
+
+/** Lists twelve months as 2026-11, newest first. @param back how many months ago the newest is */
+export function recentMonths(back: number): readonly string[] {
+  const now = new Date();
+  return Array.from({ length: 12 }, (_, index) => {
+    const month = new Date(Date.UTC(now.getFullYear(), now.getMonth() - back - index, 1));
+    return month.toISOString().slice(0, "2026-11".length);
+  });
 }
 
 const price = new Intl.NumberFormat("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 });

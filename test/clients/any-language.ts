@@ -56,6 +56,12 @@ const TOOLCHAINS: Readonly<Record<string, Toolchain>> = {
     document: '__import__("urllib.parse").parse.unquote(os.environ["DOCUMENT"])',
     run: "/usr/bin/python3 -B draw.py",
   },
+  "Python over REST": {
+    file: "draw.py",
+    document: 'urllib.parse.unquote(os.environ["DOCUMENT"])',
+    afterDraw: "draw(ID)[:0] + ID",
+    run: "/usr/bin/python3 -B draw.py",
+  },
   Go: {
     file: "draw.go",
     document: 'strings.NewReplacer("%22", `"`, "%5C", `\\`, "%C3%A9", "é").Replace(os.Getenv("DOCUMENT"))',
@@ -146,12 +152,16 @@ async function buildPrograms(
       t.fail(`${language} needs ${compiler}`, { skip: !mustHaveAll });
       continue;
     }
-    const prefix = `ANY-${"ABCDEF"[programs.length]}`;
+    const prefix = `ANY-${"ABCDEFG"[programs.length]}`;
     const cwd = join(folder, prefix);
     const bases = [...(afterDraw === undefined ? [] : [unreadyUrl]), ...cluster.ids.map((id) => cluster.rest(id))];
-    const source =
-      buildSnippets({ bases, grpcAddresses, prefix, scope: "global" }).find((one) => one.language === language)?.text ??
-      "";
+    const target = {
+      bases,
+      grpcAddresses: language.endsWith(" over REST") ? [] : grpcAddresses,
+      prefix,
+      scope: "global",
+    };
+    const source = buildSnippets(target).find((one) => one.language === language.split(" ")[0])?.text ?? "";
     await mkdir(cwd);
     await writeFile(join(cwd, file), source.replace(`"${DOCUMENT}"`, (afterDraw ?? "ID").replaceAll("ID", document)));
     const shell = (line: string, env = {}) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });

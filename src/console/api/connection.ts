@@ -23,10 +23,13 @@ const COOLDOWN_MS = 5000;
 export class CallFailure extends Error {
   readonly code: string;
   readonly status: number;
+  /** The request's field that caused it; "" if none. */
+  readonly field: string;
 
   constructor(cause: FolioError, message = cause.message) {
     super(message, { cause });
     this.code = cause.code;
+    this.field = cause.field;
     this.status = cause instanceof RestError ? cause.status : 0;
   }
 

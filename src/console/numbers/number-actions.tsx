@@ -1,10 +1,16 @@
 import { useState } from "preact/hooks";
-import type { Body } from "../../admin/responses.js";
+import type { Body, FoundNumbers } from "../../admin/responses.js";
+import { rulesAt } from "../../sequence/levels.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
 import { useShared } from "../state.js";
 
 const ACTIONS = {
+  confirm: {
+    action: "Confirm",
+    about: "Use this if the number is on a document. Afterwards it can only be voided.",
+    done: "is confirmed",
+  },
   release: {
     action: "Release",
     about:
@@ -27,7 +33,7 @@ interface NumberActionProps {
   readonly onDone: () => void;
 }
 
-/** A button that releases or voids a number. */
+/** A button that confirms, releases or voids a number. */
 export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: NumberActionProps) {
   const { connection, may, showToast } = useShared();
   const { action, about, done } = ACTIONS[kind];
@@ -43,28 +49,32 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: Nu
       title={`${action} ${fullNumber} of ${prefix}`}
       if={may("drawer")}
       action={action}
-      isDangerous
+      isDangerous={kind !== "confirm"}
       save={settle}
     >
       <p>{about}</p>
-      <ReasonField example="the order was cancelled" />
+      {kind !== "confirm" && <ReasonField example="the order was cancelled" />}
     </DialogButton>
   );
 }
 
 interface ExplainProps {
-  readonly prefix: string;
-  /** "" explains the sequence as a whole. */
-  readonly documentRef: string;
+  readonly found: FoundNumbers["numbers"][number];
   readonly onDone: () => void;
 }
 
-/** Adds a note for auditors to the audit trail. */
-export function Explain({ prefix, documentRef, onDone }: ExplainProps) {
-  const { connection, may, showToast } = useShared();
-  const about = documentRef === "" ? prefix : `${documentRef} in ${prefix}`;
+/** Adds a note for auditors to a number. */
+export function Explain({ found, onDone }: ExplainProps) {
+  const { connection, cluster, may, showToast } = useShared();
+  const { prefix, full_number: fullNumber, document_ref: documentRef } = found;
+  const about = `${fullNumber} of ${prefix}`;
+  // Until an upgrade is finished, only a document can be explained.
+  const byDocument = documentRef !== "" && !rulesAt(cluster?.level ?? 0).explainsNumbers;
+  const subject = byDocument
+    ? { document_ref: documentRef }
+    : { full_number: fullNumber, message_id: found.message_id };
   const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { reason, ...(documentRef === "" ? {} : { document_ref: documentRef }) };
+    const body = { reason, ...subject };
     await connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body });
     showToast(`Your explanation for ${about} was recorded`);
     onDone();

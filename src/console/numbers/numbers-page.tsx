@@ -1,10 +1,11 @@
 import { useState } from "preact/hooks";
 import type { Body, FoundNumbers } from "../../admin/responses.js";
+import { compareMessageIds } from "../../sequence/report/records.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
-import { callerName, capitalised, instant, pluralize } from "../format.js";
+import { callerName, capitalised, instant, pluralize, sentence } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { AuditTrail } from "./audit-trail.js";
@@ -92,10 +93,16 @@ interface Search {
 }
 
 /** Searches for the text as typed, then in other letter cases, then as a counter. */
-async function find(connection: Connection, term: string, prefix: string, signal: AbortSignal) {
+async function find(
+  connection: Connection,
+  term: string,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<Pick<FoundNumbers, "numbers" | "truncated"> & { readonly skipped?: string | undefined }> {
   const lower = term.toLowerCase();
   const spellings = [...new Set([term, term.toUpperCase(), lower, capitalised(lower)])];
   const counters = COUNTER.test(term) ? [{ counter: Number(term) }] : [];
+  let skipped: string | undefined;
   for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
     try {
       return await connection.get<FoundNumbers>("api/v1/numbers", {
@@ -105,15 +112,18 @@ async function find(connection: Connection, term: string, prefix: string, signal
       });
     } catch (failure) {
       if (!(failure instanceof CallFailure) || failure.status !== 404) throw failure;
+      // Only the 404 for a skipped number names the field that was searched by.
+      if (failure.field in query) skipped ??= failure.message;
     }
   }
-  return undefined;
+  return { numbers: [], truncated: false, skipped };
 }
 
 export async function findNumbers(connection: Connection, { term, patterns }: Search, signal: AbortSignal) {
   const results = await Promise.all(patterns.map((prefix) => find(connection, term, prefix, signal)));
-  const numbers = withoutRepeats(results.flatMap((result) => result?.numbers ?? []));
-  return { numbers, isTruncated: results.some((result) => result?.truncated) };
+  const numbers = withoutRepeats(results.flatMap((result) => result.numbers));
+  const skipped = results.find((result) => result.skipped)?.skipped;
+  return { numbers, skipped, isTruncated: results.some((result) => result.truncated) };
 }
 
 /** Shows who drew each matching number, when, and for which document. */
@@ -124,11 +134,14 @@ function NumberHistories({ term, patterns }: Search) {
     `${patterns} ${term}`,
   );
   if (value === undefined) return error ? <Failure error={error} onRetry={reload} /> : <Empty>Searching …</Empty>;
-  const { numbers, isTruncated } = value;
+  const { numbers, skipped, isTruncated } = value;
   const isExact = numbers.some((found) => found.full_number === term);
   return (
     <>
-      {!isExact && <DocumentRecords term={term} patterns={patterns} hasNumbers={numbers.length > 0} />}
+      {!isExact && (
+        <DocumentRecords term={term} patterns={patterns} hasNumbers={numbers.length > 0 || skipped !== undefined} />
+      )}
+      {skipped !== undefined && <Empty>{sentence(skipped)}</Empty>}
       {isTruncated && <Empty>There are more matches. Choose a tenant or a sequence.</Empty>}
       <ul class="lives">
         {numbers.map((found) => (
@@ -138,13 +151,19 @@ function NumberHistories({ term, patterns }: Search) {
               <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a> <span class="aside">{found.state}</span>
             </h2>
             <p>
-              Drawn on {instant(found.generated_at)} by {callerName(found)}
+              {found.document_date !== "" && `Dated ${found.document_date}. `}
+              {found.imported ? "Imported" : "Drawn"} on {instant(found.generated_at)} by {callerName(found)}
               {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
               {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
             </p>
-            <Records records={found.changes} />
+            {/* Nodes of 0.10.0 send no explanations. */}
+            <Records
+              records={[...found.changes, ...(found.explanations ?? [])].sort((a, b) =>
+                compareMessageIds(a.message_id, b.message_id),
+              )}
+            />
             <div class="actions">
-              <Explain prefix={found.prefix} documentRef={found.document_ref} onDone={reload} />
+              <Explain found={found} onDone={reload} />
               {coversScope(shared, found.scope_key) && ["issued", "confirmed"].includes(found.state) && (
                 <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
               )}

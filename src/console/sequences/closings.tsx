@@ -1,17 +1,19 @@
+import { useState } from "preact/hooks";
 import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field, ReasonField } from "../components/field.js";
+import { recentMonths } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
+import { loadUnconfirmed } from "./report.js";
+import { UnconfirmedWarning } from "./unconfirmed.js";
 
 const MODES = [
   ["soft", "Close: only administrators can draw numbers"],
   ["hard", "Close permanently: its numbers can never change"],
   ["open", "Reopen"],
 ] as const;
-
-const MONTHS_SHOWN = 12;
 
 /** Lists a sequence's closed days, with forms to review, close and reopen a period. */
 export function Closings({ prefix }: { readonly prefix: string }) {
@@ -21,13 +23,22 @@ export function Closings({ prefix }: { readonly prefix: string }) {
     (signal) => connection.get(path, { signal }),
     prefix,
   );
+  /** The period whose unconfirmed numbers the user has seen. */
+  const [warned, setWarned] = useState<{ readonly period: string; readonly lines: readonly string[] }>();
   const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
+    const { period = "", mode } = body;
+    const lines = mode === "open" ? [] : await loadUnconfirmed(connection, prefix, period);
+    if (lines.length > 0 && (warned?.period !== period || warned.lines.join() !== lines.join())) {
+      setWarned({ period, lines });
+      throw new Error("Nothing was closed yet. To close the period anyway, choose “Save” again.");
+    }
     const { message } = await connection.post<Body<"closePeriod">>(`${path}/close`, { body });
+    setWarned(undefined);
     showToast(message);
     reload();
   };
   const mayClose = may("operator", "allSites");
-  const periods = periodsBefore(new Date());
+  const periods = [...recentMonths(1), String(new Date().getFullYear() - 1)];
   const review = (event: SubmitEvent): void => {
     event.preventDefault();
     const period = String(new FormData(event.currentTarget as HTMLFormElement).get("month")).trim();
@@ -69,17 +80,9 @@ export function Closings({ prefix }: { readonly prefix: string }) {
           <ChoiceField label="Mode" name="mode" choices={MODES} />
           <p class="aside">A permanent close covers the days up to and including today. Later days can be reopened.</p>
           <ReasonField example="month-end closing" />
+          <UnconfirmedWarning lines={warned?.lines ?? []} />
         </DialogButton>
       </div>
     </section>
   );
-}
-
-/** Suggests the past months, newest first, and the previous year. */
-function periodsBefore(now: Date): readonly string[] {
-  const months = Array.from({ length: MONTHS_SHOWN }, (_, index) => {
-    const month = new Date(Date.UTC(now.getFullYear(), now.getMonth() - 1 - index, 1));
-    return month.toISOString().slice(0, "2026-11".length);
-  });
-  return [...months, String(now.getFullYear() - 1)];
 }

@@ -6,11 +6,14 @@ import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
 import { useAttempt, useLoaded, useShared } from "../state.js";
 import { loadAuditorFile, loadReport, type Report } from "./report.js";
+import { UnconfirmedWarning } from "./unconfirmed.js";
 
 const MODES = [
   ["soft", "Close: only administrators can draw; operators can reopen it"],
   ["hard", "Close permanently: its numbers can never change"],
 ] as const;
+
+const TIME_COLUMNS = ["When", "Reserved until"];
 
 /** The report of a month or another period: to review, close and print. */
 export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
@@ -34,6 +37,8 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
     );
   }
   const { figures, document } = report;
+  // Other pages use the browser's time zone.
+  const withZone = (title: string) => (TIME_COLUMNS.includes(title) ? `${title} (${figures.time_zone})` : title);
   const save = () => attempt(async () => saveAs(await loadAuditorFile(connection, report), report.fileName));
   return (
     <>
@@ -52,7 +57,7 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
         <p class="aside">{document.subtitle}</p>
         <style>{pageFooter(document.title)}</style>
         {document.sections.slice(0, -1).map((section) => (
-          <Section key={section.heading} {...section} />
+          <Section key={section.heading} {...section} columns={section.columns?.map(withZone)} />
         ))}
         <div class="last-page">
           {document.sections.slice(-1).map((section) => (
@@ -78,7 +83,7 @@ function pageFooter(title: string): string {
 }
 
 function Close({
-  report: { figures, periodName, warnings },
+  report: { figures, periodName, warnings, unconfirmed },
   onClosed,
 }: {
   readonly report: Report;
@@ -116,6 +121,7 @@ function Close({
           {warning}
         </p>
       ))}
+      <UnconfirmedWarning lines={unconfirmed} />
       <Field label="Reason" name="reason" required maxLength={200} defaultValue="period-end closing" />
       <Field label="Your name" name="generated_by" maxLength={200} placeholder="optional" />
     </DialogButton>

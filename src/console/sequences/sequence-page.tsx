@@ -20,6 +20,7 @@ import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
 import { SequenceForm } from "./sequence-form.js";
 import { Snippets } from "./snippets.js";
+import { UnconfirmedNumbers } from "./unconfirmed.js";
 
 /** Limits for the series searched and the counters shown. Beyond them, the user looks one up by name. */
 const SERIES_MAX = 1000;
@@ -88,6 +89,9 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   const status = useLoaded((signal) => read<"getStatus">("status", signal), prefix, EVERY_MS);
   const { value: definition, error, reload } = useLoaded((signal) => read<"getDefinition">("config", signal), prefix);
   const exists = definition !== undefined && definition.version > 0;
+  // With tenant_required, only the copies have numbers, unless it issued some before.
+  const isCounted = definition?.tenant_required !== true;
+  const hasNumbers = exists && (isCounted || Boolean(status.value?.total_generated));
   const canDraw = useCanDraw()(definition);
   const scope = definition?.scope ?? "global";
   const refresh = (): void => {
@@ -106,13 +110,13 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition !== undefined && <Notes definition={definition} />}
-      {status.value !== undefined && <StatusFigures status={status.value} scope={scope} />}
+      {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
       {definition !== undefined && (
         <div class="tasks">
-          <NextNumber definition={definition} onDone={refresh} />
+          {isCounted && <NextNumber definition={definition} onDone={refresh} />}
           {canDraw && <Reserve definition={definition} onDone={refresh} />}
-          <ImportList prefix={prefix} onDone={refresh} />
-          {exists && <CompareList prefix={prefix} />}
+          {isCounted && <ImportList prefix={prefix} onDone={refresh} />}
+          {hasNumbers && <CompareList prefix={prefix} />}
           {exists && <Export prefix={prefix} />}
           <Opener label="Settings" if={may("operator", "allSites")}>
             {(close) => <SequenceForm definition={definition} onClose={close} onSaved={reload} />}
@@ -120,17 +124,18 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
           {definition.per_tenant && <AddTenant />}
         </div>
       )}
+      {hasNumbers && <UnconfirmedNumbers prefix={prefix} onSettled={refresh} />}
       {definition !== undefined && canDraw && (
         <section class="card">
           <h2>Draw a number</h2>
           <Draw definition={definition} onDrawn={refresh} />
         </section>
       )}
-      {exists && scope !== "global" && (
+      {hasNumbers && scope !== "global" && (
         <NextNumbers prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />
       )}
-      {exists && <Gaps prefix={prefix} round={round} onSettled={refresh} />}
-      {exists && <Closings prefix={prefix} />}
+      {hasNumbers && <Gaps prefix={prefix} round={round} onSettled={refresh} />}
+      {hasNumbers && <Closings prefix={prefix} />}
       {canDraw && <Snippets prefix={prefix} scope={scope} />}
     </>
   );

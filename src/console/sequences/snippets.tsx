@@ -7,9 +7,7 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
   const { cluster, connection, showToast } = useShared();
   const [language, setLanguage] = useState("curl");
   const grpcAddresses = (cluster?.nodes ?? []).map((node) => node.grpc_address).filter((address) => address !== "");
-  const all = buildSnippets({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
-  // Python's client needs the gRPC addresses, which a tenant's key isn't told.
-  const snippets = all.filter((snippet) => snippet.language !== "Python" || grpcAddresses.length > 0);
+  const snippets = buildSnippets({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
   const text = snippets.find((snippet) => snippet.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {

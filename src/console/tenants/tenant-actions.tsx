@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { findTenants } from "../../admin/audit-reader.js";
 import type { Body } from "../../admin/responses.js";
+import { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
 import { linkTo } from "../router.js";
@@ -11,6 +12,8 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
   const { connection, may, reloadTenant, showToast } = useShared();
   /** The id whose warning the user has seen. */
   const [warned, setWarned] = useState<string>();
+  /** The id whose deleted sequence the user was told about. */
+  const [deleted, setDeleted] = useState<string>();
   const add = async ({ tenant: id = "" }: Readonly<Record<string, string>>): Promise<void> => {
     const found = await findTenants(connection.reader(), { search: id });
     const twin = found.find(({ tenant }) => tenant !== id && tenant.toLowerCase() === id.toLowerCase());
@@ -18,7 +21,17 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
       setWarned(id);
       throw new Error(`${twin.tenant} already exists. If ${id} is a different company, choose “Add tenant” again.`);
     }
-    const { created, restarted } = await connection.post<Body<"addTenant">>(`api/v1/tenants/${encodeURIComponent(id)}`);
+    const path = `api/v1/tenants/${encodeURIComponent(id)}`;
+    const { created, restarted } = await connection
+      .post<Body<"addTenant">>(path, { body: { restart_deleted: deleted === id } })
+      .catch((failure: unknown) => {
+        if (!(failure instanceof CallFailure) || failure.code !== "CONFLICT" || failure.field !== "restart_deleted")
+          throw failure;
+        setDeleted(id);
+        throw new Error(
+          `${id} has a deleted sequence, which would start again and repeat its numbers. To add it anyway, choose “Add tenant” again.`,
+        );
+      });
     if (restarted.length > 0)
       showToast(`${restarted.join(", ")} had been deleted. Import its old numbers, or they repeat.`, "bad");
     else showToast(created.length === 0 ? `${id} already has every shared sequence` : `Created ${created.join(", ")}`);
@@ -27,7 +40,13 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
     onAdded?.();
   };
   return (
-    <DialogButton label="Add a tenant" title="Add a tenant" action="Add tenant" if={may("administrator")} save={add}>
+    <DialogButton
+      label="Add a tenant"
+      title="Add a tenant"
+      action="Add tenant"
+      if={may("operator", "everything")}
+      save={add}
+    >
       <p>It gets its own copy of every shared sequence. Import its old numbers before its first draw.</p>
       <Field label="Tenant id" name="tenant" required maxLength={64} hint="Letter case counts. It can't be changed." />
     </DialogButton>

@@ -1,0 +1,79 @@
+import { segment } from "../client/rest/path-segment.js";
+import { get, pages, type Reader } from "./audit-reader.js";
+import { type PeriodReport, periodName, rangeText } from "./period-report.js";
+import type { Body } from "./responses.js";
+
+/** The numbers that a period's report counts as unconfirmed. The command line and the console share this. */
+
+export type Unconfirmed = Body<"listUnconfirmed">["numbers"][number];
+
+export interface UnconfirmedList {
+  readonly entries: readonly Unconfirmed[];
+  readonly isComplete: boolean;
+}
+
+interface Selection {
+  /** RFC 3339. */
+  readonly since?: string;
+  readonly before: string;
+  readonly most: number;
+  readonly isWanted?: (entry: Unconfirmed) => boolean;
+}
+
+const PAGE = 200;
+const SHOWN_AT_CLOSE = 20;
+const END_OF_TIME = "9999-01-01T00:00:00Z";
+
+export async function readUnconfirmed(
+  client: Reader,
+  prefix: string,
+  { since, before, most, isWanted = () => true }: Selection,
+): Promise<UnconfirmedList> {
+  const query = { drawn_since: since, drawn_before: before, limit: PAGE };
+  const read = (after?: string) =>
+    get<"listUnconfirmed">(client, `/unconfirmed/${segment(prefix)}`, { ...query, after });
+  const entries: Unconfirmed[] = [];
+  for await (const { numbers } of pages(read)) {
+    if (entries.push(...numbers.filter(isWanted)) > most) return { entries: entries.slice(0, most), isComplete: false };
+  }
+  return { entries, isComplete: true };
+}
+
+/** Selects by document date, as the report does. No number of the period was drawn before the report's first record. */
+export async function readUnconfirmedOf(
+  client: Reader,
+  { prefix, first_day: first, last_day: last, first_record_time: since }: PeriodReport,
+  { before, most }: Pick<Selection, "before" | "most">,
+): Promise<UnconfirmedList> {
+  if (Date.parse(since) >= Date.parse(before)) return { entries: [], isComplete: true };
+  const isWanted = ({ document_date: date }: Unconfirmed) => date >= first && date <= last;
+  return readUnconfirmed(client, prefix, { since, before, most, isWanted });
+}
+
+/** Whether the report counts unconfirmed numbers that can still be voided. */
+export function hasUnconfirmed({ unconfirmed, mode }: PeriodReport): boolean {
+  return Boolean(unconfirmed) && mode !== "hard";
+}
+
+/** A warning to show before the period is closed, followed by a line for each draw; empty if there is nothing to settle. */
+export async function unconfirmedWarning(client: Reader, report: PeriodReport): Promise<readonly string[]> {
+  if (!hasUnconfirmed(report)) return [];
+  const { unconfirmed, period, prefix } = report;
+  const [numbers, them] = unconfirmed === 1 ? ["1 number", "it"] : [`${unconfirmed} numbers`, "them"];
+  const warning = `${numbers} of ${periodName(period)} ${unconfirmed === 1 ? "was" : "were"} drawn but never confirmed. A hard close counts ${them} as in use permanently, so confirm or void ${them} first.`;
+  try {
+    const { entries, isComplete } = await readUnconfirmedOf(client, report, {
+      before: END_OF_TIME,
+      most: SHOWN_AT_CLOSE,
+    });
+    const lines = entries.map((entry) => {
+      const document = entry.document_ref === "" ? "no document" : `document ${entry.document_ref}`;
+      return `Unconfirmed: ${rangeText(entry)}, dated ${entry.document_date}, ${document}`;
+    });
+    const more = `To list the rest, run: folio unconfirmed ${prefix} --since ${report.first_record_time} --before 1s`;
+    return [warning, ...lines, ...(isComplete && lines.length > 0 ? [] : [more])];
+  } catch (error) {
+    // A warning must not prevent the close.
+    return [warning, `The unconfirmed numbers couldn't be listed: ${(error as Error).message}`];
+  }
+}

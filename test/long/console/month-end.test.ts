@@ -1,0 +1,137 @@
+import t from "tap";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { requireAccessible } from "../../console/keyboard.js";
+import { confirm, draw, reset } from "../../sequence/world.js";
+
+t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowser }, async (t) => {
+  const { app, world, make, asked } = await startServerWithKeys(t);
+  const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
+  const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  const go = (route: string) => page.goto(`${home}#/${route}`);
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const dialog = page.getByRole("dialog");
+  const submit = async (action: string, reason?: string) => {
+    if (reason !== undefined) await dialog.getByLabel("Reason").fill(reason);
+    await dialog.getByRole("button", { name: action, exact: true }).click();
+  };
+  const table = page.getByRole("table", { name: "Unconfirmed numbers" });
+  const listed = () => table.getByRole("link").allTextContents();
+  const shot = (name: string) => page.screenshot({ path: `/tmp/w/shots-month/${name}.png`, fullPage: true });
+
+  world.configured("INV", { template: "I-{SEQ}", perTenant: true, tenantRequired: true });
+  await asked("POST", "/sequences/INV", { time_zone: "Europe/Berlin" });
+  for (const tenant of ["a", "b"]) await asked("POST", `/tenants/${tenant}`, {});
+  const numbers = [{ full_number: "I-1", document_date: "2026-05-04" }];
+  await asked("POST", "/import/a:INV", { numbers, reason: "the old system" });
+  const dated = (prefix: string, documentDate: string, count: number) =>
+    world.entry(
+      Array.from({ length: count }, (_, index) =>
+        draw(prefix, { documentDate, documentRef: `${documentDate}-${index}` }),
+      ),
+    );
+  dated("a:INV", "2026-09-15", 1);
+  dated("a:INV", "2026-10-15", 3);
+  world.apply(confirm({ prefix: "a:INV", counter: 3, date: "2026-10-15" }));
+  dated("b:INV", "2026-09-15", 60);
+  dated("b:INV", "2026-10-15", 2);
+  world.apply(confirm({ prefix: "b:INV", counter: 61, date: "2026-10-15" }));
+  world.time += 7_200_000;
+  world.entry([draw("a:INV", { documentDate: "2026-10-31" }), reset("a:INV", 20, { reason: "a new pad of forms" })]);
+  await page.clock.setFixedTime(world.time);
+  await go(`sequences?key=${await make("maria", "operator")}`);
+
+  await t.test("both dialogs list the unconfirmed numbers before they close a month", async (t) => {
+    await go("sequences/a:INV/2026-10");
+    await press("Close October 2026");
+    await dialog.getByText(/3 numbers of October 2026 were drawn but never confirmed. A hard close/).waitFor();
+    t.match(await dialog.getByRole("listitem").allTextContents(), [/I-4, dated 2026-10-15/, /I-5/, /I-6.*no document/]);
+    await shot("close");
+    await press("Cancel");
+    await go("sequences/b:INV");
+    await press("Close or reopen a period");
+    await dialog.getByLabel("Period").fill("2026-10");
+    await submit("Save", "month end");
+    await dialog.getByText(/Unconfirmed: I-62/).waitFor();
+    await shot("close2");
+    t.same((await asked("GET", "/periods/b:INV")).body["closings"], []);
+    await submit("Save");
+    await see("open to administrators only");
+  });
+
+  await t.test("a month without confirmations is left out, and doesn't hide a later one", async (t) => {
+    await table.waitFor();
+    t.same(await listed(), ["I-62"]);
+  });
+
+  await t.test("numbers that are over an hour old are confirmed or voided", async (t) => {
+    await go("sequences/a:INV");
+    await table.getByText("I-4").waitFor();
+    t.same(await listed(), ["I-4", "I-5"]);
+    await requireAccessible(t, page, "unconfirmed numbers");
+    await shot("sequence");
+    await table.getByRole("button", { name: "Confirm" }).first().click();
+    await submit("Confirm");
+    await table.getByRole("link", { name: "I-4" }).waitFor({ state: "detached" });
+    await press("Void");
+    await submit("Void", "the draft was deleted");
+    await table.waitFor({ state: "detached" });
+    await page.getByRole("table", { name: "Gaps" }).getByText("the draft was deleted").waitFor();
+    t.match((await asked("GET", "/periods/a:INV/report?period=2026-10")).body, { unconfirmed: 1, void: 1 });
+  });
+
+  await t.test("a card shows the document's date and keeps its explanation, and times name their zone", async () => {
+    await go("numbers?q=I-1&prefix=a:INV");
+    await see(/^Dated 2026-05-04. Imported on 2026-11-20 \d\d:\d\d:\d\d UTC/);
+    await press("Explain");
+    await submit("Save explanation", "the copy is in the archive");
+    await page
+      .locator(".lives")
+      .getByText(/explained by maria: the copy is in the archive/)
+      .waitFor();
+    await shot("card");
+    await go("sequences/a:INV/2026-05");
+    await see("explanation of I-1");
+    await page.getByRole("columnheader", { name: "When (Europe/Berlin)" }).waitFor();
+    await shot("report");
+  });
+
+  await t.test("a search for a skipped number says why it was skipped", async () => {
+    for (const text of ["I-12", "13"]) {
+      await go(`numbers?q=${text}&prefix=a:INV`);
+      await see(`The number ${text} was never drawn from a:INV: it was skipped (a new pad of forms).`);
+    }
+  });
+
+  await t.test("a definition that requires a tenant offers nothing that needs numbers", async (t) => {
+    await go("sequences/INV");
+    await see("Only tenants that have been added can draw");
+    t.same(await page.locator("main button").allTextContents(), ["Export", "Settings", "Add a tenant"]);
+    await shot("shared");
+  });
+
+  await t.test("an operator is asked before a deleted tenant starts again", async (t) => {
+    await asked("DELETE", "/sequences/b:INV?force=true&reason=left");
+    await press("Add a tenant");
+    await dialog.getByLabel("Tenant id").fill("b");
+    await submit("Add tenant");
+    await see("b has a deleted sequence");
+    t.equal((await asked("GET", "/sequences/b:INV")).status, 404);
+    await submit("Add tenant");
+    await see("b:INV had been deleted");
+  });
+
+  await t.test("a tenant sees no nodes, and gets a Python program", async (t) => {
+    const key = await make("portal", "drawer", { prefixes: ["a:*"] });
+    await page.goto("about:blank");
+    await go(`sequences/a:INV?key=${key}`);
+    await page.getByRole("radio", { name: "Python" }).check({ force: true });
+    await see(/urllib.request.urlopen/);
+    t.equal(await page.locator(".health").textContent(), "Available");
+    await page.setViewportSize({ width: 390, height: 800 });
+    await shot("tenant");
+  });
+});
