@@ -18,7 +18,13 @@ export const EXPLAIN = defineEndpoint({
   tag: "audit",
   summary: "Add an explanation to the records of a sequence, or of one of its documents or numbers",
   request: {
- prefix: prefixField, reason: reasonField, document_ref: Type.Optional(textField), full_number: Type.Optional(fullNumberField), message_id: Type.Optional(messageIdField), ...authorProperties },
+    prefix: prefixField,
+    reason: reasonField,
+    document_ref: Type.Optional(textField),
+    full_number: Type.Optional(fullNumberField),
+    message_id: Type.Optional(messageIdField),
+    ...authorProperties,
+  },
   response: Type.Object({ message_id: Type.String({ description: "The id of the new record" }) }),
   example: {
     request: {
@@ -29,8 +35,10 @@ export const EXPLAIN = defineEndpoint({
   },
   handler: async (request, { backend, propose }) => {
     const { prefix, reason, document_ref: documentRef = "", full_number: fullNumber, message_id: drawId } = request;
-    if (fullNumber !== undefined && documentRef !== "") throw invalidField("document_ref", "omitted when full_number is set");
-    if (fullNumber === undefined && drawId !== undefined) throw invalidField("full_number", "set when message_id is set");
+    if (fullNumber !== undefined && documentRef !== "")
+      throw invalidField("document_ref", "omitted when full_number is set");
+    if (fullNumber === undefined && drawId !== undefined)
+      throw invalidField("full_number", "set when message_id is set");
     const about = fullNumber === undefined ? { documentRef } : await findUse(backend, prefix, fullNumber, drawId);
     const { messageId } = await propose({ kind: "explain", prefix, reason, ...about }, "explained");
     return { message_id: messageId };

@@ -1,12 +1,12 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
+import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
 import type { Gap, GapCursor, GapPosition } from "../../sequence/slot-query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
 import { isPattern, selects } from "../../sequence/tenants.js";
 import { isPrefix } from "../../sequence/text.js";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectAnswer } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
@@ -133,7 +133,10 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     const numbers = gaps.map((gap) => {
       const { state, since: time, reason, declare_by, epoch, ...entry } = gapJson({ ...gap, changes: [] }, undefined);
       const { first = "", last = "" } = gap.numbers ?? {};
-      const dates = { generated_at: time ?? "", document_date: gap.date === undefined ? "" : formatCivilDate(gap.date) };
+      const dates = {
+        generated_at: time ?? "",
+        document_date: gap.date === undefined ? "" : formatCivilDate(gap.date),
+      };
       return { ...entry, first_full_number: first, last_full_number: last, ...dates };
     });
     return { prefix, numbers, next: formatCursor(next, prefix) };

@@ -59,7 +59,10 @@ export function requireAdmitted(authorisation: Authorisation): Authorisation & {
   throw authProblem(authorisation);
 }
 
-type AccessRules<Request> = Pick<Rpc<Request, unknown>, "access" | "allowsRestrictedKeys" | "allowsTenants" | "sequencesIn">;
+type AccessRules<Request> = Pick<
+  Rpc<Request, unknown>,
+  "access" | "allowsRestrictedKeys" | "allowsTenants" | "sequencesIn"
+>;
 
 /**
  * Restricted keys can't call an RPC whose messages don't name a sequence.

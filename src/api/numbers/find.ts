@@ -46,7 +46,9 @@ const foundNumber = Type.Object({
   state: Type.String({ description: "issued, reserved, confirmed, released or void" }),
   changes: Type.Array(recordSchema, { description: "Later audit records of this number, oldest first" }),
   imported: Type.Boolean({ description: "Another system issued it, and `generated_at` is the time of its import" }),
-  explanations: Type.Array(recordSchema, { description: "The explanations of this number or its document, oldest first" }),
+  explanations: Type.Array(recordSchema, {
+    description: "The explanations of this number or its document, oldest first",
+  }),
 });
 
 const numberResponse = Type.Object({

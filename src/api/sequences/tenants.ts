@@ -6,7 +6,14 @@ import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { definitionsOf, expectAnswer } from "../endpoint/results.js";
-import { flagField, PAGE_LIMIT_DEFAULT, pageLimitField, reasonField, tenantField, textField } from "../schema/fields.js";
+import {
+  flagField,
+  PAGE_LIMIT_DEFAULT,
+  pageLimitField,
+  reasonField,
+  tenantField,
+  textField,
+} from "../schema/fields.js";
 import { Problem, refusalProblem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
@@ -65,7 +72,8 @@ const ADD_TENANT = defineEndpoint({
   example: { request: {}, response: { tenant: "acme", created: ["acme:INV"], existing: [], restarted: [] } },
   handler: async ({ tenant, restart_deleted: option }, { backend, caller, propose }) => {
     const { principal, isRestricted, isAdministrator = false } = caller;
-    if (isRestricted) throw new Problem("FORBIDDEN", `${principal} is restricted, so it can't add tenants`, { principal });
+    if (isRestricted)
+      throw new Problem("FORBIDDEN", `${principal} is restricted, so it can't add tenants`, { principal });
     // Only REST can omit the option, and administrators' programs rely on the restart there.
     const mayRestart = option ?? isAdministrator;
     const { existing, missing } = await copiesOf(backend, tenant, mayRestart);
@@ -95,7 +103,8 @@ async function copiesOf(backend: Backend, tenant: string, mayRestart: boolean) {
     if (!perTenant) continue;
     const prefix = withTenant(tenant, name);
     const { answer } = await backend.query({ kind: "definition", prefix }, "local");
-    if (answer.kind === "absent" && answer.wasDeleted && !mayRestart) throw refusalProblem(restartProblem(prefix), fieldName);
+    if (answer.kind === "absent" && answer.wasDeleted && !mayRestart)
+      throw refusalProblem(restartProblem(prefix), fieldName);
     (answer.kind === "absent" ? missing : existing).push(prefix);
   }
   return { existing, missing };
@@ -112,13 +121,17 @@ function changing(suspended: boolean, reason: string) {
       tenant: Type.String(),
       suspended: Type.Boolean(),
       changed: Type.Boolean({ description: "False if the tenant was in that state already" }),
-      warning: Type.Optional(Type.String({ description: "Present if the tenant has no sequences, so its id may be misspelt" })),
+      warning: Type.Optional(
+        Type.String({ description: "Present if the tenant has no sequences, so its id may be misspelt" }),
+      ),
     }),
     example: { request: { reason }, response: { tenant: "acme", suspended, changed: true } },
     handler: async ({ tenant, reason }: Fields<typeof changeRequest>, { backend, propose }: EndpointContext) => {
       const { changed } = await propose({ kind: "changeTenant", tenant, suspended, reason }, "tenantChanged");
       // The change is made, so a failure of this lookup must not look like a rejection.
-      const first = await definitionsOf(backend, withTenant(tenant, ANY)).next().catch(() => undefined);
+      const first = await definitionsOf(backend, withTenant(tenant, ANY))
+        .next()
+        .catch(() => undefined);
       const warning = `${tenant} has no sequences: check its spelling and letter case`;
       return { tenant, suspended, changed, ...(first?.done && { warning }) };
     },

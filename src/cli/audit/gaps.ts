@@ -3,7 +3,9 @@ import { exitCode } from "../../admin/exit-code.js";
 import { list, property } from "../../admin/json.js";
 import { seriesName } from "../../admin/period-report.js";
 import { segment } from "../../client/rest/path-segment.js";
+import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { PATTERN_HELP } from "../base/many-sequences.js";
 import { pageLimit, period } from "../base/option-values.js";
 import { type Listing, writePages } from "../output/output.js";
 
@@ -23,17 +25,41 @@ function addPageOptions(command: Command, what: string): Command {
 export function gapsCommand(): Command {
   const command = addPageOptions(new Command("gaps"), "gaps")
     .description("list gaps in the numbering, with who caused each one, when and why")
-    .argument("<prefix>", "the sequence")
+    .argument("<prefix>", PATTERN_HELP)
     .addOption(new Option("--state <state>", "filter by state").choices(["reserved", "released", "void", "skipped"]));
-  return addServerOptions(command, ["folio gaps INV", "folio gaps INV --state void -o json"]).action(
-    async (prefix: string, options: PageOptions) => {
-      const client = connect(options);
-      const path = `/gaps/${segment(prefix)}`;
-      await writePages(options, GAPS, ({ limit, after }) =>
-        client.call({ method: "GET", path, query: { state: options.state, limit, after }, repeatability: "read" }),
-      );
-    },
+  return addServerOptions(command, [
+    "folio gaps INV",
+    "folio gaps INV --state void -o json",
+    "folio gaps '*:INV' -o csv",
+  ]).action((prefix: string, options: PageOptions) =>
+    writeEntries("gaps", prefix, GAPS, options, { state: options.state }),
   );
+}
+
+/** Under a pattern, the sequence is a table's first column, and a CSV file's last. */
+function writeEntries(
+  route: "gaps" | "unconfirmed",
+  prefix: string,
+  listing: Listing,
+  options: PageOptions,
+  filters: Readonly<Record<string, string | undefined>>,
+): Promise<void> {
+  const client = connect(options);
+  const call = { method: "GET", path: `/${route}/${segment(prefix)}`, repeatability: "read" } as const;
+  const { columns, names = columns.map(([, name]) => name) } = listing;
+  const withSequence: Listing = {
+    ...listing,
+    columns: [["SEQUENCE", "prefix"], ...columns],
+    names: [...names, "prefix"],
+  };
+  return writePages(options, isPattern(prefix) ? withSequence : listing, async ({ limit, after: first }) => {
+    // A node stops after a limited amount of work, and an empty page would read as "none".
+    for (let after: unknown = first; ; ) {
+      const page = await client.call({ ...call, query: { ...filters, limit, after: after as string } });
+      after = property(page, "next");
+      if (typeof after !== "string" || list(page, listing.list).length > 0) return page;
+    }
+  });
 }
 
 const GAPS: Listing = {
@@ -74,7 +100,7 @@ const GAPS: Listing = {
 export function unconfirmedCommand(): Command {
   const command = addPageOptions(new Command("unconfirmed"), "draws")
     .description("show numbers that were drawn but never confirmed, released or voided")
-    .argument("<prefix>", "the sequence")
+    .argument("<prefix>", PATTERN_HELP)
     .requiredOption(
       "--before <time>",
       "only show numbers drawn before this time (RFC 3339), or older than a duration such as 30m, 24h or 7d",
@@ -85,21 +111,17 @@ export function unconfirmedCommand(): Command {
       "ignore numbers drawn before this time, such as the day you started confirming numbers",
       timeOrAge,
     );
-  const examples = ["folio unconfirmed INV --before 1h", "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv"];
+  const examples = [
+    "folio unconfirmed INV --before 1h",
+    "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv",
+    "folio unconfirmed '*:INV' --before 1h",
+  ];
   return addServerOptions(command, examples).action(
-    async (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) => {
-      const client = connect(options);
-      const call = { method: "GET", path: `/unconfirmed/${segment(prefix)}`, repeatability: "read" } as const;
-      await writePages(options, UNCONFIRMED, async ({ limit, after: first }) => {
-        // A node stops after a limited amount of work, and an empty page would read as "none".
-        for (let after: unknown = first; ; ) {
-          const query = { drawn_before: options.before, drawn_since: options.since, limit, after: after as string };
-          const page = await client.call({ ...call, query });
-          after = property(page, "next");
-          if (typeof after !== "string" || list(page, "numbers").length > 0) return page;
-        }
-      });
-    },
+    (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) =>
+      writeEntries("unconfirmed", prefix, UNCONFIRMED, options, {
+        drawn_before: options.before,
+        drawn_since: options.since,
+      }),
   );
 }
 

@@ -69,7 +69,9 @@ function applyExplain(state: SequenceState, command: Explain, context: CommandCo
 
 /** A document's latest draw, even if its numbers were voided since; undefined if it never had one. */
 function latestDraw(state: SequenceState, { prefix, documentRef }: Explain, rules: Rules) {
-  return state.documentDraw(prefix, normalizedDocument({ documentRef }, rules)) ?? state.documentDraw(prefix, documentRef);
+  return (
+    state.documentDraw(prefix, normalizedDocument({ documentRef }, rules)) ?? state.documentDraw(prefix, documentRef)
+  );
 }
 
 function documentDay(state: SequenceState, prefix: string, record: IdempotencyRecord): number | undefined {
@@ -84,7 +86,13 @@ function documentDay(state: SequenceState, prefix: string, record: IdempotencyRe
   return corrected ?? daysFromCivil(date);
 }
 
-const AUDIT_FIELDS = { reason: "text", documentRef: "text", documentDate: "text", firstFullNumber: "text", lastFullNumber: "text" } as const;
+const AUDIT_FIELDS = {
+  reason: "text",
+  documentRef: "text",
+  documentDate: "text",
+  firstFullNumber: "text",
+  lastFullNumber: "text",
+} as const;
 
 export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   result: "explained",
@@ -102,6 +110,12 @@ export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ documentDate, fullNumber }, { reason, documentRef }) => ({ reason, documentRef, documentDate, firstFullNumber: fullNumber, lastFullNumber: fullNumber }),
+    detailsOf: ({ documentDate, fullNumber }, { reason, documentRef }) => ({
+      reason,
+      documentRef,
+      documentDate,
+      firstFullNumber: fullNumber,
+      lastFullNumber: fullNumber,
+    }),
   },
 };

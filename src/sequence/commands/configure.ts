@@ -81,7 +81,11 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
   return define(state, command, next, context);
 }
 
-function creationProblem(state: SequenceState, command: Configure, { rules, time }: CommandContext): Refused | undefined {
+function creationProblem(
+  state: SequenceState,
+  command: Configure,
+  { rules, time }: CommandContext,
+): Refused | undefined {
   const { prefix, onlyCopy, keepsDeleted } = command;
   if (onlyCopy === true && rules.copiesBeforeDraw && tenantCopy(state, prefix, time) === undefined) {
     return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name: localName(prefix) });
@@ -207,7 +211,17 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
     };
   },
   fromMessage: (
-    { prefix, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, keepsDeleted, zoneTransitions, ...rest },
+    {
+      prefix,
+      expectedVersion,
+      ifAbsent,
+      allowsOverlap,
+      formatChanges,
+      onlyCopy,
+      keepsDeleted,
+      zoneTransitions,
+      ...rest
+    },
     provenance,
   ) => {
     // Every setting has its field in the message, or this does not compile.

@@ -1,9 +1,12 @@
 import t from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
-import { draw, NOBODY, World } from "../../sequence/world.js";
+import { levelOf } from "../../../src/sequence/command.js";
+import { positionOf } from "../../../src/sequence/report/records.js";
+import { batch, draw, NOBODY, release, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("an explanation appears in the audit records of both its sequence and its document", async (t) => {
   const backend = await domainBackend(t);
@@ -39,4 +42,61 @@ t.test("adding an explanation is rejected until all cluster members support the 
   world.level = 5;
   t.match(world.apply(command), { kind: "explained" });
   t.end();
+});
+
+t.test("an explanation stays with its number, and appears in the report of its month", async (t) => {
+  const { world, asked } = await startServerWithKeys(t);
+  world.configured("I", { template: "I-{SEQ}", gapPolicy: "reuse" });
+  world.entry([batch("I", 2, { documentDate: "2026-05-04" }), draw("I", { documentRef: "bill" })]);
+  const explain = async (body: object) => (await asked("POST", "/audit/I", { reason: "why", ...body })).body;
+  const usesOf = async (text: string) =>
+    (await asked("GET", `/numbers?full_number=${text}`)).body["numbers"] as {
+      message_id: string;
+      explanations: { reason: string }[];
+    }[];
+  const reasons = async (text: string) =>
+    (await usesOf(text)).map((use) => use.explanations.map(({ reason }) => reason));
+
+  await explain({ full_number: "I-1", reason: "on paper" });
+  await explain({ document_ref: "bill", reason: "by document" });
+  await explain({ full_number: "I-3", reason: "by number" });
+  await explain({ reason: "the whole sequence" });
+  t.same(await Promise.all(["I-1", "I-2", "I-3"].map(reasons)), [[["on paper"]], [[]], [["by document", "by number"]]]);
+  t.match((await asked("GET", "/periods/I/report?period=2026-05")).body, {
+    in_use: 2,
+    changes: [{ description: "explanation of I-1", reason: "on paper" }],
+  });
+  t.match((await asked("GET", "/audit/I?document_ref=bill&kind=explained")).body, { records: { length: 2 } });
+
+  world.entry([release({ prefix: "I", counter: 1 }), draw("I")]);
+  await explain({ full_number: "I-1", message_id: (await usesOf("I-1"))[0]?.message_id, reason: "earlier" });
+  await explain({ full_number: "I-1", reason: "latest" });
+  t.same(await reasons("I-1"), [["on paper", "earlier"], ["latest"]]);
+
+  t.match(await explain({ full_number: "I-9" }), { status: 404, errors: [{ field: "full_number" }] });
+  t.match(await explain({ full_number: "I-1", message_id: "999-0" }), {
+    status: 404,
+    errors: [{ field: "message_id" }],
+  });
+  t.match(await explain({ full_number: "I-3", document_ref: "bill" }), {
+    status: 400,
+    errors: [{ field: "document_ref" }],
+  });
+  t.match(await explain({ message_id: "2-0" }), { status: 400, errors: [{ field: "full_number" }] });
+});
+
+t.test("explaining a number needs level 11, and older levels write what older members write", async (t) => {
+  const world = new World();
+  world.level = 10;
+  const { messageId } = world.drawn(draw("INV", { documentRef: "bill" }));
+  const number = { fullNumber: "INV000001", counter: 1, date: "2026-05-04", ...positionOf(messageId) };
+  const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "", number } as const;
+  t.equal(levelOf(command), 11);
+  t.same(Object.keys(world.apply(command)), ["kind", "messageId"]);
+  world.apply({ ...command, number: undefined, documentRef: "bill" });
+  t.match(await world.query({ kind: "number", prefix: "INV", fullNumber: "INV000001", withReasons: true }), {
+    numbers: [{ explanations: [] }],
+  });
+  world.level = 11;
+  t.match(world.apply({ ...command, number: { ...number, date: "May" } }), { code: "VALIDATION_ERROR" });
 });

@@ -1,6 +1,8 @@
 import t from "tap";
+import { draw, reset } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("looking up a document returns its numbers without drawing any", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
@@ -50,4 +52,17 @@ t.test("looking up a full number shows who drew it, when and for which document"
   });
   t.match(await get("/numbers?document_ref=order-7"), { status: 400, body: { errors: [{ field: "prefix" }] } });
   t.match(await get("/numbers?full_number="), { status: 400, body: { errors: [{ field: "full_number" }] } });
+});
+
+t.test("the 404 for a skipped number says why it was skipped", async (t) => {
+  const { world, asked, make } = await startServerWithKeys(t);
+  world.configured("I", { template: "I-{SEQ}", perTenant: true });
+  world.entry([draw("a:I"), reset("a:I", 9, { reason: "a new pad" }), draw("a:I"), draw("b:I")]);
+  const find = async (query: string, key?: string) => (await asked("GET", `/numbers?${query}`, undefined, key)).body;
+  for (const query of ["full_number=I-2", "full_number=I-9&prefix=a:I", "counter=5&prefix=*:I"]) {
+    t.match(await find(query), { status: 404, detail: /from a:I: it was skipped \(a new pad\)$/ }, query);
+  }
+  t.match(await find("full_number=I-11"), { status: 404, detail: /never drawn$/ });
+  const key = await make("portal", "reader", { prefixes: ["b:*"] });
+  t.match(await find("full_number=I-2&prefix=b:*", key), { detail: "the number I-2 was never drawn from b:*" });
 });

@@ -5,11 +5,13 @@ import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
 import { watchTenants } from "../../../src/node/tasks/warnings.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { tenantFindings } from "../../../src/sequence/tenant-typos.js";
 import { until } from "../../cluster/harness/wait.js";
 import { configure, draw, NOBODY, reset, takeOver, World } from "../../sequence/world.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const SHARED = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
@@ -118,6 +120,61 @@ t.test("adding a tenant copies every shared definition, and is safe to rerun", a
   t.match(world.refused(configure("acme:PLAIN", {}, { onlyCopy: true })), { code: "NOT_FOUND" });
   const { asked: empty } = await startServerWithKeys(t);
   t.match((await empty("POST", "/tenants/acme", {})).body, { code: "NOT_FOUND", detail: /set per_tenant/ });
+});
+
+t.test("an operator can add a tenant unless its key is restricted, but can't suspend one", async (t) => {
+  const { post, make, tenants } = await withShared(t);
+  for (const [name, limits] of Object.entries({
+    own: { prefixes: ["a:*"] },
+    all: { prefixes: ["*:*"] },
+    site: { sites: ["HQ"] },
+  })) {
+    t.match(await post("/tenants/a", {}, await make(name, "operator", limits)), { code: "FORBIDDEN" }, name);
+  }
+  t.match(await post("/tenants/a", {}, await make("till", "drawer")), { code: "FORBIDDEN" });
+  t.same(await tenants(), []);
+  const key = await make("billing", "operator");
+  t.match(await post("/tenants/a", {}, key), { created: ["a:CN", "a:INV"] });
+  for (const action of ["suspend", "resume"])
+    t.match(await post(`/tenants/a/${action}`, WHY, key), { code: "FORBIDDEN" });
+});
+
+t.test("a deleted sequence only starts again on request, except for an administrator over REST", async (t) => {
+  const { post, get, make, next, asked, world } = await withShared(t);
+  const key = await make("billing", "operator");
+  await next("a:INV");
+  await asked("DELETE", "/sequences/a:INV?force=true&reason=left");
+  const refusal = { code: "CONFLICT", detail: /a:INV was deleted/, errors: [{ field: "restart_deleted" }] };
+  t.match(await post("/tenants/a", {}, key), refusal);
+  t.match(await post("/tenants/a", { restart_deleted: false }), refusal);
+  t.match(await get("/sequences/a:CN"), { code: "NOT_FOUND" }, "nothing is created");
+  const command = configure("a:INV", {}, { ifAbsent: true, onlyCopy: true, keepsDeleted: true });
+  t.match(world.refused(command), { code: "CONFLICT" }, "apply checks it too");
+  t.equal(levelOf(command), 11);
+  t.match(await post("/tenants/a", { restart_deleted: true }, key), { restarted: ["a:INV"] });
+  t.match(await post("/tenants/a", {}, key), { existing: ["a:CN", "a:INV"] });
+});
+
+t.test("suspending an id without sequences returns a warning", async (t) => {
+  const { post, next } = await withShared(t);
+  await next("acme:INV");
+  t.match(await post("/tenants/acne/suspend", WHY), { changed: true, warning: /acne has no sequences/ });
+  t.strictSame(await post("/tenants/acme/suspend", WHY), { tenant: "acme", suspended: true, changed: true });
+});
+
+t.test("over gRPC, a tenant's key lists only its own tenant, and can't add one or read a wider pattern", async (t) => {
+  const { next, make, backend, access } = await withShared(t);
+  for (const prefix of ["a:INV", "b:INV"]) await next(prefix);
+  const { address } = await startGrpcTestServer(t, { backend, access });
+  const client = new FolioClient({
+    addresses: [address],
+    apiKey: await make("portal", "operator", { prefixes: ["a:*"] }),
+  });
+  t.teardown(() => client.close());
+  t.same((await client.tenants()).tenants, [{ tenant: "a", suspended: false, sequences: 1 }]);
+  await t.rejects(client.addTenant("a"), { code: "FORBIDDEN" });
+  await t.rejects(client.gaps("*:INV"), { code: "FORBIDDEN" });
+  await t.rejects(client.unconfirmed("*:INV", { drawnBefore: "2999-01-01T00:00:00Z" }), { code: "FORBIDDEN" });
 });
 
 t.test("a suspended tenant gets no new number, but its retries and reads work", async (t) => {

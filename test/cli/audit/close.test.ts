@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { batch, draw, voided } from "../../sequence/world.js";
+import { batch, confirm, draw, voided } from "../../sequence/world.js";
 import { person } from "../harness/terminal-user.js";
 
 t.test("a bookkeeper can review and close a month, then save a report for verifying exports", async (t) => {
@@ -48,4 +48,51 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
   t.match(JSON.parse((await script([...close, "--hard", "--yes"])).stdout), { mode: "hard" });
   t.equal(saved("INV-2026-11.txt"), first, "the first report isn't overwritten");
   t.match(saved("INV-2026-11_2.txt"), /closed permanently.*folio verify INV-2026-11_2.json/s);
+});
+
+t.test("close lists the month's unconfirmed numbers before it asks, and still closes", async (t) => {
+  const { world, types, script } = await person(t);
+  world.configured("I", { template: "I-{SEQ}", perTenant: true });
+  const dates = ["2026-10-30", "2026-10-30", "2026-09-30", "2026-11-02"];
+  world.entry(
+    dates.map((documentDate, index) => draw("a:I", { documentDate, documentRef: `bill-${index + 1}\u001b` })),
+  );
+  world.entry([
+    batch("a:I", 2, { documentDate: "2026-10-31" }),
+    confirm({ prefix: "a:I", counter: 1, date: "2026-10-30" }),
+  ]);
+  const close = (prefix: string, month = "2026-10") => ["close", prefix, month, "--hard", "--folder", t.testdirName];
+  t.testdir();
+  const lines = [
+    "3 numbers of October 2026 were drawn but never confirmed. A hard close counts them as in use permanently",
+    "Unconfirmed: I-2, dated 2026-10-30, document bill-2\\?",
+    "Unconfirmed: I-5 to I-6 \\(2\\), dated 2026-10-31, no document",
+  ].join(".*\\n.*");
+  const question = new RegExp(`${lines}\\n.*Close October`);
+  t.match(await types(close("a:I"), "n\n"), { code: 2, stderr: question });
+  t.match(await types(close("*:I"), "n\n"), { code: 2, stderr: question });
+  t.match(await script([...close("*:I"), "--dry-run"]), { code: 0, stderr: new RegExp(lines) });
+  t.match(await script([...close("a:I"), "--yes"]), { code: 0, stderr: new RegExp(`${lines}\\n.*is closed`) });
+  t.notMatch(
+    (await script([...close("a:I", "2026-09"), "--yes"])).stderr,
+    /confirmed/,
+    "a month without confirmations",
+  );
+});
+
+t.test("gaps and unconfirmed name the sequence only under a pattern", async (t) => {
+  const { world, types, script } = await person(t);
+  world.configured("I", { template: "I-{SEQ}", perTenant: true });
+  world.entry([batch("a:I", 2), voided("a:I", 1)]);
+  for (const [name, filter] of [
+    ["gaps", ""],
+    ["unconfirmed", " --before 2999-01-01T00:00:00Z"],
+  ]) {
+    const csv = async (prefix: string) =>
+      (await script(`${name} ${prefix}${filter} -o csv`)).stdout.trimEnd().split("\r\n");
+    const [header, row] = await csv("a:I");
+    t.notMatch(header, /prefix/);
+    t.same(await csv("*:I"), [`${header},prefix`, `${row},a:I`]);
+    t.match((await types(`${name} *:I${filter}`)).stdout, /SEQUENCE.*a:I/s);
+  }
 });

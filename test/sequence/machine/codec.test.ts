@@ -152,7 +152,12 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     ends: optional(fc.array(fc.record({ counter: number, scope, documentDate: text }), { minLength: 1 })),
   }),
   correctDate: fc.record({ ...named, counter: number, documentDate: text, reason: text }),
-  explain: fc.record({ prefix, reason: text, documentRef: text, number: optional(fc.record({ fullNumber: text, counter: number, index: number, ordinal: fc.nat(), date: text })) }),
+  explain: fc.record({
+    prefix,
+    reason: text,
+    documentRef: text,
+    number: optional(fc.record({ fullNumber: text, counter: number, index: number, ordinal: fc.nat(), date: text })),
+  }),
   noteRestore: fc.record({
     predecessors: fc.array(text),
     ends: fc.array(fc.record({ clusterId: text, index: number, entryHash: text })),

@@ -294,7 +294,11 @@ const TENANT_STEPS = {
   ),
   addTenant: kind(3, { keepsDeleted: pick(false, true) }, ({ keepsDeleted }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
-    return build.configure(prefix, {}, { provenance, ifAbsent: true, onlyCopy: true, ...(keepsDeleted && { keepsDeleted }) });
+    return build.configure(
+      prefix,
+      {},
+      { provenance, ifAbsent: true, onlyCopy: true, ...(keepsDeleted && { keepsDeleted }) },
+    );
   }),
   misspell: kind(1, {}, (_, fields) => build.draw("initech:a", { provenance: provenanceOf(fields) })),
   suspend: kind(

@@ -319,7 +319,11 @@ export function explanationRange(prefix: string | undefined): RowRange {
   return prefix === undefined ? { gte: "m1/n/", lt: "m1/n0" } : { gte: `m1/n/${prefix}/`, lt: `m1/n/${prefix}0` };
 }
 
-export function explainedDrawKey(draw: ChangePosition, counter: number | undefined, { index, ordinal }: ChangePosition): string {
+export function explainedDrawKey(
+  draw: ChangePosition,
+  counter: number | undefined,
+  { index, ordinal }: ChangePosition,
+): string {
   return `${explainedDrawRange(draw, counter).gte}${fixed(index)}/${fixed(ordinal)}`;
 }
 

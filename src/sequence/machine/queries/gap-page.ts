@@ -49,7 +49,11 @@ export class GapPage {
     let done = after?.prefix ?? "";
     // "~" sorts after every name, so this skips the rest of the tenant.
     const from = name === ANY || done === "" ? done : withTenant(tenantOf(done), "~");
-    for await (const { key } of eachRow(state, { ...definitionRange(from, "", pattern), limit: ROWS_PER_SCAN }, pause)) {
+    for await (const { key } of eachRow(
+      state,
+      { ...definitionRange(from, "", pattern), limit: ROWS_PER_SCAN },
+      pause,
+    )) {
       if (this.isFull) return { prefix: done, position: undefined };
       this.work++;
       // Under *:INV, a tenant's other sequences stand for its INV, so that a cursor never names them.

@@ -3,13 +3,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import { declaresUnused } from "../../definition-checks/profiles.js";
 import type { CounterSearchQuery, FoundNumber, NumberQuery } from "../../query.js";
-import type {
-  Gap,
-  GapPosition,
-  SeriesCount,
-  ValidationAnswer,
-  ValidationQuery,
-} from "../../slot-query.js";
+import type { Gap, GapPosition, SeriesCount, ValidationAnswer, ValidationQuery } from "../../slot-query.js";
 import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/slots.js";
 import type { NumberRange, Segment, Series } from "../../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";

@@ -147,7 +147,8 @@ export class SequenceQueries {
       return new OverlapSearch(this.#machine, this.#node.pause).unallowed(query);
     }
     if (query.kind === "keyHolders") return { kind: "keyHolders", holders: this.#tables.keyRing().holders };
-    if (query.kind === "number" || query.kind === "counterSearch") return this.#search(query, this.#steadyTime(now), pause);
+    if (query.kind === "number" || query.kind === "counterSearch")
+      return this.#search(query, this.#steadyTime(now), pause);
     if (query.kind === "events") return this.#newEvents(query, rules, pause);
     if (query.kind === "audit") return this.#auditTrail(query, now, pause);
     if (query.kind === "export") return this.#exported(query, now, pause);
@@ -196,14 +197,17 @@ export class SequenceQueries {
 
   #gaps(query: GapsQuery, now: number, pause: Pause): Promise<GapsAnswer> {
     const survey = this.#survey(pause);
-    const scan = query.unconfirmed === undefined ? survey : new UnconfirmedScan(survey, this.#renderers, this.#node.setBackMs());
+    const scan =
+      query.unconfirmed === undefined ? survey : new UnconfirmedScan(survey, this.#renderers, this.#node.setBackMs());
     this.#tables.flush();
     return new GapPage(query, this.#steadyTime(now)).read(this.#state, scan, pause);
   }
 
   async #search(query: NumberQuery | CounterSearchQuery, steadyTime: number, pause: Pause): Promise<NumberAnswer> {
     const survey = this.#survey(pause);
-    const numbers = await (query.kind === "number" ? this.#numbers.find(query, steadyTime, pause) : survey.withCounter(query, steadyTime));
+    const numbers = await (query.kind === "number"
+      ? this.#numbers.find(query, steadyTime, pause)
+      : survey.withCounter(query, steadyTime));
     if (query.withReasons !== true) return { kind: "number", numbers };
     if (numbers.length === 0) return { kind: "number", numbers, skipped: await survey.skippedWith(query, steadyTime) };
     const history = new SlotHistory(this.#state, this.#machine, pause);

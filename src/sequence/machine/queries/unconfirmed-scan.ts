@@ -27,7 +27,12 @@ export class UnconfirmedScan {
     const { since = 0, before = Number.POSITIVE_INFINITY } = page.query.unconfirmed ?? {};
     for await (const series of this.#scan.seriesOf(prefix, after)) {
       const { period, scopeKey, epoch } = series;
-      for await (const [first, gap] of this.#issuedByDraw(series, counterAfter(after, series), since, page.steadyTime)) {
+      for await (const [first, gap] of this.#issuedByDraw(
+        series,
+        counterAfter(after, series),
+        since,
+        page.steadyTime,
+      )) {
         if (page.isFull) return { period, scopeKey, epoch, counter: first - 1 };
         page.work += gap === undefined ? 1 : LOOKUP_COST;
         const { kind, time = since } = gap?.draw ?? {};

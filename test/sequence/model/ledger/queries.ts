@@ -344,8 +344,15 @@ async function judgeNumbers(books: Books, folio: Folio): Promise<void> {
       sameLives(`lookup of ${fullNumber} in ${prefix ?? "all sequences"}`, books, numbers, own);
       same(
         `explanations of ${fullNumber}`,
-        numbers.flatMap(({ draw, explanations = [] }) => explanations.map(({ messageId }) => `${draw.messageId} ${messageId}`)).sort(),
-        books.explanations.filter(({ holding }) => own.includes(holding)).map(({ holding, id }) => `${holding.drawId} ${id}`).sort(),
+        numbers
+          .flatMap(({ draw, explanations = [] }) =>
+            explanations.map(({ messageId }) => `${draw.messageId} ${messageId}`),
+          )
+          .sort(),
+        books.explanations
+          .filter(({ holding }) => own.includes(holding))
+          .map(({ holding, id }) => `${holding.drawId} ${id}`)
+          .sort(),
       );
     }
   }

@@ -1,0 +1,77 @@
+import t, { type Test } from "tap";
+import { configure, draw, voided } from "../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
+
+const UNCONFIRMED = "drawn_before=2999-01-01T00:00:00Z";
+
+async function withTenants(t: Test) {
+  const node = await startServerWithKeys(t);
+  for (const name of ["AB", "INV", "ZZ"]) node.world.configured(name, { template: "{PREFIX}-{SEQ}", perTenant: true });
+  /** Follows the pages. */
+  const list = async (route: string, pattern: string, query: string, key?: string) => {
+    const found = { entries: [] as string[], cursors: [] as string[] };
+    for (let after: unknown = ""; after !== null; ) {
+      const url = `/${route}/${pattern}?${query}&after=${encodeURIComponent(String(after))}`;
+      const { body } = await node.asked("GET", url, undefined, key);
+      const entries = (body["gaps"] ?? body["numbers"]) as Record<string, string>[];
+      found.entries.push(...entries.map((entry) => `${entry["prefix"]} ${entry["first_counter"]}`));
+      after = body["next"];
+      if (after !== null) found.cursors.push(String(after));
+    }
+    return found;
+  };
+  return { ...node, list };
+}
+
+t.test("a pattern lists what its sequences list, with any page size", async (t) => {
+  const { world, list, asked } = await withTenants(t);
+  const prefixes = ["INV", "a-b:INV", "a:AB", "a:INV", "a:ZZ", "b:AB", "c:INV", "gone:INV"];
+  for (const prefix of prefixes) {
+    world.entry(Array.from({ length: 5 }, () => draw(prefix)));
+    world.entry([voided(prefix, 1), voided(prefix, 3), voided(prefix, 5)]);
+  }
+  await asked("DELETE", "/sequences/gone:INV?force=true&reason=left");
+  const selected = {
+    "*:INV": ["a-b:INV", "a:INV", "c:INV"],
+    "a:*": ["a:AB", "a:INV", "a:ZZ"],
+    "*:*": prefixes.slice(1, -1),
+    "*": ["INV"],
+    "none:*": [],
+  };
+  for (const [pattern, owners] of Object.entries(selected)) {
+    const expected = (counters: number[]) => owners.flatMap((owner) => counters.map((one) => `${owner} ${one}`));
+    for (const limit of [1, 2, 3, 100]) {
+      t.same((await list("gaps", pattern, `limit=${limit}`)).entries, expected([1, 3, 5]), pattern);
+      t.same((await list("unconfirmed", pattern, `limit=${limit}&${UNCONFIRMED}`)).entries, expected([2, 4]), pattern);
+    }
+  }
+});
+
+t.test("a pattern and its cursor stay within the key's sequences", async (t) => {
+  const { world, list, asked, make } = await withTenants(t);
+  for (const prefix of ["a:INV", "a:ZZ", "b:INV"]) world.entry([draw(prefix), draw(prefix), voided(prefix, 1)]);
+  const key = await make("portal", "reader", { prefixes: ["a:*"] });
+  t.same((await list("gaps", "a:*", "limit=1", key)).entries, ["a:INV 1", "a:ZZ 1"]);
+  for (const [route, query] of [
+    ["gaps", "limit=1"],
+    ["unconfirmed", UNCONFIRMED],
+  ]) {
+    const get = (pattern: string, after = "") =>
+      asked("GET", `/${route}/${pattern}?${query}&after=${after}`, undefined, key);
+    for (const pattern of ["*:INV", "*:*", "*", "b:*"]) t.match(await get(pattern), { status: 403 }, pattern);
+    for (const after of ["b:INV~~0~0~", "b:INV~", "INV~", "a:*~", "~0~0~", "a:INV", "a:INV~x"]) {
+      t.match(await get("a:*", after), { status: 400, body: { errors: [{ field: "after" }] } }, after);
+    }
+    t.match(await get("a:INV", "b:INV~~0~0~"), { status: 400 });
+  }
+});
+
+t.test("a page ends after a limited number of sequences, even if it is empty", async (t) => {
+  const { world, list } = await withTenants(t);
+  const tenants = Array.from({ length: 2100 }, (_, index) => `t${String(index).padStart(4, "0")}`);
+  for (const name of ["AB", "INV"]) world.entry(tenants.map((tenant) => configure(`${tenant}:${name}`, {})));
+  world.entry([draw("t2099:INV"), draw("t2099:INV"), voided("t2099:INV", 1)]);
+  const cursors = [/^t\d+:INV~$/, /^t\d+:INV~$/];
+  t.match(await list("gaps", "*:INV", "limit=1000"), { entries: ["t2099:INV 1"], cursors });
+  t.match(await list("unconfirmed", "*:INV", UNCONFIRMED), { entries: ["t2099:INV 2"], cursors });
+});
