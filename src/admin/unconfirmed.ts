@@ -22,7 +22,7 @@ interface Selection {
 
 const PAGE = 200;
 const SHOWN_AT_CLOSE = 20;
-const END_OF_TIME = "9999-01-01T00:00:00Z";
+const END_OF_TIME = "2999-01-01T00:00:00Z";
 
 export async function readUnconfirmed(
   client: Reader,

@@ -16,7 +16,11 @@ export function pluralize(value: number, one: string, many = `${one}s`): string 
 /** Formats a timestamp as 2026-12-18 07:05:24 CET, in the browser's time zone. */
 export function instant(text: string): string {
   const date = new Date(text);
-  return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${zonedTime.format(date)}`;
+  return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${zonedClock(date)}`;
+}
+
+export function zonedClock(date: Date): string {
+  return zonedTime.format(date);
 }
 
 export function clock(date: Date): string {

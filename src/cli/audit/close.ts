@@ -15,6 +15,7 @@ import {
   reportDocument,
   reportName,
 } from "../../admin/period-report.js";
+import { unconfirmedWarning } from "../../admin/unconfirmed.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
@@ -98,7 +99,7 @@ function closeMany(pattern: string, period: string, options: CloseOptions): Prom
     preview: async ({ prefix }, note) => {
       const report = await readReport(prefix, period, options);
       if (report.mode !== "hard" && (report.mode !== "soft" || options.hard)) {
-        note(closingWarnings(report, options.hard === true));
+        note(await readWarnings(report, options));
         return { detail: `Numbers: ${report.total}, gaps: ${report.gaps.length}.`, isDone: false };
       }
       closed.add(prefix);
@@ -166,10 +167,14 @@ async function review(prefix: string, period: string, options: CloseOptions): Pr
   const client = connect(options, REPORT_DEADLINE_MS);
   const report: PeriodReport = await getOrShared<"reportPeriod">(client, prefix, path, { period });
   if (!options.yes) process.stdout.write(`${reportText(report)}\n`);
-  for (const warning of closingWarnings(report, options.hard === true)) process.stderr.write(`${warning}\n`);
+  for (const warning of await readWarnings(report, options)) process.stderr.write(`${formatCell(warning)}\n`);
   const how = options.hard ? " permanently? You can't undo this." : "?";
   if (!options.yes) await requireYes(`Close ${periodName(period)} of ${prefix}${how}`, "nothing was closed");
   return report;
+}
+
+async function readWarnings(report: PeriodReport, options: CloseOptions): Promise<readonly string[]> {
+  return [...closingWarnings(report, options.hard === true), ...(await unconfirmedWarning(connect(options), report))];
 }
 
 async function saveAuditorFile(

@@ -4,7 +4,7 @@ import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Field } from "../components/field.js";
 import { Records } from "../components/records.js";
-import { clock, count, instant, pluralize } from "../format.js";
+import { count, instant, pluralize, zonedClock } from "../format.js";
 import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
 import { type ClusterEvent, useLoaded, useShared } from "../state.js";
@@ -171,7 +171,7 @@ export function useClusterEvents(cluster: Cluster | undefined): readonly Cluster
     const changes = before.current === undefined ? describeStart(cluster) : describeChanges(before.current, cluster);
     before.current = cluster;
     if (changes.length === 0) return;
-    const at = clock(new Date());
+    const at = zonedClock(new Date());
     setEvents((known) =>
       [
         ...changes.map((text, index) => ({ key: (known[0]?.key ?? 0) + changes.length - index, at, text })),

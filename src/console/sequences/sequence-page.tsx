@@ -81,7 +81,7 @@ const EVERY_MS = 1500;
 
 /** Shows one sequence's status, with everything that can be done to it. */
 export function SequencePage({ prefix }: { readonly prefix: string }) {
-  const { connection, may } = useShared();
+  const { connection } = useShared();
   const [round, setRound] = useState(0);
   // Before its first use, a tenant's sequence is shown as the copy that it will be.
   const read = <Name extends EndpointName>(path: string, signal: AbortSignal) =>
@@ -111,19 +111,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition !== undefined && <Notes definition={definition} />}
       {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
-      {definition !== undefined && (
-        <div class="tasks">
-          {isCounted && <NextNumber definition={definition} onDone={refresh} />}
-          {canDraw && <Reserve definition={definition} onDone={refresh} />}
-          {isCounted && <ImportList prefix={prefix} onDone={refresh} />}
-          {hasNumbers && <CompareList prefix={prefix} />}
-          {exists && <Export prefix={prefix} />}
-          <Opener label="Settings" if={may("operator", "allSites")}>
-            {(close) => <SequenceForm definition={definition} onClose={close} onSaved={reload} />}
-          </Opener>
-          {definition.per_tenant && <AddTenant />}
-        </div>
-      )}
+      {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
       {hasNumbers && <UnconfirmedNumbers prefix={prefix} onSettled={refresh} />}
       {definition !== undefined && canDraw && (
         <section class="card">
@@ -138,6 +126,25 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       {hasNumbers && <Closings prefix={prefix} />}
       {canDraw && <Snippets prefix={prefix} scope={scope} />}
     </>
+  );
+}
+
+function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNumbers: boolean }) {
+  const { may } = useShared();
+  const { prefix, version, tenant_required: isOnlyShared } = definition;
+  const canDraw = useCanDraw()(definition);
+  return (
+    <div class="tasks">
+      {!isOnlyShared && <NextNumber definition={definition} onDone={onDone} />}
+      {canDraw && <Reserve definition={definition} onDone={onDone} />}
+      {!isOnlyShared && <ImportList prefix={prefix} onDone={onDone} />}
+      {hasNumbers && <CompareList prefix={prefix} />}
+      {version > 0 && <Export prefix={prefix} />}
+      <Opener label="Settings" if={may("operator", "allSites")}>
+        {(close) => <SequenceForm definition={definition} onClose={close} onSaved={onDone} />}
+      </Opener>
+      {definition.per_tenant && <AddTenant />}
+    </div>
   );
 }
 
@@ -208,13 +215,13 @@ function Export({ prefix }: { readonly prefix: string }) {
 const TIMES = [900, 3600, 86_400, 604_800].map((seconds) => [String(seconds), span(seconds)] as const);
 const COUNT_MAX = 10_000;
 
-interface ReserveProps {
+interface TaskProps {
   readonly definition: Definition;
   readonly onDone: () => void;
 }
 
 /** Holds numbers until it is certain that a document needs them. */
-function Reserve({ definition, onDone }: ReserveProps) {
+function Reserve({ definition, onDone }: TaskProps) {
   const { prefix } = definition;
   const { connection, showToast } = useShared();
   const reserve = async ({ count, ttl_seconds: ttl, ...scope }: Readonly<Record<string, string>>): Promise<void> => {

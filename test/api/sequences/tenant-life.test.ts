@@ -148,7 +148,11 @@ t.test("a deleted sequence only starts again on request, except for an administr
   t.match(await post("/tenants/a", {}, key), refusal);
   t.match(await post("/tenants/a", { restart_deleted: false }), refusal);
   t.match(await get("/sequences/a:CN"), { code: "NOT_FOUND" }, "nothing is created");
-  const command = configure("a:INV", {}, { ifAbsent: true, onlyCopy: true, keepsDeleted: true });
+  const command = configure(
+    "a:INV",
+    {},
+    { ifAbsent: true, onlyCopy: true, keepsDeleted: true, provenance: { ...NOBODY, principal: "billing" } },
+  );
   t.match(world.refused(command), { code: "CONFLICT" }, "apply checks it too");
   t.equal(levelOf(command), 11);
   t.match(await post("/tenants/a", { restart_deleted: true }, key), { restarted: ["a:INV"] });

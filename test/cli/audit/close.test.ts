@@ -75,7 +75,7 @@ t.test("close lists the month's unconfirmed numbers before it asks, and still cl
   t.match(await script([...close("a:I"), "--yes"]), { code: 0, stderr: new RegExp(`${lines}\\n.*is closed`) });
   t.notMatch(
     (await script([...close("a:I", "2026-09"), "--yes"])).stderr,
-    /confirmed/,
+    /Unconfirmed:|drawn but/,
     "a month without confirmations",
   );
 });

@@ -160,6 +160,8 @@ t.test("doctor has notes, not findings, for suspicious tenant ids and explained 
   startAgain();
   await asked("POST", "/audit/acme:INV", { reason: "printed twice", document_ref: "a" });
   t.same(await repeats(), { findings: 1, notes: [] }, "an explanation for one document doesn't clear the finding");
+  t.match(await asked("POST", "/audit/acme:INV", { reason: "on paper", full_number: "INV2026-0001" }), { status: 200 });
+  t.same(await repeats(), { findings: 1, notes: [] }, "nor does one for a number");
   await asked("POST", "/audit/acme:INV", { reason: "trial data" });
   t.match(await repeats(), { findings: 0, notes: [/INV2026-0001 was issued twice.*trial data/] });
   t.match(await json("validate acme:INV"), { valid: false });

@@ -3,7 +3,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio as command } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, realCluster } from "../../cluster/harness/real-cluster.js";
 import { until, within } from "../../cluster/harness/wait.js";
 import type { InvoiceService } from "../../docs/invoice-service.js";
 import { compiledProgram, exampleOf } from "../../docs/page.js";
@@ -109,7 +109,7 @@ t.test(
       t.match(stderr, /6 numbers of .* were drawn but never confirmed/);
       t.equal(stderr.match(/Unconfirmed: /g)?.length, 6 * COMPANIES.length);
 
-      const leader = await agreedLeader(cluster);
+      const { leader_id: leader } = JSON.parse((await run("members")).stdout);
       const busy: (readonly [string, string])[] = [];
       for (let count = 0; count < 60; count++) {
         const company = random.pick(COMPANIES);
@@ -120,10 +120,6 @@ t.test(
       await issuing[random.integer(0, 10)];
       await cluster.kill(leader);
       await outcomes;
-      await agreedLeader(
-        cluster,
-        cluster.ids.filter((id) => id !== leader),
-      );
       await cluster.restart(leader);
     });
 
