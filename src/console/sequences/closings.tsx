@@ -28,7 +28,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
   const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
     const { period = "", mode } = body;
     const lines = mode === "open" ? [] : await loadUnconfirmed(connection, prefix, period);
-    if (lines.length > 0 && (warned?.period !== period || warned.lines.join() !== lines.join())) {
+    if (lines.length > 0 && warned?.period !== period) {
       setWarned({ period, lines });
       throw new Error("Nothing was closed yet. To close the period anyway, choose “Save” again.");
     }

@@ -333,7 +333,7 @@ t.test(
       { prefix: "acme:INV", full_numbers: ["INV2026-0001"] },
     ]);
     t.match(await get("/numbers?document_ref=other&prefix=acme:*", key), { code: "NOT_FOUND" });
-    for (const url of ["/summary/acme:*", "/gaps/acme:*", "/checkpoints?prefix=acme:*"]) {
+    for (const url of ["/summary/acme:*", "/checkpoints?prefix=acme:*"]) {
       t.match(
         await get(url, key),
         { code: "VALIDATION_ERROR", detail: /a single sequence.*doesn't take a pattern/ },

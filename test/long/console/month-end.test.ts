@@ -20,7 +20,6 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
   };
   const table = page.getByRole("table", { name: "Unconfirmed numbers" });
   const listed = () => table.getByRole("link").allTextContents();
-  const shot = (name: string) => page.screenshot({ path: `/tmp/w/shots-month/${name}.png`, fullPage: true });
 
   world.configured("INV", { template: "I-{SEQ}", perTenant: true, tenantRequired: true });
   await asked("POST", "/sequences/INV", { time_zone: "Europe/Berlin" });
@@ -49,14 +48,12 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await press("Close October 2026");
     await dialog.getByText(/3 numbers of October 2026 were drawn but never confirmed. A hard close/).waitFor();
     t.match(await dialog.getByRole("listitem").allTextContents(), [/I-4, dated 2026-10-15/, /I-5/, /I-6.*no document/]);
-    await shot("close");
     await press("Cancel");
     await go("sequences/b:INV");
     await press("Close or reopen a period");
     await dialog.getByLabel("Period").fill("2026-10");
     await submit("Save", "month end");
     await dialog.getByText(/Unconfirmed: I-62/).waitFor();
-    await shot("close2");
     t.same((await asked("GET", "/periods/b:INV")).body["closings"], []);
     await submit("Save");
     await see("open to administrators only");
@@ -72,7 +69,6 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await table.getByText("I-4").waitFor();
     t.same(await listed(), ["I-4", "I-5"]);
     await requireAccessible(t, page, "unconfirmed numbers");
-    await shot("sequence");
     await table.getByRole("button", { name: "Confirm" }).first().click();
     await submit("Confirm");
     await table.getByRole("link", { name: "I-4" }).waitFor({ state: "detached" });
@@ -92,11 +88,9 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
       .locator(".lives")
       .getByText(/explained by maria: the copy is in the archive/)
       .waitFor();
-    await shot("card");
     await go("sequences/a:INV/2026-05");
     await see("explanation of I-1");
     await page.getByRole("columnheader", { name: "When (Europe/Berlin)" }).waitFor();
-    await shot("report");
   });
 
   await t.test("a search for a skipped number says why it was skipped", async () => {
@@ -110,7 +104,6 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await go("sequences/INV");
     await see("Only tenants that have been added can draw");
     t.same(await page.locator("main button").allTextContents(), ["Export", "Settings", "Add a tenant"]);
-    await shot("shared");
   });
 
   await t.test("an operator is asked before a deleted tenant starts again", async (t) => {
@@ -131,7 +124,5 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await page.getByRole("radio", { name: "Python" }).check({ force: true });
     await see(/urllib.request.urlopen/);
     t.equal(await page.locator(".health").textContent(), "Available");
-    await page.setViewportSize({ width: 390, height: 800 });
-    await shot("tenant");
   });
 });
