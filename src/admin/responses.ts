@@ -42,6 +42,7 @@ export type Definition = Body<"getSequence">;
 export type Status = Body<"getStatus">;
 export type FoundNumbers = Extract<Body<"findNumbers">, { numbers: unknown }>;
 export type Gap = Body<"listGaps">["gaps"][number];
+export type Unconfirmed = Body<"listUnconfirmed">["numbers"][number];
 export type Planned = Body<"planSequences">["sequences"][number];
 
 /** Clients add `replayed` if the response repeats an earlier one. */

@@ -1,11 +1,9 @@
 import { segment } from "../client/rest/path-segment.js";
 import { get, pages, type Reader } from "./audit-reader.js";
 import { type PeriodReport, periodName, rangeText } from "./period-report.js";
-import type { Body } from "./responses.js";
+import type { Unconfirmed } from "./responses.js";
 
 /** The numbers that a period's report counts as unconfirmed. The command line and the console share this. */
-
-export type Unconfirmed = Body<"listUnconfirmed">["numbers"][number];
 
 export interface UnconfirmedList {
   readonly entries: readonly Unconfirmed[];

@@ -18,10 +18,17 @@ import {
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
   patternField,
+  prefixField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { nextPage, nullableText } from "../schema/responses.js";
 import { parseTime } from "./filter.js";
+
+/** Accepts what `patternField` does. A released route's syntax may only gain alternatives, so it starts with that of a prefix. */
+const selectionField = Type.String({
+  ...patternField,
+  pattern: [prefixField, patternField].map((field) => Object(field).pattern).join("|"),
+});
 
 const gapSchema = Type.Object({
   state: Type.String(),
@@ -56,7 +63,7 @@ export const LIST_GAPS = defineEndpoint({
   summary: "List the gaps in a sequence or pattern, including who caused each one, when and why",
   description: "A page can be empty and still have a `next`.",
   request: {
-    prefix: patternField,
+    prefix: selectionField,
     state: Type.Optional(gapStateField),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
@@ -108,7 +115,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
   summary: "List the numbers that were drawn before a given time and never confirmed, released or voided",
   description: "Imported numbers are excluded. A page can be empty and still have a `next`.",
   request: {
-    prefix: patternField,
+    prefix: selectionField,
     drawn_before: Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
     drawn_since: Type.Optional(instantField),
     after: Type.Optional(cursorField),

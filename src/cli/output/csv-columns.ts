@@ -31,7 +31,7 @@ export const CSV_COLUMNS = {
   definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at", "tenant_required"],
   deleted: ["message", "version", "issued"],
   tenantAdded: ["tenant", "created", "existing", "restarted"],
-  suspension: ["tenant", "suspended", "changed"],
+  suspension: ["tenant", "suspended", "changed", "warning"],
   reset: ["success", "message", "old_value", "new_value", "reset_id"],
   skippingEnded: ["message", "was_skipping"],
   closing: ["message", "period", "mode", "first_day", "last_day"],

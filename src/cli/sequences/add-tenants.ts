@@ -23,7 +23,7 @@ interface AddOptions extends ConnectionOptions {
 
 export function addTenantsCommand(): Command {
   const command = new Command("add")
-    .description("copy every shared definition for one or more tenants (administrators)")
+    .description("copy every shared definition for one or more tenants (operators)")
     .argument("<tenant>", "the tenant's id; letter case counts")
     .argument("[tenants...]", "more ids")
     .option("--restart-deleted", "start deleted sequences again without asking, although that repeats their numbers")
@@ -40,10 +40,11 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
   }
   const client = connect(options);
   // Without the right key, the call that adds the tenant says which one it needs.
-  await unless(FORBIDDEN, warnBeforeAdding(client, ids, options));
+  const hasAgreed = await unless(FORBIDDEN, warnBeforeAdding(client, ids, options));
+  const agreed = hasAgreed ? { ...options, restartDeleted: true as const } : options;
   const added: Body<"addTenant">[] = [];
   try {
-    for (const id of ids) added.push(await addTenant(client, id, options));
+    for (const id of ids) added.push(await addTenant(client, id, agreed));
   } finally {
     if (added.length < ids.length && ids.length > 1)
       warn(`Stopped at ${ids[added.length]}, after ${added.length} of ${ids.length} tenants.`);
@@ -58,7 +59,11 @@ async function addTenant(client: FolioRestClient, id: string, options: AddOption
   // The call changes nothing if it is repeated.
   const call = { method: "POST", path: `/tenants/${segment(id)}`, repeatability: "read" } as const;
   const body = { client_id: options.clientId, restart_deleted: options.restartDeleted };
-  const added = (await client.call({ ...call, body })) as Body<"addTenant">;
+  const added = (await client.call({ ...call, body }).catch((error: Error) => {
+    // A node before 0.11.0 always restarts, and rejects the field.
+    if (!error.message.includes("restart_deleted is not a field")) throw error;
+    return client.call({ ...call, body: { client_id: options.clientId } });
+  })) as Body<"addTenant">;
   for (const prefix of added.restarted) warn(`${prefix} starts again from its first number.`);
   if (options.output !== "table") return added;
   if (added.created.length > 0) writeLine(`Created ${added.created.join(", ")}.`);
@@ -66,8 +71,8 @@ async function addTenant(client: FolioRestClient, id: string, options: AddOption
   return added;
 }
 
-/** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. */
-async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[], options: AddOptions): Promise<void> {
+/** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. @returns whether the user agreed */
+async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[], options: AddOptions): Promise<boolean> {
   for (const finding of await findMisspeltTenants(client, ids)) {
     const { tenant, like } = finding;
     const what = like
@@ -77,8 +82,9 @@ async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[],
   }
   const deleted = await findDeleted(client, ids);
   for (const prefix of deleted) warn(await deletedWarning(client, prefix));
-  if (deleted.length > 0 && !options.restartDeleted && isInteractive())
-    await requireYes("Start over, and repeat numbers?", "nothing was added");
+  if (deleted.length === 0 || options.restartDeleted || !isInteractive()) return false;
+  await requireYes("Start over, and repeat numbers?", "nothing was added");
+  return true;
 }
 
 /** The tenants' deleted sequences that adding them would create again. */

@@ -31,6 +31,8 @@ export interface DrawnRange {
   readonly lastFullNumber: string;
 }
 
+export const drawnRangeOf: (message: wire.NumberRange) => DrawnRange = toNumbers;
+
 export interface DrawnBatch {
   /** Every number for batches of up to 10 000, otherwise empty. `ranges` is always complete. */
   readonly fullNumbers: readonly string[];
@@ -172,6 +174,8 @@ export interface Reservation {
   readonly created: boolean | undefined;
 }
 
+export const reservationOf: (message: wire.ReserveResponse) => Reservation = toNumbers;
+
 export interface SettledNumbers {
   /** confirmed, released or void. */
   readonly state: string;
@@ -187,6 +191,8 @@ export interface SettledNumbers {
   /** Why released numbers are not reused, although the gap policy is reuse. */
   readonly note: string | undefined;
 }
+
+export const settledNumbersOf: (message: wire.SettledResponse) => SettledNumbers = toNumbers;
 
 /** Consecutive numbers with the same state and reason. */
 export interface Gap {
@@ -217,11 +223,15 @@ export interface Gap {
   readonly prefix: string;
 }
 
+export const gapOf: (message: wire.Gap) => Gap = toNumbers;
+
 export interface GapPage {
   readonly gaps: readonly Gap[];
   /** Absent on the last page. */
   readonly next: string | undefined;
 }
+
+export const gapPageOf: (message: wire.ListGapsResponse) => GapPage = toNumbers;
 
 /** Consecutive numbers of one draw that were never confirmed. */
 export interface UnconfirmedNumbers {
@@ -246,11 +256,15 @@ export interface UnconfirmedNumbers {
   readonly documentDate: string;
 }
 
+export const unconfirmedNumbersOf: (message: wire.UnconfirmedNumbers) => UnconfirmedNumbers = toNumbers;
+
 export interface UnconfirmedPage {
   readonly numbers: readonly UnconfirmedNumbers[];
   /** Absent on the last page. */
   readonly next: string | undefined;
 }
+
+export const unconfirmedPageOf: (message: wire.ListUnconfirmedResponse) => UnconfirmedPage = toNumbers;
 
 /** How many numbers of a series are in each state. */
 export interface SeriesCount {
@@ -268,12 +282,16 @@ export interface SeriesCount {
   readonly problems: readonly string[];
 }
 
+export const seriesCountOf: (message: wire.SeriesCount) => SeriesCount = toNumbers;
+
 export interface Validation {
   /** Whether all series on this page are valid. */
   readonly valid: boolean;
   readonly series: readonly SeriesCount[];
   readonly next: string | undefined;
 }
+
+export const validationOf: (message: wire.ValidateResponse) => Validation = toNumbers;
 
 export interface ResetOutcome {
   readonly oldValue: number;
@@ -294,6 +312,8 @@ export interface DeletedSequence {
   readonly issued: number;
 }
 
+export const deletedSequenceOf: (message: wire.DeleteSequenceResponse) => DeletedSequence = toNumbers;
+
 export interface Tenant {
   readonly tenant: string;
   readonly suspended: boolean;
@@ -301,11 +321,15 @@ export interface Tenant {
   readonly sequences: number;
 }
 
+export const tenantOf: (message: wire.Tenant) => Tenant = toNumbers;
+
 export interface TenantPage {
   readonly tenants: readonly Tenant[];
   /** Absent on the last page. */
   readonly next: string | undefined;
 }
+
+export const tenantPageOf: (message: wire.ListTenantsResponse) => TenantPage = toNumbers;
 
 export interface AddedTenant {
   readonly tenant: string;
@@ -316,6 +340,8 @@ export interface AddedTenant {
   readonly restarted: readonly string[];
 }
 
+export const addedTenantOf: (message: wire.AddTenantResponse) => AddedTenant = toNumbers;
+
 export interface ChangedTenant {
   readonly tenant: string;
   readonly suspended: boolean;
@@ -325,6 +351,8 @@ export interface ChangedTenant {
   readonly warning: string | undefined;
 }
 
+export const changedTenantOf: (message: wire.ChangeTenantResponse) => ChangedTenant = toNumbers;
+
 export interface Closing {
   /** YYYY-MM-DD. */
   readonly firstDay: string;
@@ -333,15 +361,21 @@ export interface Closing {
   readonly mode: string;
 }
 
+export const closingOf: (message: wire.Closing) => Closing = toNumbers;
+
 export interface ClosedPeriod extends Closing {
   readonly message: string;
   readonly period: string;
 }
 
+export const closedPeriodOf: (message: wire.ClosePeriodResponse) => ClosedPeriod = toNumbers;
+
 export interface ExplainedRecords {
   /** The id of the new record. */
   readonly messageId: string;
 }
+
+export const explainedRecordsOf: (message: wire.ExplainResponse) => ExplainedRecords = toNumbers;
 
 export interface CorrectedDate {
   readonly fullNumber: string;
@@ -354,6 +388,8 @@ export interface CorrectedDate {
   readonly warnings: readonly string[];
 }
 
+export const correctedDateOf: (message: wire.CorrectDateResponse) => CorrectedDate = toNumbers;
+
 export interface ImportedSeries {
   readonly period: string;
   readonly scopeKey: string;
@@ -364,11 +400,25 @@ export interface ImportedSeries {
   readonly missing: number;
 }
 
+export const importedSeriesOf: (message: wire.ImportedSeries) => ImportedSeries = toNumbers;
+
+export interface DrawnMeanwhile {
+  readonly documentRef: string;
+  /** Its number in the list. */
+  readonly listedNumber: string;
+  /** The number that it drew, and that further draws for it return. */
+  readonly drawnNumber: string;
+}
+
+export const drawnMeanwhileOf: (message: wire.DrawnMeanwhile) => DrawnMeanwhile = toNumbers;
+
 export interface ImportedNumbers {
   /** How many numbers were imported, and how many the sequence already had. */
   readonly takenOver: number;
   readonly repeated: number;
   readonly series: readonly ImportedSeries[];
+  /** Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. */
+  readonly drawnMeanwhile: readonly DrawnMeanwhile[];
 }
 
 export function importedNumbersOf(message: wire.ImportNumbersResponse): ImportedNumbers {
@@ -390,6 +440,8 @@ export interface Checkpoint {
   /** Signs the fields up to `time`, in this order, as compact JSON. */
   readonly signature: string;
 }
+
+export const checkpointOf: (message: wire.Checkpoint) => Checkpoint = toNumbers;
 
 export interface CheckpointPage {
   readonly checkpoints: readonly Checkpoint[];
@@ -417,10 +469,14 @@ export interface CounterRange {
   readonly lastCounter: number;
 }
 
+export const counterRangeOf: (message: wire.CounterRange) => CounterRange = toNumbers;
+
 export interface EventNumber {
   readonly counter: number;
   readonly fullNumber: string;
 }
+
+export const eventNumberOf: (message: wire.Number) => EventNumber = toNumbers;
 
 /** An audit record of a draw, a reset or another change. */
 export interface FolioEvent {

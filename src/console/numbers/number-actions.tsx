@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Body, FoundNumbers } from "../../admin/responses.js";
-import { rulesAt } from "../../sequence/levels.js";
+import type { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
 import { useShared } from "../state.js";
@@ -65,17 +65,17 @@ interface ExplainProps {
 
 /** Adds a note for auditors to a number. */
 export function Explain({ found, onDone }: ExplainProps) {
-  const { connection, cluster, may, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   const { prefix, full_number: fullNumber, document_ref: documentRef } = found;
   const about = `${fullNumber} of ${prefix}`;
-  // Until an upgrade is finished, only a document can be explained.
-  const byDocument = documentRef !== "" && !rulesAt(cluster?.level ?? 0).explainsNumbers;
-  const subject = byDocument
-    ? { document_ref: documentRef }
-    : { full_number: fullNumber, message_id: found.message_id };
   const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { reason, ...subject };
-    await connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body });
+    const send = (subject: object) =>
+      connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body: { reason, ...subject } });
+    await send({ full_number: fullNumber, message_id: found.message_id }).catch((failure: CallFailure) => {
+      // Until an upgrade is finished, only a document can be explained.
+      const isRefused = ["NOT_EXECUTED", "VALIDATION_ERROR"].includes(failure.code);
+      return isRefused && documentRef !== "" ? send({ document_ref: documentRef }) : Promise.reject(failure);
+    });
     showToast(`Your explanation for ${about} was recorded`);
     onDone();
   };

@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
 import type { Body, FoundNumbers } from "../../admin/responses.js";
-import { compareMessageIds } from "../../sequence/report/records.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -158,9 +157,7 @@ function NumberHistories({ term, patterns }: Search) {
             </p>
             {/* Nodes of 0.10.0 send no explanations. */}
             <Records
-              records={[...found.changes, ...(found.explanations ?? [])].sort((a, b) =>
-                compareMessageIds(a.message_id, b.message_id),
-              )}
+              records={[...found.changes, ...(found.explanations ?? [])].sort((a, b) => a.time.localeCompare(b.time))}
             />
             <div class="actions">
               <Explain found={found} onDone={reload} />

@@ -6,7 +6,7 @@ import { ChoiceField, Field, ReasonField } from "../components/field.js";
 import { recentMonths } from "../format.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
-import { loadUnconfirmed } from "./report.js";
+import { loadUnconfirmedWarning } from "./report.js";
 import { UnconfirmedWarning } from "./unconfirmed.js";
 
 const MODES = [
@@ -27,7 +27,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
   const [warned, setWarned] = useState<{ readonly period: string; readonly lines: readonly string[] }>();
   const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
     const { period = "", mode } = body;
-    const lines = mode === "open" ? [] : await loadUnconfirmed(connection, prefix, period);
+    const lines = mode === "open" ? [] : await loadUnconfirmedWarning(connection, prefix, period);
     if (lines.length > 0 && warned?.period !== period) {
       setWarned({ period, lines });
       throw new Error("Nothing was closed yet. To close the period anyway, choose “Save” again.");

@@ -1,57 +1,17 @@
-import { rangeText } from "../../admin/period-report.js";
-import type { Body } from "../../admin/responses.js";
-import { hasUnconfirmed, readUnconfirmed, readUnconfirmedOf, type Unconfirmed } from "../../admin/unconfirmed.js";
+import type { Unconfirmed } from "../../admin/responses.js";
 import { coversScope } from "../access.js";
-import type { Connection } from "../api/connection.js";
 import { Failure } from "../components/feedback.js";
 import { NumberLink } from "../components/number-link.js";
 import { type Column, Table } from "../components/table.js";
-import { instant, recentMonths } from "../format.js";
+import { instant } from "../format.js";
 import { NumberAction } from "../numbers/number-actions.js";
 import { useLoaded, useShared } from "../state.js";
-import { loadFigures } from "./report.js";
-
-const SHOWN = 50;
-const MONTHS_MAX = 24;
-/** The documents of newer numbers may still be being saved. */
-const AGE_MS = 3_600_000;
-
-/**
- * Where callers don't confirm, every real invoice is unconfirmed, so only a month's report can tell whether a number needs attention.
- * Reports are expensive, so a short list decides which to load. A long one may hide later months.
- */
-async function load(connection: Connection, prefix: string, signal: AbortSignal) {
-  const reader = connection.reader(signal);
-  const selection = { before: new Date(Date.now() - AGE_MS).toISOString(), most: SHOWN };
-  const all = await readUnconfirmed(reader, prefix, selection);
-  // Nodes of 0.10.0 send no date.
-  const monthOf = (entry: Partial<Unconfirmed>) => entry.document_date?.slice(0, "2026-11".length) ?? "";
-  const months = new Set([...all.entries.map(monthOf), ...(all.isComplete ? [] : recentMonths(0))]);
-  const { closings } = await connection.get<Body<"listClosings">>(`api/v1/periods/${encodeURIComponent(prefix)}`, {
-    signal,
-  });
-  // This only saves loading a report, so it may miss a short month.
-  const isFinal = (month: string) =>
-    closings.some(
-      ({ mode, first_day: first, last_day: last }) =>
-        mode === "hard" && first <= `${month}-01` && last >= `${month}-31`,
-    );
-  const open = [...months].filter((month) => month !== "" && !isFinal(month));
-  const entries: Unconfirmed[] = [];
-  for (const month of open.sort().slice(-MONTHS_MAX)) {
-    const report = await loadFigures(connection, prefix, month, signal);
-    if (!hasUnconfirmed(report)) continue;
-    const own = all.isComplete ? all : await readUnconfirmedOf(reader, report, selection);
-    entries.push(...own.entries.filter((entry) => monthOf(entry) === month));
-    if (entries.length > SHOWN || !own.isComplete) return { entries: entries.slice(0, SHOWN), isComplete: false };
-  }
-  return { entries, isComplete: true };
-}
+import { loadUnsettled } from "./report.js";
 
 /** Numbers that were drawn but never confirmed, in a sequence whose callers confirm. Shows nothing if there are none. */
 export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: string; readonly onSettled: () => void }) {
   const shared = useShared();
-  const { value, error, reload } = useLoaded((signal) => load(shared.connection, prefix, signal), prefix);
+  const { value, error, reload } = useLoaded((signal) => loadUnsettled(shared.connection, prefix, signal), prefix);
   if (error === undefined && !value?.entries.length) return null;
   const done = (): void => {
     reload();
@@ -68,7 +28,11 @@ export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: str
     {
       title: "Number",
       cell: (entry) =>
-        entry.count === 1 ? <NumberLink prefix={prefix} text={entry.first_full_number} /> : rangeText(entry),
+        entry.count === 1 ? (
+          <NumberLink prefix={prefix} text={entry.first_full_number} />
+        ) : (
+          `${entry.first_full_number} to ${entry.last_full_number}`
+        ),
     },
     { title: "Document", cell: ({ document_ref: document }) => document || "none" },
     { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },

@@ -168,3 +168,15 @@ t.test("doctor has notes, not findings, for suspicious tenant ids and explained 
   startAgain();
   t.same(await repeats(), { findings: 1, notes: [] }, "a later reset isn't covered by the earlier explanation");
 });
+
+t.test("an operator restarts a deleted tenant only by answering yes or with --restart-deleted", async (t) => {
+  const { script, types, asked } = await office(t, "acme");
+  const { key } = (await asked("POST", "/keys", { name: "billing", role: "operator" })).body;
+  const add = `tenants add acme --api-key ${key}`;
+  const remove = () => asked("DELETE", "/sequences/acme:INV?force=true&reason=left");
+  await remove();
+  t.match(await script(add), { code: 4, stderr: /restart_deleted/ });
+  t.match(await types(add, "y\n"), { code: 0, stderr: /acme:INV starts again/ });
+  await remove();
+  t.match(await script(`${add} --restart-deleted`), { code: 0, stderr: /acme:INV starts again/ });
+});

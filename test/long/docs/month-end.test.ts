@@ -72,7 +72,7 @@ t.test(
     };
     const rolledBack = async (company: string) => {
       const id = await draft(company, FAILING);
-      await t.rejects(service.issueAndConfirm(company, id), { constraint: "broken" });
+      await t.rejects(service.issueAndConfirm(company, id), { message: /constraint "broken"/ });
       await db.query("UPDATE invoices SET amount = 10 WHERE id = $1", [id]);
       return id;
     };

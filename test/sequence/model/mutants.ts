@@ -289,6 +289,20 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "noteEnds(state, sequence, given, context)",
     "undefined",
   ),
+  mutant(
+    "lost-explanation",
+    "an explanation isn't shown with its number",
+    "levels",
+    "explainsNumbers: 11",
+    "explainsNumbers: 99",
+  ),
+  mutant(
+    "silent-restart",
+    "adding a tenant restarts its deleted sequence unasked",
+    "commands/configure",
+    "return isKept ?",
+    "return false ?",
+  ),
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
