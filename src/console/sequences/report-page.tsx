@@ -57,7 +57,11 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
         <p class="aside">{document.subtitle}</p>
         <style>{pageFooter(document.title)}</style>
         {document.sections.slice(0, -1).map((section) => (
-          <Section key={section.heading} {...section} columns={section.columns?.map(withZone)} />
+          <Section
+            key={section.heading}
+            {...section}
+            {...(section.columns && { columns: section.columns.map(withZone) })}
+          />
         ))}
         <div class="last-page">
           {document.sections.slice(-1).map((section) => (
