@@ -1,5 +1,5 @@
 import { isOneEditAway } from "../lib/similar-names.js";
-import { FolioError } from "./error.js";
+import { FolioError, VALIDATION_ERROR } from "./error.js";
 import { shapes } from "./generated/shapes.js";
 
 // Checks of what callers pass. JavaScript has no compiler to do it, and protobuf would turn any value into text: a forgotten `await`
@@ -55,8 +55,8 @@ export function checkObject<Fields>(fields: Fields, shape: Shape, name = "option
   return checked as Fields;
 }
 
-export function checkPrefix(prefix: string): string {
-  return checkValue(prefix, "text!", "prefix");
+export function checkText(text: string, name = "prefix"): string {
+  return checkValue(text, "text!", name);
 }
 
 export function checkList<Item>(items: readonly Item[], shape: Shape, name: string): readonly Item[] {
@@ -104,7 +104,7 @@ export function invalid(name: string, problem: string): FolioError {
 }
 
 export function rejection(field: string, message: string): FolioError {
-  return new FolioError("VALIDATION_ERROR", message, { field });
+  return new FolioError(VALIDATION_ERROR, message, { field });
 }
 
 export function snakeCase(name: string): string {

@@ -1,5 +1,5 @@
 import { invalid, snakeCase } from "./arguments.js";
-import { FolioError } from "./error.js";
+import { FolioError, INTERNAL_ERROR } from "./error.js";
 
 /**
  * Converts between bigint on the wire and the callers' safe integers. A value that doesn't fit is an error, in either
@@ -22,7 +22,7 @@ export function toNumbers<Message extends object>(message: Message): WithNumbers
     const isInt64 = typeof value === "bigint";
     if (isInt64 && !Number.isSafeInteger(Number(value))) {
       const field = snakeCase(name);
-      throw new FolioError("INTERNAL_ERROR", `response ${field} is not a safe integer: ${value}`, { field });
+      throw new FolioError(INTERNAL_ERROR, `response ${field} is not a safe integer: ${value}`, { field });
     }
     const isList = Array.isArray(value) && typeof value[0] === "object";
     copy[name] = isInt64 ? Number(value) : isList ? value.map(toNumbers) : value;
@@ -63,7 +63,7 @@ export function withPresets<Fields extends object, Presets extends { [Name in ke
 /** Asserts that a response has a required part. */
 export function present<Part>(part: Part | undefined, field: string): Part {
   if (part !== undefined) return part;
-  throw new FolioError("INTERNAL_ERROR", `the response has no ${field}`, { field });
+  throw new FolioError(INTERNAL_ERROR, `the response has no ${field}`, { field });
 }
 
 /**

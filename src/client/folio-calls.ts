@@ -1,5 +1,5 @@
 import type * as wire from "../generated/sequentialid/sequential_id.js";
-import { checkList, checkObject, checkValue } from "./arguments.js";
+import { checkList, checkObject, checkText } from "./arguments.js";
 import { FolioError } from "./error.js";
 import { optionalInt64 } from "./fields.js";
 import { PlainCalls } from "./generated/calls.js";
@@ -38,7 +38,7 @@ export class FolioCalls extends PlainCalls {
    */
   async *exportRecords(prefix: string, options: ExportOptions = {}): AsyncGenerator<string, void, undefined> {
     const checked = checkObject(options, shapes.ExportOptions, "options");
-    const request = exportRecordsRequest(checkValue(prefix, "text!", "prefix"), checked);
+    const request = exportRecordsRequest(checkText(prefix), checked);
     yield* exportedRecords((after) => this.caller.open("exportRecords", { ...request, after }, checked));
   }
 
@@ -68,9 +68,9 @@ export async function importInCalls(
   list: readonly OldNumber[],
   given: ImportOptions,
 ): Promise<ImportedNumbers> {
-  const options = checkObject(given, shapes.ImportOptions, "options");
+  const options = checkObject(given, shapes.ImportOptions);
   const numbers = checkList(list, shapes.OldNumber, "numbers");
-  const prefix = checkValue(sequence, "text!", "prefix");
+  const prefix = checkText(sequence);
   const { reason, dryRun = false, clientId = "", correlationId = "", generatedBy = "" } = options;
   const sendAll = async (isDryRun: boolean, ends: readonly string[] = []): Promise<ImportedNumbers> => {
     const all = { takenOver: 0, repeated: 0, series: [] as ImportedSeries[], drawnMeanwhile: [] as DrawnMeanwhile[] };

@@ -402,11 +402,23 @@ export interface ImportedSeries {
 
 export const importedSeriesOf: (message: wire.ImportedSeries) => ImportedSeries = toNumbers;
 
+export interface DrawnMeanwhile {
+  readonly documentRef: string;
+  /** Its number in the list. */
+  readonly listedNumber: string;
+  /** The number that it drew, and that further draws for it return. */
+  readonly drawnNumber: string;
+}
+
+export const drawnMeanwhileOf: (message: wire.DrawnMeanwhile) => DrawnMeanwhile = toNumbers;
+
 export interface ImportedNumbers {
   /** How many numbers were imported, and how many the sequence already had. */
   readonly takenOver: number;
   readonly repeated: number;
   readonly series: readonly ImportedSeries[];
+  /** Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. */
+  readonly drawnMeanwhile: readonly DrawnMeanwhile[];
 }
 
 export function importedNumbersOf(message: wire.ImportNumbersResponse): ImportedNumbers {
