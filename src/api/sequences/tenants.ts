@@ -57,6 +57,8 @@ const ADD_TENANT = defineEndpoint({
   route: "POST /tenants/:tenant",
   rpc: "addTenant",
   access: "operator",
+  // The handler rejects them, including keys that are only restricted to sites.
+  allowsRestrictedKeys: true,
   tag: "administration",
   summary: "Give a tenant its copy of every per-tenant definition that it doesn't have yet",
   description: "The key must not be restricted to sequences or sites.",

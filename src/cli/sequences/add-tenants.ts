@@ -72,7 +72,11 @@ async function addTenant(client: FolioRestClient, id: string, options: AddOption
 }
 
 /** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. @returns whether the user agreed */
-async function warnBeforeAdding(client: FolioRestClient, ids: readonly string[], options: AddOptions): Promise<boolean> {
+async function warnBeforeAdding(
+  client: FolioRestClient,
+  ids: readonly string[],
+  options: AddOptions,
+): Promise<boolean> {
   for (const finding of await findMisspeltTenants(client, ids)) {
     const { tenant, like } = finding;
     const what = like

@@ -48,7 +48,10 @@ const FOUND: FoundNumber = {
 t.test("null is treated as omitted for every optional body field", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   backend.result = async () => REFUSED;
-  backend.answer = async ({ kind }) => {
+  backend.answer = async (query) => {
+    const { kind } = query;
+    // The tenant that gets added has no copy yet.
+    if (query.kind === "definition" && query.prefix.startsWith("erp:")) return { kind: "absent" };
     if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
     if (kind === "definitions")
       return { kind, definitions: [{ ...defaultDefinition("SG", 0), perTenant: true }], next: undefined };
