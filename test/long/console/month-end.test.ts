@@ -121,7 +121,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     const key = await make("portal", "drawer", { prefixes: ["a:*"] });
     await page.goto("about:blank");
     await go(`sequences/a:INV?key=${key}`);
-    await page.getByRole("radio", { name: "Python" }).check({ force: true });
+    await page.getByRole("radio", { name: "Python" }).dispatchEvent("click");
     await see(/urllib.request.urlopen/);
     t.equal(await page.locator(".health").textContent(), "Available");
   });
