@@ -27,6 +27,8 @@ const FROM: Readonly<Record<string, number>> = {
   "close-revives": 127,
   "unadded-tenant": 57,
   "foreign-suggestion": 60,
+  "lost-explanation": 68,
+  "silent-restart": 106,
 };
 
 for (const mutant of RULE_MUTANTS) {
