@@ -1,6 +1,6 @@
+import { shellWord } from "../../lib/shell-word.js";
 import { auditPage, PAGE, type Reader } from "../audit-reader.js";
 import { FORBIDDEN, unless } from "../errors.js";
-import { shellWord } from "../number-lists/question.js";
 
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];
 
