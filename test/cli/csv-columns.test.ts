@@ -33,7 +33,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["config get CSV", `${DEFINITION},tenant_required`],
   ["config list", DEFINITIONS],
   ["config refresh-zones", "prefix,time_zone,version"],
-  ["config set *:CSV --description any", "prefix,outcome,detail"],
+  ["config set *:CSV --description any", "prefix,outcome,detail,notes"],
   ["apply sequences.yaml --dry-run", "prefix,outcome,setting,from,to"],
   ["next CSV --document-ref a", DRAWN],
   ["next CSV --document-ref a", `${DRAWN},replayed`],

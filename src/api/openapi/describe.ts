@@ -230,7 +230,10 @@ export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string,
   listKeys: { with_keyless: "Also count the recent draws that had no API key" },
   reportPeriod: { period: "The period to report on, by document date" },
   exportRecords: { period: "Export only this period; an alternative to `from` and `to`" },
-  takeNumbersOver: { count: "How many consecutive numbers to import, starting with this one" },
+  takeNumbersOver: {
+    count: "How many consecutive numbers to import, starting with this one",
+    last_numbers: "The last number of each series, if the list takes several calls",
+  },
   noteBackup: { index: "The last log index in the backup", bytes: "The size of the backup in bytes" },
   removeMember: {
     final: "Prevent this node id from rejoining automatically. Also works for a node that was removed earlier",

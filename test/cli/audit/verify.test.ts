@@ -30,7 +30,7 @@ t.test("an export is verified offline, and every kind of tampering is detected",
   const exported = await folio(["export", "INV", file], env);
   t.same([exported.code, exported.stderr], [0, ""]);
   for (const table of ["x.csv", "x.xlsx"].map((name) => join(folder, name))) {
-    t.match(await folio(["export", "INV", table], env), { code: 0, stderr: /folio export INV INV\.ndjson/ });
+    t.match(await folio(["export", "INV", table], env), { code: 0, stderr: /export again with --format ndjson/ });
     t.match(await folio(["verify", table]), { code: 2, stderr: /Only NDJSON exports can be verified/ });
   }
 
