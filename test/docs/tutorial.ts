@@ -22,7 +22,7 @@ const TSX = 'tsx() { "$NODE" "$(basename "$1" .mts).mjs"; }';
 export async function followTutorial(t: Test, cluster: PageEnvironment): Promise<void> {
   const [ports] = [await freePorts(1, "127.0.0.1")];
   const shopPort = String(ports(1).rest);
-  const own = (text: string) => cluster.own(text).replaceAll("3000", shopPort);
+  const own = (text: string) => cluster.own(text).replaceAll(/\b3000\b/g, shopPort);
   // The files must be inside the package, so that importing the package's name works.
   mkdirSync(join(root, "dist/docs"), { recursive: true });
   const folder = mkdtempSync(join(root, "dist/docs/"));

@@ -27,6 +27,16 @@ const MOVED: Readonly<Record<string, string>> = {
   "test/stalling-proxy.ts": "test/support/stalling-proxy.ts",
 };
 
+/** Some tests assert that they make every call of the client. They can't know those that were added later. */
+const LATER_CALLS = ["tenants", "addTenant", "suspendTenant", "resumeTenant"];
+
+function adapted(source: string): string {
+  const withoutLater = `$&.filter((name) => !${JSON.stringify(LATER_CALLS)}.includes(name))`;
+  return source
+    .replaceAll("startEdge", "startTestServer")
+    .replaceAll(/Object\.getOwnPropertyNames\((PlainCalls\.)?prototype\)/g, withoutLater);
+}
+
 /** Stands in for tap, so that the tests can be chosen before they run. */
 const COLLECTOR = `export const tests = [];
 export default { test: (title, ...rest) => tests.push([title, rest.at(-1)]) };`;
@@ -44,7 +54,7 @@ function releasedSources(commit: string): Plugin {
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
       onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({
-        contents: path === "tap" ? COLLECTOR : readAt(commit, path).replaceAll("startEdge", "startTestServer"),
+        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path)),
         loader: "ts",
       }));
     },
