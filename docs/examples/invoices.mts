@@ -130,8 +130,10 @@ async function settle(entry: UnconfirmedNumbers): Promise<"confirmed" | "voided"
     "INSERT INTO invoices (id, company, amount, dropped) VALUES ($1, $2, 0, true) ON CONFLICT (id) DO NOTHING";
   await db.query(block, [id, company]);
   // This waits for a running `issue`. An invoice keeps its number, and a draft gets the one that was drawn for it.
-  if ((await issueAndConfirm(company, id)) === fullNumber) return "confirmed";
-  await folio.void({ prefix, fullNumber, messageId }, { reason: "the draft was deleted before it was issued" });
+  const number = await issueAndConfirm(company, id);
+  if (number === fullNumber) return "confirmed";
+  const reason = number ? `the invoice has ${number}` : "the draft was deleted before it was issued";
+  await folio.void({ prefix, fullNumber, messageId }, { reason });
   return "voided";
 }
 

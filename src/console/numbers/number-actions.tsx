@@ -30,14 +30,17 @@ interface NumberActionProps {
   readonly fullNumber: string;
   /** The draw that the page shows. If the number has since gone to another draw, it is left alone. */
   readonly messageId: string;
+  /** Runs first, and throws if the action no longer makes sense. */
+  readonly check?: () => Promise<void>;
   readonly onDone: () => void;
 }
 
 /** A button that confirms, releases or voids a number. */
-export function NumberAction({ kind, prefix, fullNumber, messageId, onDone }: NumberActionProps) {
+export function NumberAction({ kind, prefix, fullNumber, messageId, check, onDone }: NumberActionProps) {
   const { connection, may, showToast } = useShared();
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
+    await check?.();
     const body = { prefix, full_number: fullNumber, message_id: messageId, reason };
     const { note } = await connection.post<Body<"release" | "void">>(`api/v1/${kind}`, { body });
     showToast(`${prefix}: ${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);

@@ -22,9 +22,13 @@ function loadFigures(connection: Connection, prefix: string, period: string, sig
   return connection.get<PeriodReport>(path, { query: { period }, ...(signal && { signal }), timeoutMs: TIMEOUT_MS });
 }
 
-/** Loads the lines that list a period's unconfirmed numbers. */
+/** Loads the lines that list a period's unconfirmed numbers. A failure is a warning too, so that it can't prevent a close. */
 export async function loadUnconfirmedWarning(connection: Connection, prefix: string, period: string) {
-  return unconfirmedWarning(connection.reader(), await loadFigures(connection, prefix, period));
+  try {
+    return await unconfirmedWarning(connection.reader(), await loadFigures(connection, prefix, period));
+  } catch (error) {
+    return [`The period couldn't be checked for unconfirmed numbers: ${(error as Error).message}`];
+  }
 }
 
 /** Loads a period's report, worded as `folio report` words it. */

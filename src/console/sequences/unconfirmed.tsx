@@ -17,10 +17,21 @@ export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: str
     reload();
     onSettled();
   };
+  // Folio also voids a confirmed number, and an application may have confirmed this one since the list was loaded.
+  const requireUnconfirmed = async (fullNumber: string): Promise<void> => {
+    const { entries } = await loadUnsettled(shared.connection, prefix, new AbortController().signal);
+    if (entries.some((entry) => entry.first_full_number === fullNumber)) return;
+    throw new Error(`${fullNumber} has been confirmed or voided in the meantime, so nothing was changed.`);
+  };
   const actions = ({ first_full_number: fullNumber, message_id: messageId }: Unconfirmed) => (
     <span class="buttons">
       {(["confirm", "void"] as const).map((kind) => (
-        <NumberAction key={kind} {...{ kind, prefix, fullNumber, messageId }} onDone={done} />
+        <NumberAction
+          key={kind}
+          {...{ kind, prefix, fullNumber, messageId }}
+          check={() => requireUnconfirmed(fullNumber)}
+          onDone={done}
+        />
       ))}
     </span>
   );
@@ -43,8 +54,8 @@ export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: str
     <section class="card">
       <h2>Unconfirmed numbers</h2>
       <p class="hint">
-        These were drawn over an hour ago and never confirmed. Confirm a number if its document exists. Otherwise void
-        it.
+        These were drawn over an hour ago and never confirmed. Confirm a number if its document exists. Void it only if
+        no document or draft has it.
       </p>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && (

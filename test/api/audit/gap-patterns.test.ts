@@ -75,3 +75,11 @@ t.test("a page ends after a limited number of sequences, even if it is empty", a
   t.match(await list("gaps", "*:INV", "limit=1000"), { entries: ["t2099:INV 1"], cursors });
   t.match(await list("unconfirmed", "*:INV", UNCONFIRMED), { entries: ["t2099:INV 2"], cursors });
 });
+
+t.test("a cursor doesn't name a tenant that lacks the pattern's sequence", async (t) => {
+  const { world, list } = await withTenants(t);
+  world.entry(Array.from({ length: 970 }, (_, index) => configure(`a${index + 1000}:INV`, {})));
+  world.entry(Array.from({ length: 1000 }, (_, index) => configure(`secret${index}:CN`, {})));
+  const { cursors } = await list("gaps", "*:INV", "limit=1000");
+  t.same(cursors, ["a1969:INV~"]);
+});

@@ -64,6 +64,26 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     t.same(await listed(), ["I-62"]);
   });
 
+  await t.test("a number that was confirmed after the list was loaded isn't voided", async (t) => {
+    await press("Void");
+    await asked("POST", "/confirm", { prefix: "b:INV", full_number: "I-62" });
+    await submit("Void", "it looks lost");
+    await dialog.getByText("I-62 has been confirmed or voided in the meantime").waitFor();
+    await press("Cancel");
+    t.match((await asked("GET", "/periods/b:INV/report?period=2026-10")).body, { unconfirmed: 0, void: 0 });
+  });
+
+  await t.test("a report that fails doesn't prevent a close", async () => {
+    await page.route(/\/report\?/, (route) => route.fulfill({ status: 400, json: { error: "no report" } }));
+    await press("Close or reopen a period");
+    await dialog.getByLabel("Period").fill("2026-09");
+    await submit("Save", "month end");
+    await dialog.getByText("couldn't be checked for unconfirmed numbers").waitFor();
+    await submit("Save");
+    await dialog.waitFor({ state: "detached" });
+    await page.unrouteAll();
+  });
+
   await t.test("numbers that are over an hour old are confirmed or voided", async (t) => {
     await go("sequences/a:INV");
     await table.getByText("I-4").waitFor();

@@ -47,6 +47,8 @@ export class GapPage {
     if (rest !== undefined) return rest;
     const name = localName(pattern);
     let done = after?.prefix ?? "";
+    // The caller's key may not see a tenant that lacks this sequence, so a cursor only names one if there is no other.
+    let lastRead: string | undefined;
     // "~" sorts after every name, so this skips the rest of the tenant.
     const from = name === ANY || done === "" ? done : withTenant(tenantOf(done), "~");
     for await (const { key } of eachRow(
@@ -54,7 +56,7 @@ export class GapPage {
       { ...definitionRange(from, "", pattern), limit: ROWS_PER_SCAN },
       pause,
     )) {
-      if (this.isFull) return { prefix: done, position: undefined };
+      if (this.isFull) return { prefix: lastRead ?? done, position: undefined };
       this.work++;
       // Under *:INV, a tenant's other sequences stand for its INV, so that a cursor never names them.
       const prefix = name === ANY ? prefixOfKey(key) : withTenant(tenantOf(prefixOfKey(key)), name);
@@ -63,6 +65,7 @@ export class GapPage {
       if (state.get(definitionKey(prefix)) === undefined) continue;
       const next = await fillFrom(prefix);
       if (next !== undefined) return next;
+      lastRead = prefix;
       this.work += SEQUENCE_COST;
     }
     return undefined;
