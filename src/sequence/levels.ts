@@ -122,7 +122,7 @@ const SINCE = {
 
   /** An import notes where its list ends, and draws skip past that (draws/list-ends.ts). */
   notesListEnds: 11,
-  /** A reset that brings back a deleted sequence needs force below its last number. */
+  /** A reset that brings back a series of a deleted tenant needs force below its last number. */
   resetsGuardDeleted: 11,
   /** An explanation can name a number, and is indexed by the draw that it is about. */
   explainsNumbers: 11,

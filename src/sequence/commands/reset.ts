@@ -34,6 +34,7 @@ import {
 } from "../state/series.js";
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
+import { tenantOf } from "../tenants.js";
 import { waiveSkipIfForced } from "./restore.js";
 
 /** Moves a counter. */
@@ -165,8 +166,10 @@ function repeatProblem(
   if (force || mayBeIssued === true) return undefined;
   const listed = openEnd(state, prefix, { period, scopeKey }, found);
   if (newValue < listed) return refused("CONFLICT", "newValue", "resetBelowList", { last: listed, newValue });
-  if (!rules.resetsGuardDeleted || state.sequence(prefix) !== undefined) return undefined;
-  const last = state.storedSeries(prefix, period, scopeKey)?.guard ?? NO_FLOOR;
+  if (!rules.resetsGuardDeleted || found !== undefined || tenantOf(prefix) === "") return undefined;
+  const deleted = state.storedSeries(prefix, period, scopeKey);
+  const ends = [deleted?.listEnd, state.storedListEnd({ prefix, period, scopeKey })];
+  const last = Math.max(deleted?.guard ?? NO_FLOOR, ...ends.map((end) => end?.counter ?? NO_FLOOR));
   return newValue < last ? refused("CONFLICT", "newValue", "resetBelowDeleted", { prefix, last }) : undefined;
 }
 

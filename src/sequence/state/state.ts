@@ -97,6 +97,8 @@ export interface SequenceState {
   putSeries(series: Series): void;
   /** The list's end in a series that doesn't exist yet. `newSeries` moves it into the series. */
   listEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
+  /** Like `listEnd`, but also finds what a deleted sequence left behind. */
+  storedListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
   putListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">, end: ListEnd): void;
   /** An epoch of the series whose numbers are still valid: the current one, or one that a new series ended. */
   validEpoch(series: Series, epoch: number): Series | undefined;

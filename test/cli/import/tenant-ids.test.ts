@@ -106,3 +106,24 @@ t.test("an import prints the command that adds the tenants' other shared sequenc
     stderr: /folio tenants add solo\n/,
   });
 });
+
+t.test("every series of a deleted tenant is guarded, also after a reset has brought it back", async (t) => {
+  const { script, world } = await tenantOffice(t);
+  for (const documentDate of ["2025-12-31", "", ""]) world.number("acme:INV", { documentDate });
+  await script("config delete acme:INV --force --reason left");
+  world.reset("acme:INV", 1, { period: "2025" });
+  t.match(world.refused(reset("acme:INV", 0)), { detail: /up to 2 before it was deleted/ });
+  world.reset("acme:INV", 2);
+  t.equal(world.number("acme:INV"), "INV2026-0003");
+});
+
+t.test("a deleted tenant's unfinished import still counts for a reset", async (t) => {
+  const { script, world, asked } = await tenantOffice(t);
+  const list = { numbers: [{ full_number: "INV2025-0001" }], last_numbers: ["INV2025-0500", "INV2026-0070"] };
+  await asked("POST", "/import/acme:INV", { ...list, reason: "old" });
+  await script("config delete acme:INV --force --reason left");
+  t.match(world.refused(reset("acme:INV", 1, { period: "2025" })), { detail: /reset it to 500/ });
+  t.match(world.refused(reset("acme:INV", 1)), { detail: /reset it to 70/ });
+  world.reset("acme:INV", 70);
+  t.same(await world.scan("m1/listed/", "m1/listed0"), [], "the new series replaces the old end");
+});

@@ -347,7 +347,7 @@ export class SequenceTables implements SequenceState {
     if (former?.segment !== undefined) this.sealSegment(former, former.segment);
     const series = newSeries(prefix, period, scopeKey, former === undefined ? 0 : former.epoch + 1);
     series.listEnd = this.listEnd(series);
-    if (series.listEnd !== undefined) this.#state.delete(listEndKey(series));
+    if (this.storedListEnd(series) !== undefined) this.#state.delete(listEndKey(series));
     return series;
   }
 
@@ -356,6 +356,11 @@ export class SequenceTables implements SequenceState {
     const bytes = sequence && this.#state.get(listEndKey(series));
     const stored = bytes && StoredListEnd.decode(bytes);
     return stored?.generation === sequence?.ledger.firstGeneration ? stored?.end : undefined;
+  }
+
+  storedListEnd(series: SeriesRef): ListEnd | undefined {
+    const bytes = this.#state.get(listEndKey(series));
+    return bytes && StoredListEnd.decode(bytes).end;
   }
 
   putListEnd(series: SeriesRef, end: ListEnd): void {

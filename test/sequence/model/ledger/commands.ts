@@ -18,6 +18,7 @@ import {
   type Sequence,
   type Series,
   startSeries,
+  tenantPart,
 } from "./books.js";
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { judgeConfigure } from "./definitions.js";
@@ -220,12 +221,23 @@ function foreignRepeatReasons(books: Books, { command, level }: Call<Reset>, tar
   const { prefix, newValue, force, mayBeIssued } = command;
   if (force || mayBeIssued) return {};
   const listed = listEndOf(target)?.counter ?? -1;
-  const formers = books.sequence(prefix) === undefined && books.existsOrIsCopied(prefix) ? books.history(prefix) : [];
-  const deleted = formers.flatMap((former) => findSeries(former, target.period, target.scopeKey) ?? []).at(-1);
+  const isGuarded = level >= 11 && target.series === undefined && tenantPart(prefix) !== "";
   return {
     "CONFLICT: it repeats numbers of an unfinished import": newValue < listed && listed > (target.series?.guard ?? -1),
-    "CONFLICT: it repeats numbers of a deleted sequence": level >= 11 && newValue < (deleted?.guard ?? -1),
+    "CONFLICT: it repeats numbers of a deleted sequence": isGuarded && newValue < lastOfDeleted(books, target),
   };
+}
+
+/** The last number that a deleted sequence had drawn or listed in the counter's place. */
+function lastOfDeleted(books: Books, target: Target): number {
+  let [inSeries, listed] = [-1, -1];
+  for (const sequence of books.history(target.sequence.prefix)) {
+    const series = findSeries(sequence, target.period, target.scopeKey);
+    const end = listEndOf({ ...target, sequence })?.counter;
+    if (series === undefined) listed = end ?? listed;
+    else [inSeries, listed] = [Math.max(series.guard, end ?? -1), -1];
+  }
+  return Math.max(inSeries, listed);
 }
 
 /** Going back gives an unfinished import up. A safety distance also follows its end. */
