@@ -204,11 +204,10 @@ export const TAKE_OVER = defineEndpoint({
     const checkTexts = () => requireSameTexts(backend, prefix, before, commands, readOptions);
     await checkTexts();
     if (isDryRun) return toResponse(prefix, commands, await dryRunImport(backend, prefix, before, commands));
-    const answer = toResponse(
-      prefix,
-      commands,
-      await runImport(backend, withEnds(backend, commands, ends), writeOptions),
-    );
+    const noting = withEnds(backend, commands, ends);
+    // The ends of a list that is rejected halfway would outlast its correction, and leave a gap.
+    if (noting !== undefined) await dryRunImport(backend, prefix, [], commands);
+    const answer = toResponse(prefix, commands, await runImport(backend, noting ?? commands, writeOptions));
     // Another import may have taken one of the slots since the first check.
     if (answer.repeated > 0) await checkTexts();
     return answer;
@@ -248,10 +247,17 @@ async function requireSameTexts(
   });
 }
 
-/** The first command notes the list's ends, unless it is the whole list, or some members don't know that field yet. */
-function withEnds(backend: Backend, commands: readonly TakeOver[], ends: readonly LastListed[]): readonly TakeOver[] {
+/**
+ * Makes the first command note the list's ends.
+ * @returns undefined if it is the whole list, or some members don't know that field yet
+ */
+function withEnds(
+  backend: Backend,
+  commands: readonly TakeOver[],
+  ends: readonly LastListed[],
+): TakeOver[] | undefined {
   const isNeeded = commands.length > 1 || ends.length > 1;
-  if (!isNeeded || !rulesAt(backend.cluster().level).notesListEnds) return commands;
+  if (!isNeeded || !rulesAt(backend.cluster().level).notesListEnds) return undefined;
   return commands.map((command, index) => (index === 0 ? { ...command, ends } : command));
 }
 

@@ -1,5 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
+import { isHardClosed } from "../definition/closed-periods.js";
+import { periodEndDays, periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
+import { profiledDrawProblem } from "../definition-checks/profiles.js";
 import { keyProblem } from "../state/api-keys.js";
 import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
 import { normalizedScope } from "../state/normalize.js";
@@ -54,7 +57,7 @@ export function noteEnds(
 /** @returns undefined if the caller couldn't import this number */
 function placeOf(
   state: SequenceState,
-  { definition, template }: Sequence,
+  { definition, template, closings }: Sequence,
   end: LastListed,
   keyId: string | undefined,
   { time, steadyTime, rules }: CommandContext,
@@ -63,9 +66,13 @@ function placeOf(
   const scope = normalizedScope(end, rules);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, time);
   if ("kind" in place || counter > definition.maximum) return undefined;
+  // The end's date may be assumed, so a closed or invalid day alone doesn't prove that its import will be rejected.
+  const days = { first: periodStartDays(place.date, definition), last: periodEndDays(place.date, definition) };
+  if (isHardClosed(closings, days)) return undefined;
   const about = { prefix: definition.prefix, site: () => scope.site };
   const problem =
     futureProblem(definition, documentDate, place.day, time) ??
+    profiledDrawProblem(definition, { first: counter, last: counter }, { ...place, scope }, rules) ??
     (keyId === undefined ? undefined : keyProblem(state.keyRing(), keyId, about, steadyTime));
   return problem === undefined ? place : undefined;
 }

@@ -16,6 +16,7 @@ import {
   type Reasons,
   type Series,
 } from "./books.js";
+import { datesOf } from "./calendar.js";
 import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers } from "./formats.js";
 import {
   countersBetween,
@@ -96,14 +97,17 @@ function noteEnds(books: Books, call: Call<TakeOver>): void {
   const { prefix, ends = [] } = call.command;
   for (const { counter, scope, documentDate } of ends) {
     const target = findTarget(books, { prefix, scope, documentDate });
-    const { sequence, series, date } = target;
+    const { sequence, series, date, days } = target;
     const { settings } = sequence;
+    const isHard = (day: string) => sequence.closedDays.get(day) === "hard";
     const isInvalid =
       Object.values(malformedReasons({ count: 1, documentDate })).includes(true) ||
       dateReasons(books, call.command, target, documentDate)["VALIDATION_ERROR: its date is too far ahead"] ||
       lacksScope(settings, scope) ||
       lacksCentury(settings, date) ||
-      counter > settings.maximum;
+      counter > settings.maximum ||
+      !profileAllowsNumbers(prefix, settings, target, [counter]) ||
+      (isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard));
     const earlier = listEndOf(target);
     const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
     if (isInvalid || isDrawing || counter <= Math.max(series?.guard ?? -1, earlier?.counter ?? -1)) continue;
