@@ -203,7 +203,8 @@ function importNumbers(
   series.lastGenerated = time;
   series.lastDay = lastDay;
   series.recentDays = NO_DAYS;
-  advanceToEnd(series, range, old.drawnNumber !== undefined);
+  advanceToEnd(series, range);
+  if (old.drawnNumber !== undefined) state.putLeftOut(series, range, normalizedDocument(given, context.rules));
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
   state.putSeries(series);
   if (documentRef !== "") {

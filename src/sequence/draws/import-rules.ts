@@ -76,15 +76,25 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
  */
 export function drawnMeanwhile(state: SequenceState, old: ImportRequest, rules: Rules): string | undefined {
   const { given, documentRef, range, found } = old;
-  const { prefix } = given;
-  const listEnd = found === undefined ? state.listEnd({ prefix, ...old.place }) : found.listEnd;
-  if (listEnd === undefined || documentRef === "" || range.last > listEnd.counter) return undefined;
-  const record = state.documentDraw(prefix, documentRef);
-  if (record === undefined || (record.confirmedIndex ?? record.place.index) < listEnd.since) return undefined;
+  if (!rules.notesListEnds || documentRef === "") return undefined;
+  const isRerun = found !== undefined && state.wasLeftOut(found, range, documentRef);
+  if (!isRerun && !drewBeforeItsRow(state, old, rules)) return undefined;
   const document = findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, rules);
   if (document === undefined || hasNumbers(document, old.place, range) || wasImported(state, document))
     return undefined;
   return firstNumberOf(document);
+}
+
+/** Whether the document drew during an unfinished import that has yet to reach these numbers. */
+function drewBeforeItsRow(state: SequenceState, old: ImportRequest, rules: Rules): boolean {
+  const { sequence, documentRef, range, found } = old;
+  const { prefix, step } = sequence.definition;
+  const listEnd = found === undefined ? state.listEnd({ prefix, ...old.place }) : found.listEnd;
+  if (listEnd === undefined || range.last > listEnd.counter) return false;
+  const record = state.documentDraw(prefix, documentRef);
+  if (record === undefined || (record.confirmedIndex ?? record.place.index) < listEnd.since) return false;
+  // A number that the series has already may be another document's.
+  return found === undefined || splitIntoParts(state, found, { ...range, step }, rules).known.length === 0;
 }
 
 function wasImported(state: SequenceState, { prefix, period, epoch, definition, scope, ranges }: Drawn): boolean {

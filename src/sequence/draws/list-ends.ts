@@ -44,7 +44,7 @@ export function noteEnds(
     const series = state.series(prefix, name.period, name.scopeKey);
     const earlier = series === undefined ? state.listEnd(name) : series.listEnd;
     if (counter <= Math.max(series?.guard ?? NO_FLOOR, earlier?.counter ?? NO_FLOOR) || isDrawing(series)) continue;
-    const listEnd: ListEnd = { since: context.index, hasDrawnDocuments: false, ...earlier, counter };
+    const listEnd: ListEnd = { since: context.index, ...earlier, counter };
     if (series === undefined) state.putListEnd(name, listEnd);
     else state.putSeries(Object.assign(series, { listEnd }));
     // The old system has issued these texts, so a change of the definition must not produce them either.
@@ -82,15 +82,9 @@ function isDrawing(series: Series | undefined): boolean {
   return series !== undefined && hasDrawn(series) && series.current === series.segment?.last;
 }
 
-/**
- * Forgets the end once it is imported, unless a listed document has drawn meanwhile: every rerun must accept that again.
- * The caller puts the series.
- */
-export function advanceToEnd(series: Series, imported: NumberRange, hasDocumentDrawn: boolean): void {
-  const { listEnd } = series;
-  if (listEnd === undefined || listEnd.hasDrawnDocuments) return;
-  if (hasDocumentDrawn) series.listEnd = { ...listEnd, hasDrawnDocuments: true };
-  else if (imported.last >= listEnd.counter) series.listEnd = undefined;
+/** Forgets the end once it is imported. The caller puts the series. */
+export function advanceToEnd(series: Series, imported: NumberRange): void {
+  if (series.listEnd !== undefined && imported.last >= series.listEnd.counter) series.listEnd = undefined;
 }
 
 /** The end that the series has yet to pass for good; NO_FLOOR if it has none. */

@@ -74,8 +74,6 @@ export interface ListEnd {
   readonly counter: number;
   /** The entry in which the import began. */
   readonly since: number;
-  /** A listed document has drawn a number since then. */
-  readonly hasDrawnDocuments: boolean;
 }
 
 /** The slots that a draw skipped before its own numbers. */

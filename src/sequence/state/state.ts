@@ -4,7 +4,7 @@ import type { KeyRing } from "./api-keys.js";
 import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
-import type { ListEnd, Segment, Series } from "./series.js";
+import type { ListEnd, NumberRange, Segment, Series } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
@@ -100,6 +100,9 @@ export interface SequenceState {
   /** Like `listEnd`, but also finds what a deleted sequence left behind. */
   storedListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
   putListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">, end: ListEnd): void;
+  /** Whether these numbers were imported without this document, because it had drawn during the import. */
+  wasLeftOut(series: Series, range: NumberRange, documentRef: string): boolean;
+  putLeftOut(series: Series, range: NumberRange, documentRef: string): void;
   /** An epoch of the series whose numbers are still valid: the current one, or one that a new series ended. */
   validEpoch(series: Series, epoch: number): Series | undefined;
   /** Stores a finished run of the series' epoch, as number `series.sealedSegments`. */

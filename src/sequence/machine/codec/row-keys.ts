@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { indexKey } from "../../../raft/state-machine/journal.js";
 import type { RowRange } from "../../../raft/state-machine/state-machine.js";
 import type { KeyScope } from "../../state/idempotency-record.js";
-import type { Series } from "../../state/series.js";
+import type { NumberRange, Series } from "../../state/series.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js";
 
@@ -23,6 +23,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name continues from |
  * | m1/s/prefix/period/scope | StoredSeries |
  * | m1/listed/prefix/period/scope | StoredListEnd of a series that doesn't exist yet |
+ * | m1/left/prefix/period/scope/epoch/first/last/document | empty: these numbers were imported without their listed document |
  * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that a new series ended |
  * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
@@ -139,6 +140,10 @@ export function seriesKey(series: SeriesRef): string {
 
 export function listEndKey(series: SeriesRef): string {
   return `m1/listed/${seriesPath(series)}`;
+}
+
+export function leftOutKey(series: Series, { first, last }: NumberRange, documentRef: string): string {
+  return `m1/left/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}/${fixed(last)}/${escapePart(documentRef)}`;
 }
 
 export const ALL_SERIES: RowRange = { gte: "m1/s/", lt: "m1/s0" };

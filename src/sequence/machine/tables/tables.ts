@@ -32,7 +32,7 @@ import {
 } from "../../state/idempotency-record.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
-import { type ListEnd, newSeries, type Segment, type Series } from "../../state/series.js";
+import { type ListEnd, type NumberRange, newSeries, type Segment, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
@@ -53,6 +53,7 @@ import {
   KEY_USAGE_KEY,
   keyedDrawKey,
   ledgerKey,
+  leftOutKey,
   letterCaseKey,
   listEndKey,
   marksKey,
@@ -367,6 +368,14 @@ export class SequenceTables implements SequenceState {
     const generation = this.#sequences.get(series.prefix)?.ledger.firstGeneration;
     invariant(generation !== undefined, "a list's end must belong to a sequence");
     this.#state.put(listEndKey(series), StoredListEnd.encode({ end, generation }, this.#writer).finish());
+  }
+
+  wasLeftOut(series: Series, range: NumberRange, documentRef: string): boolean {
+    return this.#state.get(leftOutKey(series, range, documentRef)) !== undefined;
+  }
+
+  putLeftOut(series: Series, range: NumberRange, documentRef: string): void {
+    this.#state.put(leftOutKey(series, range, documentRef), NOTHING);
   }
 
   putSeries(series: Series): void {

@@ -155,7 +155,6 @@ export interface ListEnd {
   counter: number;
   /** The entry in which the import began. */
   readonly since: number;
-  hasDrawnDocuments: boolean;
 }
 
 export interface Sequence {
@@ -173,6 +172,8 @@ export interface Sequence {
   readonly series: Map<string, Series>;
   /** Where unfinished imports end, by period and scope. */
   readonly listEnds: Map<string, ListEnd>;
+  /** The list entries that were imported without their document, which had drawn meanwhile. */
+  readonly leftOut: Set<string>;
   /** Every epoch of every counter, oldest first. */
   readonly epochs: Series[];
   /** Every use of every number, oldest first. */
@@ -306,6 +307,7 @@ export class Books {
       mayOverlap: [],
       series: new Map(),
       listEnds: new Map(),
+      leftOut: new Set(),
       epochs: [],
       holdings: [],
       closedDays: new Map(),

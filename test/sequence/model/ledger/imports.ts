@@ -78,18 +78,27 @@ export function planImport(books: Books, given: TakeOver) {
 }
 
 /** The number that a listed document drew after its import had begun. The list is then imported without the document. */
-function drawnMeanwhile(books: Books, { prefix, documentRef, first, count }: TakeOver, target: Target) {
+function drawnMeanwhile(books: Books, command: TakeOver, target: Target) {
+  const { prefix, documentRef, first, count } = command;
   const end = listEndOf(target);
   const document = documentRef === "" ? undefined : books.document(prefix, documentRef);
-  const { step } = target.sequence.settings;
-  const last = first + (count - 1) * step;
-  if (end === undefined || document === undefined || last > end.counter) return undefined;
+  if (document === undefined) return undefined;
+  const { sequence, series } = target;
+  const last = first + (count - 1) * sequence.settings.step;
+  const isNew = !countersFrom(first, count, sequence.settings.step).some((counter) => series?.slots.has(counter));
+  const isAwaited =
+    isNew && end !== undefined && last <= end.counter && (books.grantedIn.get(document) ?? 0) >= end.since;
+  if (!isAwaited && !(series && sequence.leftOut.has(entryName(series, command)))) return undefined;
   const [head, ...rest] = books.held(document) as [Holding, ...Holding[]];
-  if ((books.grantedIn.get(document) ?? 0) < end.since || head.series.imported.has(head.counter)) return undefined;
+  if (head.series.imported.has(head.counter)) return undefined;
   const run = [head, ...rest].filter(({ counter }, index) => counter === head.counter + index * head.settings.step);
   const { period, scopeKey } = head.series;
   const isListed = period === target.period && scopeKey === target.scopeKey && head.counter === first;
   return isListed && run.at(-1)?.counter === last ? undefined : head;
+}
+
+function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count, documentRef }: TakeOver): string {
+  return [period, scopeKey, epoch, first, first + (count - 1) * sequence.settings.step, documentRef.trim()].join("/");
 }
 
 /** An accepted import notes where its list ends, in each series where it could be imported. */
@@ -111,7 +120,7 @@ function noteEnds(books: Books, call: Call<TakeOver>): void {
     const earlier = listEndOf(target);
     const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
     if (isInvalid || isDrawing || counter <= Math.max(series?.guard ?? -1, earlier?.counter ?? -1)) continue;
-    const end = { since: entryIndex(call), hasDrawnDocuments: false, ...earlier, counter };
+    const end = { since: entryIndex(call), ...earlier, counter };
     sequence.listEnds.set(`${target.period}/${target.scopeKey}`, end);
     const form = sequence.forms.at(-1) as Form;
     form.highest = Math.max(form.highest, counter);
@@ -151,14 +160,13 @@ function judgeNumbers(books: Books, call: Call<TakeOver>): void {
   expectSame(call, "the number drawn meanwhile", result.drawnNumber, drawn?.text);
   if (result.repeated) return;
   const end = listEndOf(target);
-  if (end !== undefined) end.hasDrawnDocuments ||= drawn !== undefined;
   const last = command.first + (command.count - 1) * target.sequence.settings.step;
-  if (end?.hasDrawnDocuments === false && last >= end.counter)
-    target.sequence.listEnds.delete(`${target.period}/${target.scopeKey}`);
+  if (end !== undefined && last >= end.counter) target.sequence.listEnds.delete(`${target.period}/${target.scopeKey}`);
   books.sequences.set(command.prefix, target.sequence);
   const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
+  if (drawn !== undefined) target.sequence.leftOut.add(entryName(series, call.command));
   for (const counter of counters) series.imported.add(counter);
   const { step } = target.sequence.settings;
   const isBesideGap = (counter: number) =>

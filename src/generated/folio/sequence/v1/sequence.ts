@@ -793,8 +793,6 @@ export interface ListEnd {
   counter: number;
   /** The entry in which the import began. */
   since: number;
-  /** A listed document has drawn a number since then. */
-  hasDrawnDocuments: boolean;
 }
 
 /** The ListEnd of a series that doesn't exist yet. */
@@ -7904,7 +7902,7 @@ export const StoredSeries: MessageFns<StoredSeries> = {
 };
 
 function createBaseListEnd(): ListEnd {
-  return { counter: 0, since: 0, hasDrawnDocuments: false };
+  return { counter: 0, since: 0 };
 }
 
 export const ListEnd: MessageFns<ListEnd> = {
@@ -7914,9 +7912,6 @@ export const ListEnd: MessageFns<ListEnd> = {
     }
     if (message.since !== 0) {
       writer.uint32(16).uint64(message.since);
-    }
-    if (message.hasDrawnDocuments !== false) {
-      writer.uint32(24).bool(message.hasDrawnDocuments);
     }
     return writer;
   },
@@ -7948,14 +7943,6 @@ export const ListEnd: MessageFns<ListEnd> = {
             }
 
             message.since = longToNumber(reader.uint64());
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.hasDrawnDocuments = reader.bool();
             continue;
           }
         }
