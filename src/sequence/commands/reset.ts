@@ -23,6 +23,7 @@ import { type NormalForms, normalForms, normalizedScope } from "../state/normali
 import type { Provenance } from "../state/provenance.js";
 import {
   applyFloor,
+  currentCounter,
   guardCurrent,
   moveCounter,
   NO_FLOOR,
@@ -76,14 +77,14 @@ export interface ResetDone {
   readonly isNewSeries?: boolean | undefined;
 }
 
-function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
-  const { prefix, newValue } = reset;
-  const sequence = sequenceToReset(state, reset, context);
+function applyReset(state: SequenceState, given: Reset, context: CommandContext): ResetDone | Refused {
+  const { prefix } = given;
+  const sequence = sequenceToReset(state, given, context);
   if ("kind" in sequence) return sequence;
   const { definition, template, ledger } = sequence;
-  const date = dayOf(definition, reset.period, context.time);
+  const date = dayOf(definition, given.period, context.time);
   if ("kind" in date) return date;
-  const scope = normalizedScope(reset, context.rules);
+  const scope = normalizedScope(given, context.rules);
   const problem =
     dateProblem(definition, template, date) ?? scopeProblem(template, scope, seriesFields(definition.scope));
   if (problem !== undefined) return problem;
@@ -94,14 +95,12 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const found = state.series(prefix, period, scopeKey);
-  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules);
-  const isFormatNew = mayStartAnew(
-    ledger,
-    found,
-    reset,
-    Math.max(floor, reuseFloor(ledger, days.first)),
-    context.rules,
-  );
+  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, given, context.rules);
+  const listed = openEnd(state, prefix, { period, scopeKey }, found);
+  const reset = pastListEnd(given, definition, listed, currentCounter(definition, found, floor));
+  const { newValue } = reset;
+  const textFloor = Math.max(floor, reuseFloor(ledger, days.first));
+  const isFormatNew = mayStartAnew(ledger, found, reset, textFloor, context.rules);
   const target = { newValue, force: reset.force, isFormatNew, rules: context.rules };
   const plan =
     frozenResetProblem(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
@@ -115,7 +114,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
   const reached = Math.min(series.current, newValue);
-  moveListEnd(series, reset, definition);
+  giveUpList(series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
@@ -173,17 +172,18 @@ function repeatProblem(
   return newValue < last ? refused("CONFLICT", "newValue", "resetBelowDeleted", { prefix, last }) : undefined;
 }
 
-/** Call it before the counter moves. */
-function moveListEnd(series: Series, { newValue, force, mayBeIssued }: Reset, { maximum }: Definition): void {
-  const { listEnd, current, guard } = series;
-  if (listEnd === undefined) return;
-  if (mayBeIssued !== true) {
-    if (newValue < guard || (force && newValue < listEnd.counter)) series.listEnd = undefined;
-  } else if (listEnd.counter > current) {
-    // A lost draw would have skipped to the end, so the safety distance must follow that too.
-    const distance = Math.max(0, Math.min(newValue - current, maximum - listEnd.counter));
-    series.listEnd = { ...listEnd, counter: listEnd.counter + distance };
-  }
+/** A lost draw would have skipped to the end of an unfinished import, so a safety distance begins there. */
+function pastListEnd(reset: Reset, definition: Definition, listed: number, current: number): Reset {
+  if (reset.mayBeIssued !== true || listed === NO_FLOOR || listed <= current) return reset;
+  const { step, maximum } = definition;
+  return { ...reset, newValue: Math.min(maximum, reset.newValue + Math.ceil((listed - current) / step) * step) };
+}
+
+/** Going back gives an unfinished import up. Call it before the counter moves. */
+function giveUpList(series: Series, { newValue, force, mayBeIssued }: Reset): void {
+  const { listEnd, guard } = series;
+  if (listEnd === undefined || mayBeIssued === true) return;
+  if (newValue < guard || (force && newValue < listEnd.counter)) series.listEnd = undefined;
 }
 
 function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {

@@ -188,6 +188,12 @@ export function listEndOf({ sequence, period, scopeKey }: Target) {
   return sequence.listEnds.get(`${period}/${scopeKey}`);
 }
 
+/** Draws skip up to this counter: an unfinished import's end, and the slot after it if the end is between two steps. */
+export function listReach(target: Target): number {
+  const end = listEndOf(target)?.counter ?? -1;
+  return end > (target.series?.guard ?? -1) ? end + target.sequence.settings.step - 1 : Number.NEGATIVE_INFINITY;
+}
+
 /** How many counters the series skips before its next draw; undefined if no restore or unfinished import concerns it. */
 function pendingDistance(books: Books, target: Target): number | undefined {
   const { step } = target.sequence.settings;
