@@ -128,7 +128,9 @@ export function skipBeforeDraw(
   series: Series | undefined,
   floor: number,
 ): PendingSkip | undefined {
-  const listed = openEnd(state, definition.prefix, place, series);
+  const end = openEnd(state, definition.prefix, place, series);
+  // An end between two steps also takes the slot after it, or it would lie between two consecutive numbers.
+  const listed = end === NO_FLOOR ? end : end + definition.step - 1;
   const restored = pendingSkip(state, definition, series, floor, listed);
   if (restored !== undefined || listed === NO_FLOOR) return restored;
   const { slots, range } = skipPast(definition, nextCounter(definition, series?.current, floor), listed, 0);

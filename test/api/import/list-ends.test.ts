@@ -1,4 +1,5 @@
 import t, { type Test } from "tap";
+import { OperatingFailure } from "../../../src/lib/errors.js";
 import { reset } from "../../sequence/world.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
@@ -15,11 +16,45 @@ async function desk(t: Test, template = "{YYYY}-{SEQ}", settings: object = {}) {
 }
 
 t.test("a call that fails halfway has noted the end of each of its series", async (t) => {
-  const { send, world } = await desk(t);
-  t.match(await send(["2025-1 a", "2025-2 a", "2025-9", "2026-1 a", "2026-4"]), { status: 409 });
+  const { send, world, backend } = await desk(t);
+  const list = ["2025-1 a", "2025-2", "2025-9", "2026-1", "2026-4"];
+  const propose = backend.propose.bind(backend);
+  backend.propose = async (command) => {
+    backend.propose = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "There is no leader."));
+    return propose(command);
+  };
+  t.match(await send(list), { body: { code: "OUTCOME_UNKNOWN" } });
+  backend.propose = propose;
   t.equal(world.number("INV"), "2026-5");
   t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-10");
-  t.match(await send(["2025-1 a", "2025-2", "2025-9", "2026-1", "2026-4"]), { body: { taken_over: 4, repeated: 1 } });
+  t.match(await send(list), { body: { taken_over: 4, repeated: 1 } });
+});
+
+t.test("a call with a rejected row imports nothing, so a corrected list leaves no gap", async (t) => {
+  const { send, world } = await desk(t, undefined, { profile: "gapless" });
+  const rejected = { status: 409, body: { errors: [{ field: "numbers/1/document_ref" }] } };
+  t.match(await send(["2026-1 a", "2026-2 a", "2026-900"]), rejected);
+  t.match(await send(["2026-1 a", "2026-2 b"]), { body: { taken_over: 2 } });
+  t.equal(world.number("INV"), "2026-3");
+});
+
+t.test("no end is noted for a number that the profile forbids", async (t) => {
+  const { send, world } = await desk(t, "ABCDEFGHIJ{YYYY}-{SEQ}", { profile: "italy" });
+  const [first, tooLong] = ["ABCDEFGHIJ2026-1", "ABCDEFGHIJ2026-1000000"];
+  t.match(await send([first, tooLong]), { status: 409 });
+  t.match(await send([first], { last_numbers: [tooLong] }), { status: 200 });
+  t.equal(world.number("INV"), "ABCDEFGHIJ2026-2");
+});
+
+t.test("no end is noted in a hard-closed period, where no reset could remove it", async (t) => {
+  const { send, world, asked } = await desk(t);
+  t.match(await asked("POST", "/periods/INV/close", { period: "2025", mode: "hard", reason: "audited" }), {
+    status: 200,
+  });
+  t.match(await send(["2026-1", "2025-900000"]), { status: 409 });
+  t.match(await send(["2026-1"], { last_numbers: ["2025-900000"] }), { status: 200 });
+  world.configured("INV", { maximum: 9999 });
+  t.equal(world.number("INV"), "2026-2");
 });
 
 t.test("an undisturbed import leaves the same gaps, totals and response as at level 10", async (t) => {
@@ -47,7 +82,7 @@ t.test("a rejected or previewed list, or one that goes beyond Folio's draws, mov
   t.equal(world.number("INV", { documentDate: "2025-12-31" }), "2025-1");
   t.match(await send(["2024-1", "2024-901", "2026-500", "2062-7"]), { status: 400 });
   t.equal(world.number("INV"), "2026-2");
-  t.equal(world.number("INV", { documentDate: "2024-12-31" }), "2024-2");
+  t.equal(world.number("INV", { documentDate: "2024-12-31" }), "2024-1");
 });
 
 t.test("a key for one site notes no end for another", async (t) => {
@@ -106,4 +141,35 @@ t.test("reservations skip the list too, and the gap says why", async (t) => {
     const gap = { first_counter: 2, last_counter: 9, reason: /^unfinished import/ };
     t.match((await asked("GET", "/gaps/INV")).body["gaps"], [gap], binding);
   }
+});
+
+t.test("a document that drew can't claim a number that was imported for another", async (t) => {
+  const { send, world } = await desk(t);
+  await send(["2026-1 a"], { last_numbers: ["2026-3"] });
+  for (const documentRef of ["b", "y"]) world.number("INV", { documentRef });
+  t.match(await send(["2026-1 y"]), { status: 409 }, "during the import");
+  const list = ["2026-1 a", "2026-2 b", "2026-3 c"];
+  const named = { drawn_meanwhile: [{ document_ref: "b", listed_number: "2026-2" }] };
+  t.match((await send(list)).body, named);
+  world.number("INV", { documentRef: "z" });
+  for (const text of ["2026-1 z", "2026-2 z", "2026-2 y", "2026-3 y", "2026-3 b"])
+    t.match(await send([text]), { status: 409 }, text);
+  t.match((await send(list)).body, named);
+});
+
+t.test("a safety distance after the end keeps the restore's reason and guard", async (t) => {
+  const { send, world, asked } = await desk(t);
+  await send(["2026-1"], { last_numbers: ["2026-3"] });
+  world.reset("INV", 11, { mayBeIssued: true, reason: "restored" });
+  t.match(await send(["2026-1", "2026-2", "2026-3"]), { body: { taken_over: 2 } });
+  t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued/ });
+  t.equal(world.number("INV"), "2026-14");
+  t.match((await asked("GET", "/gaps/INV")).body["gaps"], [{ first_counter: 4, last_counter: 13, reason: "restored" }]);
+});
+
+t.test("a draw leaves room for an end that lies between two steps", async (t) => {
+  const { send, world } = await desk(t, undefined, { step: 10 });
+  await send(["2026-1", "2026-11"], { last_numbers: ["2026-15"] });
+  t.equal(world.number("INV"), "2026-31");
+  t.match(await send(["2026-1", "2026-11", "2026-15"]), { body: { taken_over: 1 } });
 });

@@ -197,7 +197,7 @@ export function listReach(target: Target): number {
 /** How many counters the series skips before its next draw; undefined if no restore or unfinished import concerns it. */
 function pendingDistance(books: Books, target: Target): number | undefined {
   const { step } = target.sequence.settings;
-  const listed = countersBetween(nextCounter(target), listEndOf(target)?.counter ?? -1, step).length;
+  const listed = countersBetween(nextCounter(target), listReach(target), step).length;
   return restoreDistance(books, target) ?? (listed > 0 ? listed : undefined);
 }
 
@@ -207,10 +207,7 @@ function restoreDistance(books: Books, target: Target): number | undefined {
   const distance = skips.reduce((sum, skip) => sum + skip.distance, 0);
   const lost = skips.flatMap((skip) => skip.lost.flatMap((item) => (item.prefix === prefix ? item.counter : [])));
   if (distance + lost.length === 0) return undefined;
-  return (
-    countersBetween(nextCounter(target), Math.max(listEndOf(target)?.counter ?? -1, ...lost), settings.step).length +
-    distance
-  );
+  return countersBetween(nextCounter(target), Math.max(listReach(target), ...lost), settings.step).length + distance;
 }
 
 /** Records that the series has nothing more to skip, and that counters from `first` on are newer than the restore. */
