@@ -1,6 +1,8 @@
 import { shellWord } from "../../lib/shell-word.js";
-import { auditPage, PAGE, type Reader } from "../audit-reader.js";
+import { ANY, withTenant } from "../../sequence/tenants.js";
+import { allSequences, auditPage, PAGE, type Reader } from "../audit-reader.js";
 import { FORBIDDEN, unless } from "../errors.js";
+import { readConfig } from "../format-history.js";
 
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];
 
@@ -27,4 +29,16 @@ export async function continuationAdvice(client: Reader, prefix: string): Promis
 
 export async function deletedWarning(client: Reader, prefix: string): Promise<string> {
   return `Warning: ${prefix} was deleted, and can repeat its earlier numbers. ${await continuationAdvice(client, prefix)}`;
+}
+
+/** A warning for each deleted sequence that adding these tenants would create again. */
+export async function restartWarnings(client: Reader, ids: readonly string[]): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  for await (const { prefix: name, per_tenant: isShared } of allSequences(client, ANY)) {
+    for (const prefix of isShared ? ids.map((id) => withTenant(id, name)) : []) {
+      const config = await unless(["NOT_FOUND"], readConfig(client, prefix));
+      if (config?.was_deleted) warnings.push(await deletedWarning(client, prefix));
+    }
+  }
+  return warnings;
 }

@@ -1,15 +1,12 @@
 import { Command } from "commander";
-import { allSequences } from "../../admin/audit-reader.js";
 import { FORBIDDEN, unless } from "../../admin/errors.js";
-import { readConfig } from "../../admin/format-history.js";
-import { deletedWarning } from "../../admin/import/deleted.js";
+import { restartWarnings } from "../../admin/import/deleted.js";
 import { describeMisspelling, findMisspeltTenants } from "../../admin/import/target.js";
 import type { Body } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient } from "../../client/rest/client.js";
 import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { ANY, withTenant } from "../../sequence/tenants.js";
 import { isTenant } from "../../sequence/text.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
@@ -84,22 +81,11 @@ async function warnBeforeAdding(
       : describeMisspelling(finding);
     warn(`Warning: ${tenant} ${what}.`);
   }
-  const deleted = await findDeleted(client, ids);
-  for (const prefix of deleted) warn(await deletedWarning(client, prefix));
+  const deleted = await restartWarnings(client, ids);
+  for (const warning of deleted) warn(warning);
   if (deleted.length === 0 || options.restartDeleted || !isInteractive()) return false;
   await requireYes("Start over, and repeat numbers?", "nothing was added");
   return true;
-}
-
-/** The tenants' deleted sequences that adding them would create again. */
-async function findDeleted(client: FolioRestClient, ids: readonly string[]): Promise<readonly string[]> {
-  const deleted: string[] = [];
-  for await (const { prefix: name, per_tenant: isShared } of allSequences(client, ANY)) {
-    for (const prefix of isShared ? ids.map((id) => withTenant(id, name)) : []) {
-      if ((await unless(["NOT_FOUND"], readConfig(client, prefix)))?.was_deleted) deleted.push(prefix);
-    }
-  }
-  return deleted;
 }
 
 function warn(line: string): void {

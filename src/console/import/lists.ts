@@ -1,4 +1,5 @@
 import { parseDefinition, readFormats } from "../../admin/format-history.js";
+import { restartWarnings } from "../../admin/import/deleted.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport, scopeName } from "../../admin/import/plan.js";
 import {
@@ -30,7 +31,7 @@ import type { Connection } from "../api/connection.js";
 // Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.
 
 export type { Answer, Question };
-export { checkNewSequence };
+export { checkNewSequence, restartWarnings };
 
 /** A browser keeps several copies of a list in memory. */
 const LIST_BYTES_MAX = 64 * 1024 ** 2;

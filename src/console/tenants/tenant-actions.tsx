@@ -4,6 +4,7 @@ import type { Body } from "../../admin/responses.js";
 import { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
+import { loadLists } from "../import/load-lists.js";
 import { linkTo } from "../router.js";
 import { useShared } from "../state.js";
 
@@ -24,13 +25,12 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
     const path = `api/v1/tenants/${encodeURIComponent(id)}`;
     const { created, restarted } = await connection
       .post<Body<"addTenant">>(path, { body: { restart_deleted: deleted === id } })
-      .catch((failure: unknown) => {
+      .catch(async (failure: unknown) => {
         if (!(failure instanceof CallFailure) || failure.code !== "CONFLICT" || failure.field !== "restart_deleted")
           throw failure;
+        const warnings = await (await loadLists()).restartWarnings(connection.reader(), [id]);
         setDeleted(id);
-        throw new Error(
-          `${id} has a deleted sequence, which would start again and repeat its numbers. To add it anyway, choose “Add tenant” again.`,
-        );
+        throw new Error([...warnings, "To start over instead, choose “Add tenant” again."].join(". "));
       });
     if (restarted.length > 0)
       showToast(`${restarted.join(", ")} had been deleted. Import its old numbers, or they repeat.`, "bad");

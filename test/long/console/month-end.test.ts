@@ -131,7 +131,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await press("Add a tenant");
     await dialog.getByLabel("Tenant id").fill("b");
     await submit("Add tenant");
-    await see("b has a deleted sequence");
+    await see(/b:INV was deleted.*folio reset b:INV .*choose “Add tenant” again/);
     t.equal((await asked("GET", "/sequences/b:INV")).status, 404);
     await submit("Add tenant");
     await see("b:INV had been deleted");
