@@ -31,7 +31,7 @@ t.test("a call that fails halfway has noted the end of each of its series", asyn
 });
 
 t.test("a call with a rejected row imports nothing, so a corrected list leaves no gap", async (t) => {
-  const { send, world } = await desk(t, undefined, { profile: "gapless" });
+  const { send, world } = await desk(t, undefined, { profile: "gapless", chronological: true });
   const rejected = { status: 409, body: { errors: [{ field: "numbers/1/document_ref" }] } };
   t.match(await send(["2026-1 a", "2026-2 a", "2026-900"]), rejected);
   t.match(await send(["2026-1 a", "2026-2 b"]), { body: { taken_over: 2 } });

@@ -18,12 +18,11 @@ import {
   type Sequence,
   type Series,
   startSeries,
-  tenantPart,
 } from "./books.js";
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
-import { forbidsGaps, lacksCentury } from "./formats.js";
+import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
 import { judgeImport } from "./imports.js";
 import {
   countersBetween,
