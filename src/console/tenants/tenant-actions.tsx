@@ -26,8 +26,9 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
     const { created, restarted } = await connection
       .post<Body<"addTenant">>(path, { body: { restart_deleted: deleted === id } })
       .catch(async (failure: unknown) => {
-        if (!(failure instanceof CallFailure) || failure.code !== "CONFLICT" || failure.field !== "restart_deleted")
-          throw failure;
+        if (!(failure instanceof CallFailure) || failure.field !== "restart_deleted") throw failure;
+        // A node before 0.11.0 always restarts, and rejects the field.
+        if (failure.code === "VALIDATION_ERROR") return connection.post<Body<"addTenant">>(path, { body: {} });
         const warnings = await (await loadLists()).restartWarnings(connection.reader(), [id]);
         setDeleted(id);
         throw new Error([...warnings, "To start over instead, choose “Add tenant” again."].join(". "));
