@@ -123,7 +123,11 @@ export class ThreeNodes implements Cluster {
     const { time, oracle } = this.#site;
     for (let attempt = 0; attempt < 30; attempt++) {
       const process = this.#all[this.#calls++ % this.#all.length] as Process;
-      const result = await time.finish(propose(process.replica, command));
+      const result = await time.finish(propose(process.replica, command)).catch(async (error: unknown) => {
+        // A command that was on its way when all nodes closed can only time out.
+        const obstacle = error instanceof TimedOut ? await this.obstacle() : "";
+        throw obstacle === "" ? error : new Unavailable(obstacle);
+      });
       if (result === undefined) {
         await time.pass(200);
         continue;
@@ -278,12 +282,14 @@ const SILENT: ReplicaObserver = {
   notice: ignore,
 };
 
+class TimedOut extends Error {}
+
 /** Resolves to undefined if the command wasn't executed. */
 function propose(replica: Replica, command: Command): Promise<CommandResult | undefined> {
   return new Promise((resolve, reject) => {
     replica.propose({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }, 10_000, {
       settle: (result) => (result instanceof OperatingFailure ? reject(result) : resolve(result as CommandResult)),
-      fail: (code, message) => (code === "NOT_EXECUTED" ? resolve(undefined) : reject(new Error(message))),
+      fail: (code, message) => (code === "NOT_EXECUTED" ? resolve(undefined) : reject(new TimedOut(message))),
     });
   });
 }
