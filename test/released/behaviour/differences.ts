@@ -12,7 +12,7 @@ const WORDING = [
 const IDS = [
   /\.(?:(?:from_)?message_id|request_id|requestId|auditId|batch_id|reset_id|reservation(?:_id)?|cursor)$/,
   /\.(?:cluster_id|link|previous|public_key|signature|seal|keys\.id)$|^folio keys .*: body\.key$/,
-  /(?:audit|events|\/Audit|\/Watch)\b.*: body\.next$/,
+  /(?:audit|events|\/Audit|\/Watch)\b.*: body\.next$|\/ExportRecords\b.*: body\.next$/,
 ];
 /** What depends on the build, its log or the machine. */
 const CIRCUMSTANCES = [
