@@ -6,7 +6,7 @@ import { withMutant } from "../simulation/mutants/mirror.js";
 import { QUICK } from "../simulation/mutants/quick.js";
 
 /** Only few seeds show it: the hunt begins where one did. Others will when the runs have changed. */
-const FROM: Readonly<Record<string, number>> = { "8": 25, "19a": 36 };
+const FROM: Readonly<Record<string, number>> = { "8": 113, "19a": 41 };
 /** Who was made for it. */
 const CHECKERS: Readonly<Record<string, string>> = {
   "8": "matchIndex is true",

@@ -290,6 +290,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "undefined",
   ),
   mutant(
+    "blocked-rerun",
+    "a document that drew during an import blocks the rest of the list",
+    "commands/import",
+    "drawnMeanwhile(state, listed, context.rules)",
+    "undefined",
+  ),
+  mutant(
     "lost-explanation",
     "an explanation isn't shown with its number",
     "levels",

@@ -94,7 +94,8 @@ function drawnMeanwhile(books: Books, command: TakeOver, target: Target) {
   const run = [head, ...rest].filter(({ counter }, index) => counter === head.counter + index * head.settings.step);
   const { period, scopeKey } = head.series;
   const isListed = period === target.period && scopeKey === target.scopeKey && head.counter === first;
-  return isListed && run.at(-1)?.counter === last ? undefined : head;
+  // A batch is named by its first number, as a retry returns it, even if that one is void.
+  return isListed && run.at(-1)?.counter === last ? undefined : document.holdings[0];
 }
 
 function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count, documentRef }: TakeOver): string {
