@@ -108,7 +108,7 @@ function takeOver(state: SequenceState, given: TakeOver, context: CommandContext
   const documentRef = normalizedDocument(given, context.rules);
   const listed = { given, sequence, place, scope, documentRef, range, found };
   const drawnNumber = drawnMeanwhile(state, listed, context.rules);
-  const old: Import = drawnNumber === undefined ? listed : { ...listed, documentRef: "", drawnNumber };
+  const old = withoutDrawnDocument(state, listed, drawnNumber);
   const parts = importParts(state, old, context);
   if ("kind" in parts) return parts;
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
@@ -342,3 +342,11 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
     },
   },
 };
+
+/** An entry that was once imported without its document stays so, also after the document's own number was voided. */
+function withoutDrawnDocument(state: SequenceState, listed: Import, drawnNumber: string | undefined): Import {
+  if (drawnNumber !== undefined) return { ...listed, documentRef: "", drawnNumber };
+  const { found, range, documentRef } = listed;
+  const wasLeftOut = found !== undefined && documentRef !== "" && state.wasLeftOut(found, range, documentRef);
+  return wasLeftOut ? { ...listed, documentRef: "" } : listed;
+}

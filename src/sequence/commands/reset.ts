@@ -23,7 +23,6 @@ import { type NormalForms, normalForms, normalizedScope } from "../state/normali
 import type { Provenance } from "../state/provenance.js";
 import {
   applyFloor,
-  currentCounter,
   guardCurrent,
   moveCounter,
   NO_FLOOR,
@@ -77,14 +76,14 @@ export interface ResetDone {
   readonly isNewSeries?: boolean | undefined;
 }
 
-function applyReset(state: SequenceState, given: Reset, context: CommandContext): ResetDone | Refused {
-  const { prefix } = given;
-  const sequence = sequenceToReset(state, given, context);
+function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
+  const { prefix, newValue } = reset;
+  const sequence = sequenceToReset(state, reset, context);
   if ("kind" in sequence) return sequence;
   const { definition, template, ledger } = sequence;
-  const date = dayOf(definition, given.period, context.time);
+  const date = dayOf(definition, reset.period, context.time);
   if ("kind" in date) return date;
-  const scope = normalizedScope(given, context.rules);
+  const scope = normalizedScope(reset, context.rules);
   const problem =
     dateProblem(definition, template, date) ?? scopeProblem(template, scope, seriesFields(definition.scope));
   if (problem !== undefined) return problem;
@@ -95,10 +94,7 @@ function applyReset(state: SequenceState, given: Reset, context: CommandContext)
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const found = state.series(prefix, period, scopeKey);
-  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, given, context.rules);
-  const listed = openEnd(state, prefix, { period, scopeKey }, found);
-  const reset = pastListEnd(given, definition, listed, currentCounter(definition, found, floor));
-  const { newValue } = reset;
+  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules);
   const textFloor = Math.max(floor, reuseFloor(ledger, days.first));
   const isFormatNew = mayStartAnew(ledger, found, reset, textFloor, context.rules);
   const target = { newValue, force: reset.force, isFormatNew, rules: context.rules };
@@ -170,13 +166,6 @@ function repeatProblem(
   const ends = [deleted?.listEnd, state.storedListEnd({ prefix, period, scopeKey })];
   const last = Math.max(deleted?.guard ?? NO_FLOOR, ...ends.map((end) => end?.counter ?? NO_FLOOR));
   return newValue < last ? refused("CONFLICT", "newValue", "resetBelowDeleted", { prefix, last }) : undefined;
-}
-
-/** A lost draw would have skipped to the end of an unfinished import, so a safety distance begins there. */
-function pastListEnd(reset: Reset, definition: Definition, listed: number, current: number): Reset {
-  if (reset.mayBeIssued !== true || listed === NO_FLOOR || listed <= current) return reset;
-  const { step, maximum } = definition;
-  return { ...reset, newValue: Math.min(maximum, reset.newValue + Math.ceil((listed - current) / step) * step) };
 }
 
 /** Going back gives an unfinished import up. Call it before the counter moves. */

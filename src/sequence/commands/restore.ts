@@ -101,7 +101,7 @@ export interface PendingSkip {
  * @param listed the end of an unfinished import, which the distance follows
  * @returns undefined if no restore concerns the series
  */
-export function pendingSkip(
+function pendingSkip(
   state: Pick<SequenceState, "restore">,
   definition: Definition,
   series: Series | undefined,

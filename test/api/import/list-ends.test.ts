@@ -115,13 +115,6 @@ t.test("a reset below the end needs force, which gives the import up", async (t)
   t.equal(world.number("INV"), "2026-5");
 });
 
-t.test("a restore's safety distance follows the end, since a lost draw would have skipped it", async (t) => {
-  const { send, world } = await desk(t);
-  await send(["2026-1"], { last_numbers: ["2026-500"] });
-  world.reset("INV", 11, { mayBeIssued: true });
-  t.equal(world.number("INV"), "2026-511");
-});
-
 t.test("a new reset rule continues after the end, and a deletion forgets it", async (t) => {
   const { send, world, asked } = await desk(t);
   await send(["2025-1"], { last_numbers: ["2026-9"] });
@@ -157,10 +150,20 @@ t.test("a document that drew can't claim a number that was imported for another"
   t.match((await send(list)).body, named);
 });
 
+t.test("a list can be run again after the number that a document drew meanwhile was voided", async (t) => {
+  const { send, world, asked } = await desk(t);
+  const list = ["2026-1 a", "2026-2 b", "2026-3 c", "2026-4 d"];
+  await send(list.slice(0, 1), { last_numbers: ["2026-4"] });
+  t.equal(world.number("INV", { documentRef: "b" }), "2026-5");
+  t.match(await send(list.slice(0, 2), { last_numbers: ["2026-4"] }), { body: { taken_over: 1 } });
+  t.match(await asked("POST", "/void", { prefix: "INV", full_number: "2026-5", reason: "unused" }), { status: 200 });
+  t.match(await send(list), { body: { taken_over: 2, repeated: 2 } });
+});
+
 t.test("a safety distance after the end keeps the restore's reason and guard", async (t) => {
   const { send, world, asked } = await desk(t);
   await send(["2026-1"], { last_numbers: ["2026-3"] });
-  world.reset("INV", 11, { mayBeIssued: true, reason: "restored" });
+  world.reset("INV", 13, { mayBeIssued: true, reason: "restored" });
   t.match(await send(["2026-1", "2026-2", "2026-3"]), { body: { taken_over: 2 } });
   t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued/ });
   t.equal(world.number("INV"), "2026-14");

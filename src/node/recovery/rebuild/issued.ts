@@ -114,7 +114,10 @@ export async function readReaches(
     reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
   };
   for await (const rows of rowsOf(state, ALL_SERIES)) {
-    for (const series of rows.map(seriesOfRow)) if (series.guard >= 0) note(series, series.guard, false);
+    for (const series of rows.map(seriesOfRow)) {
+      const last = Math.max(series.guard, series.listEnd?.counter ?? series.guard);
+      if (last >= 0) note(series, last, false);
+    }
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
     if (journal === undefined || isRestored(state, entry, journal.after)) break;

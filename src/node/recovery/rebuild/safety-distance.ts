@@ -1,11 +1,12 @@
 import { invariant } from "../../../lib/assert.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Provenance, Reset } from "../../../sequence/command.js";
-import { pendingSkip } from "../../../sequence/commands/restore.js";
+import { skipBeforeDraw } from "../../../sequence/commands/restore.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../../sequence/definition/period.js";
 import { localDate } from "../../../sequence/definition/time-zone.js";
+import { openEnd } from "../../../sequence/draws/list-ends.js";
 import type { SequenceTables } from "../../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../../sequence/result.js";
 import { floorFor } from "../../../sequence/state/ledger.js";
@@ -209,9 +210,10 @@ function planReset(
   const room = roomFrom(definition, first);
   // The lost data may have had a smaller step, so this rounds up.
   const slotsTo = (counter: number) => (counter === NO_FLOOR ? 0 : Math.ceil((counter - first) / definition.step) + 1);
-  // In the lost data, the series may have skipped an earlier restore's distance before it drew.
-  const own = pendingSkip(tables, definition, series, floor)?.slots ?? 0;
-  const wanted = Math.max(own, Math.max(0, slotsTo(issued)) + inheritedDistance) + options.distance;
+  // In the lost data, the series may have skipped an earlier restore's distance or an unfinished import before it drew.
+  const own = skipBeforeDraw(tables, definition, candidate, series, floor)?.slots ?? 0;
+  const highest = Math.max(issued, openEnd(tables, prefix, candidate, series));
+  const wanted = Math.max(own, Math.max(0, slotsTo(highest)) + inheritedDistance) + options.distance;
   const slots = Math.min(Math.max(wanted, slotsTo(passed)), room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.

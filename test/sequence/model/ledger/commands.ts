@@ -29,7 +29,6 @@ import {
   findTarget,
   firstAbove,
   listEndOf,
-  listReach,
   lostNames,
   noteRestored,
   passOver,
@@ -149,17 +148,18 @@ function judgeKey(books: Books, call: CallOf<"changeKey">): void {
 
 function judgeReset(books: Books, call: Call<Reset>): void {
   const { command, result } = call;
-  const { prefix, scope, force, mayBeIssued = false } = command;
+  const { prefix, scope, newValue, force, mayBeIssued = false } = command;
   const { settings } = books.sequenceOrNew(prefix);
   const named = command.period.replace(/-FY\d+$/, "");
   const { first: firstDay } = daysOfPeriod(named, settings);
   const target = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
   const { sequence, series: known, days, floor, guard } = target;
-  const { oldValue, newValue } = resetValues(target, command);
   const startsOver = newValue < guard;
   const isNewSeries =
     startsOver && !mayBeIssued && call.level >= NEW_SERIES_LEVEL && newValue >= floor && isFormUnused(known);
   const repeats = startsOver && !isNewSeries;
+  const first = firstAbove(guard, settings.start, settings.step);
+  const oldValue = known?.current ?? (first > settings.maximum ? settings.start : first) - settings.step;
   const skipped = startsOver ? [] : skippedUpTo(target, newValue);
   const undone = startsOver || known === undefined ? [] : countersBetween(newValue + 1, oldValue);
   const undoneDates = undone.map((counter) => gapDate(known as Series, counter));
@@ -167,7 +167,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   const isHard = (date = "") => sequence.closedDays.get(date) === "hard";
   const must: Reasons = {
     ...sequenceReasons(books, command, !mayBeIssued),
-    "VALIDATION_ERROR: the maximum is exceeded": command.newValue > settings.maximum,
+    "VALIDATION_ERROR: the maximum is exceeded": newValue > settings.maximum,
     "VALIDATION_ERROR: the sequence has no such period": named !== "" && periodName(firstDay, settings) !== named,
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, target.date),
     "VALIDATION_ERROR: its site, partition or type is missing": target.scopeKey.endsWith("="),
@@ -198,7 +198,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   sequence.wasForced ||= repeats;
   if (repeats) books.lostTexts.clear();
   if (startsOver) series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
-  else moveCounter(books, call, series, { oldValue, newValue, skipped, days });
+  else moveCounter(books, call, series, { oldValue, skipped, days });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
   // After force, the next number follows the new value, without a safety distance.
@@ -239,15 +239,6 @@ function lastOfDeleted(books: Books, target: Target): number {
   return Math.max(inSeries, listed);
 }
 
-/** The counter before and after a reset. A safety distance begins after the end of an unfinished import. */
-function resetValues(target: Target, { newValue, mayBeIssued }: Reset) {
-  const { start, step, maximum } = target.sequence.settings;
-  const first = firstAbove(target.guard, start, step);
-  const oldValue = target.series?.current ?? (first > maximum ? start : first) - step;
-  const listed = mayBeIssued ? countersBetween(oldValue + step, listReach(target), step).length : 0;
-  return { oldValue, newValue: listed === 0 ? newValue : Math.min(maximum, newValue + listed * step) };
-}
-
 /** Going back gives an unfinished import up. */
 function giveUpList(target: Target, { newValue, force, mayBeIssued }: Reset): void {
   const { sequence, guard, period, scopeKey } = target;
@@ -276,9 +267,9 @@ function moveCounter(
   books: Books,
   call: Call<Reset>,
   series: Series,
-  move: ReturnType<typeof resetValues> & { readonly skipped: readonly number[]; readonly days: Days },
+  { oldValue, skipped, days }: { readonly oldValue: number; readonly skipped: readonly number[]; readonly days: Days },
 ): void {
-  const { oldValue, newValue, skipped, days } = move;
+  const { newValue } = call.command;
   const { sequence } = series;
   if (call.level < 8) {
     series.hasKnownGaps = false;

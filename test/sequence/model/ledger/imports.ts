@@ -37,7 +37,8 @@ import {
 export function planImport(books: Books, given: TakeOver) {
   const target = findTarget(books, given);
   const drawn = drawnMeanwhile(books, given, target);
-  const command = drawn === undefined ? given : { ...given, documentRef: "" };
+  const wasLeftOut = target.series !== undefined && target.sequence.leftOut.has(entryName(target.series, given));
+  const command = drawn === undefined && !wasLeftOut ? given : { ...given, documentRef: "" };
   const { prefix, documentDate, behind } = command;
   const { sequence, series } = target;
   const { settings } = sequence;

@@ -189,7 +189,7 @@ export function listEndOf({ sequence, period, scopeKey }: Target) {
 }
 
 /** Draws skip up to this counter: an unfinished import's end, and the slot after it if the end is between two steps. */
-export function listReach(target: Target): number {
+function listReach(target: Target): number {
   const end = listEndOf(target)?.counter ?? -1;
   return end > (target.series?.guard ?? -1) ? end + target.sequence.settings.step - 1 : Number.NEGATIVE_INFINITY;
 }
