@@ -717,8 +717,8 @@
           - { full_number: "${prefix}-1102", document_ref: b }
         reason: from the old system
       gives:
-        taken_over: 2
-        repeated: 1100
+        taken_over: 102
+        repeated: 1000
         drawn_meanwhile: [{ document_ref: b, listed_number: "${prefix}-1102", drawn_number: "${prefix}-1103" }]
 
 - name: all records of a sequence are exported, even if the stream breaks, and checkpoints prove them
