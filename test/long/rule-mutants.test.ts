@@ -30,6 +30,12 @@ const FROM: Readonly<Record<string, number>> = {
   "foreign-suggestion": 60,
   "lost-explanation": 68,
   "silent-restart": 106,
+  "unlisted-hole": 278,
+  "shared-reuse": 85,
+  "closed-reuse": 55,
+  "void-pooled": 43,
+  "no-tenant": 31,
+  "suspension-leaks": 1126,
 };
 
 for (const mutant of RULE_MUTANTS) {

@@ -148,7 +148,8 @@ t.test("a hole limits what `folio archive` calls restorable, and the preview pro
   await rm(join(world.archive, segments.at(-6) ?? ""));
   const [healed] = (await describe()).histories;
   t.has(healed, { is_complete: true, restorable_ranges: { length: 2 } });
-  t.ok(healed.restorable_from > day(1.4) && healed.restorable_ranges[0].until < day(0.15));
+  t.ok(healed.restorable_from > day(1.4), healed.restorable_from);
+  t.match(segments.at(-7), `-${Date.parse(healed.restorable_ranges[0].until)}-`, "it ends before the hole");
 
   await rm(join(world.archive, segments.at(-2) ?? ""));
   const { histories, advice } = await describe();
