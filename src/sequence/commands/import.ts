@@ -106,9 +106,10 @@ function takeOver(state: SequenceState, given: TakeOver, context: CommandContext
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
   const documentRef = normalizedDocument(given, context.rules);
-  const listed = { given, sequence, place, scope, documentRef, range, found };
+  const wasLeftOut = found !== undefined && documentRef !== "" && state.wasLeftOut(found, range, documentRef);
+  const listed = { given, sequence, place, scope, documentRef, range, found, wasLeftOut };
   const drawnNumber = drawnMeanwhile(state, listed, context.rules);
-  const old = withoutDrawnDocument(state, listed, drawnNumber);
+  const old = withoutDrawnDocument(listed, drawnNumber);
   const parts = importParts(state, old, context);
   if ("kind" in parts) return parts;
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
@@ -344,9 +345,7 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
 };
 
 /** An entry that was once imported without its document stays so, also after the document's own number was voided. */
-function withoutDrawnDocument(state: SequenceState, listed: Import, drawnNumber: string | undefined): Import {
+function withoutDrawnDocument(listed: Import, drawnNumber: string | undefined): Import {
   if (drawnNumber !== undefined) return { ...listed, documentRef: "", drawnNumber };
-  const { found, range, documentRef } = listed;
-  const wasLeftOut = found !== undefined && documentRef !== "" && state.wasLeftOut(found, range, documentRef);
-  return wasLeftOut ? { ...listed, documentRef: "" } : listed;
+  return listed.wasLeftOut ? { ...listed, documentRef: "" } : listed;
 }

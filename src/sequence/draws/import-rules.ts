@@ -41,6 +41,8 @@ export interface ImportRequest {
   readonly documentRef: string;
   readonly range: NumberRange;
   readonly found: Series | undefined;
+  /** An earlier run imported these numbers without this document, which had drawn during the import. */
+  readonly wasLeftOut: boolean;
 }
 
 /** Which of the numbers are new, or how the list contradicts what the series knows. */
@@ -75,10 +77,9 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
  * the rest of the list must not depend on it.
  */
 export function drawnMeanwhile(state: SequenceState, old: ImportRequest, rules: Rules): string | undefined {
-  const { given, documentRef, range, found } = old;
+  const { given, documentRef, range, wasLeftOut } = old;
   if (!rules.notesListEnds || documentRef === "") return undefined;
-  const isRerun = found !== undefined && state.wasLeftOut(found, range, documentRef);
-  if (!isRerun && !drewBeforeItsRow(state, old, rules)) return undefined;
+  if (!wasLeftOut && !drewBeforeItsRow(state, old, rules)) return undefined;
   const document = findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, rules);
   if (document === undefined || hasNumbers(document, old.place, range) || wasImported(state, document))
     return undefined;
