@@ -40,7 +40,7 @@ interface Task<Sequence> {
   readonly last?: string;
   /** Says what to do instead, if running the command again after an outage could do harm. */
   readonly rerunProblem?: (rows: readonly Row[]) => string | undefined;
-  /** What the user must know while some sequences aren't done. */
+  /** A warning that ends the summary if some sequences aren't done. */
   readonly caution?: string;
   /** Called once all sequences have been previewed. */
   readonly onPreviewed?: () => void;

@@ -2,7 +2,7 @@ import { type ExitCode, exitCode } from "../../admin/exit-code.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { tenantOf } from "../../sequence/tenants.js";
 
-/** What a command has done with one of many sequences. */
+/** One sequence's outcome in a command that runs under a pattern. */
 export interface Row {
   readonly prefix: string;
   /** `unknown`: the change was sent, but no response says whether it was made. */

@@ -14,12 +14,12 @@ export interface RecoveryOrder extends NodeFolder {
   readonly safetyDistance: number;
 }
 
-/** What the operator should know before the recovery. */
+/** The summary that the operator confirms before a recovery. */
 export interface Outlook {
-  /** What the node has. */
+  /** Sentences about the surviving node's data. */
   readonly facts: readonly string[];
   readonly losses: readonly string[];
-  /** What this run takes over from an interrupted one. */
+  /** A sentence about the interrupted run that this one resumes. */
   readonly resumption: string | undefined;
 }
 

@@ -28,7 +28,7 @@ export interface Source {
   verify(): Promise<BackupFacts | undefined>;
   /** Runs a restore, and again on an earlier full backup if the newest turns out to be damaged. */
   load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
-  /** What an archive holds; undefined for a file. */
+  /** The chosen history's id and range; undefined for a file. */
   readonly archive: ReturnType<typeof describeChoice> | undefined;
   /** Reads the numbers in the archive and in BACKUP_TO that the loaded state lacks. */
   later(loaded: LoadedState): Promise<LaterHistory | undefined>;

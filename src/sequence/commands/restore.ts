@@ -120,7 +120,7 @@ function pendingSkip(
   return skipPast(definition, nextCounter(definition, series?.current, floor), Math.max(highest, listed), distance);
 }
 
-/** What the next draw skips: a restore's safety distance, the rest of an unfinished import, or both. */
+/** Plans the slots that the next draw skips: a restore's safety distance, the rest of an unfinished import, or both. */
 export function skipBeforeDraw(
   state: Pick<SequenceState, "restore" | "listEnd">,
   definition: Definition,

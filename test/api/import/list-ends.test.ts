@@ -38,7 +38,7 @@ t.test("a call with a rejected row imports nothing, so a corrected list leaves n
   t.equal(world.number("INV"), "2026-3");
 });
 
-t.test("no end is noted for a number that the profile forbids", async (t) => {
+t.test("draws don't skip to an import's last number if the sequence's profile forbids that number", async (t) => {
   const { send, world } = await desk(t, "ABCDEFGHIJ{YYYY}-{SEQ}", { profile: "italy" });
   const [first, tooLong] = ["ABCDEFGHIJ2026-1", "ABCDEFGHIJ2026-1000000"];
   t.match(await send([first, tooLong]), { status: 409 });
@@ -46,7 +46,7 @@ t.test("no end is noted for a number that the profile forbids", async (t) => {
   t.equal(world.number("INV"), "ABCDEFGHIJ2026-2");
 });
 
-t.test("no end is noted in a hard-closed period, where no reset could remove it", async (t) => {
+t.test("an import's last number in a hard-closed period is ignored, since no reset could remove it", async (t) => {
   const { send, world, asked } = await desk(t);
   t.match(await asked("POST", "/periods/INV/close", { period: "2025", mode: "hard", reason: "audited" }), {
     status: 200,
@@ -93,7 +93,7 @@ t.test("a key for one site notes no end for another", async (t) => {
   t.same([await next("A"), await next("B")], ["A/2026-10", "B/2026-1"]);
 });
 
-t.test("only a document that drew during the import is left out", async (t) => {
+t.test("a listed number is imported without its document only if that document drew during the import", async (t) => {
   const { send, world } = await desk(t);
   world.number("INV", { documentRef: "before" });
   await send(["2025-1 imported"], { last_numbers: ["2025-9"] });
@@ -160,15 +160,20 @@ t.test("a list can be run again after the number that a document drew meanwhile 
   t.match(await send(list), { body: { taken_over: 2, repeated: 2 } });
 });
 
-t.test("a safety distance after the end keeps the restore's reason and guard", async (t) => {
-  const { send, world, asked } = await desk(t);
-  await send(["2026-1"], { last_numbers: ["2026-3"] });
-  world.reset("INV", 13, { mayBeIssued: true, reason: "restored" });
-  t.match(await send(["2026-1", "2026-2", "2026-3"]), { body: { taken_over: 2 } });
-  t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued/ });
-  t.equal(world.number("INV"), "2026-14");
-  t.match((await asked("GET", "/gaps/INV")).body["gaps"], [{ first_counter: 4, last_counter: 13, reason: "restored" }]);
-});
+t.test(
+  "numbers that a restore skips beyond an unfinished import keep the restore's reason, and a reset can't reuse them",
+  async (t) => {
+    const { send, world, asked } = await desk(t);
+    await send(["2026-1"], { last_numbers: ["2026-3"] });
+    world.reset("INV", 13, { mayBeIssued: true, reason: "restored" });
+    t.match(await send(["2026-1", "2026-2", "2026-3"]), { body: { taken_over: 2 } });
+    t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued/ });
+    t.equal(world.number("INV"), "2026-14");
+    t.match((await asked("GET", "/gaps/INV")).body["gaps"], [
+      { first_counter: 4, last_counter: 13, reason: "restored" },
+    ]);
+  },
+);
 
 t.test("a draw leaves room for an end that lies between two steps", async (t) => {
   const { send, world } = await desk(t, undefined, { step: 10 });

@@ -41,7 +41,7 @@ t.test("numbers whose response was lost count as imported", async (t) => {
   t.match(stdout, /^1 numbers were imported\.$/m);
 });
 
-t.test("a node that doesn't know last_numbers gets the call without them", async (t) => {
+t.test("an import resends its call without last_numbers if an older node rejects that field", async (t) => {
   const { asked } = await tenantOffice(t);
   const { body } = await asked("POST", "/import/acme:INV", {
     numbers: [{ full_number: "X" }],

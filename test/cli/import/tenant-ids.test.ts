@@ -80,7 +80,7 @@ t.test("a reset of a deleted sequence needs force below that series' last number
   t.match(world.reset("c:INV", 0), { newValue: 0 });
 });
 
-t.test("company names in a list get a hint at --only", async (t) => {
+t.test("an import suggests --only if a list's column has company names instead of tenant ids", async (t) => {
   const { script, list } = await tenantOffice(t);
   const file = list("Company,Number", "Acme Ltd,INV2026-0001", "Globex Inc,INV2026-0002");
   t.match(await script(["import", "*:INV", file, ...BY_COMPANY]), { code: 2, stderr: /--only "Company=Acme Ltd"/ });

@@ -59,10 +59,13 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await see("open to administrators only");
   });
 
-  await t.test("a month without confirmations is left out, and doesn't hide a later one", async (t) => {
-    await table.waitFor();
-    t.same(await listed(), ["I-62"]);
-  });
+  await t.test(
+    "the unconfirmed list skips a month in which nothing was confirmed, and still shows later months",
+    async (t) => {
+      await table.waitFor();
+      t.same(await listed(), ["I-62"]);
+    },
+  );
 
   await t.test("a number that was confirmed after the list was loaded isn't voided", async (t) => {
     await press("Void");

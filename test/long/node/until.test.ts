@@ -74,15 +74,18 @@ t.test("--until asks if a time fits both the history's end and the days that the
   t.same(kept, [1, 6]);
 });
 
-t.test("a hole right after a set-back doesn't end --until, and the advice replaces that option", async (t) => {
-  const { world, restore, day } = await history(t, [0, 184, "set back", 4, 4.1, 4.2, 4.3, 4.4]);
-  const names = await world.objects();
-  const segments = names.filter((name) => name.endsWith(".log"));
-  await rm(join(world.archive, segments.at(-5) ?? ""));
-  // Later full backups would bridge the hole.
-  for (const name of names.filter((name) => name.includes("full")).slice(1)) await rm(join(world.archive, name));
-  t.match(await restore("--until", day(4.35)), /^1 .*replace --until or --until-entry with --until-entry \d+/s);
-});
+t.test(
+  "restore --until fails and suggests --until-entry if a segment is missing just after the clock was set back",
+  async (t) => {
+    const { world, restore, day } = await history(t, [0, 184, "set back", 4, 4.1, 4.2, 4.3, 4.4]);
+    const names = await world.objects();
+    const segments = names.filter((name) => name.endsWith(".log"));
+    await rm(join(world.archive, segments.at(-5) ?? ""));
+    // Later full backups would bridge the hole.
+    for (const name of names.filter((name) => name.includes("full")).slice(1)) await rm(join(world.archive, name));
+    t.match(await restore("--until", day(4.35)), /^1 .*replace --until or --until-entry with --until-entry \d+/s);
+  },
+);
 
 t.test("auto counts from the history's end, even if the restored entry has a later time", async (t) => {
   const { world, restore, day } = await history(t, [0, 40, 42, "set back", 3]);
