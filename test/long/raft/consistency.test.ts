@@ -1,11 +1,11 @@
 import t from "tap";
 import { possibleLoss, survey } from "../../../src/node/recovery/rebuild/inspect.js";
 import { savedSuspicion } from "../../../src/raft/replica/health/state-check.js";
-import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import { aFollower, clusterOf, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 
 // A node whose state may be wrong answers nothing, and a healthy cluster notices none of it.
 

@@ -5,11 +5,11 @@ import type { Configuration, Entry } from "../../../src/raft/core/types.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import { within } from "../../cluster/harness/wait.js";
+import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 
 const NODE_ID = 1;
 

@@ -5,7 +5,7 @@ import { Applier } from "../../../src/raft/replica/storage/applier.js";
 import { EntryCache } from "../../../src/raft/replica/storage/log.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
+import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 import { entry, group, registrationOf, World } from "../state-machine/world.js";
 
 const ENTRIES = 100;

@@ -3,7 +3,7 @@ import type { Entry } from "../../../src/raft/core/types.js";
 import { EntryCache } from "../../../src/raft/replica/storage/log.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
+import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 
 const BYTES = 100;
 

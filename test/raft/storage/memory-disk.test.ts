@@ -2,8 +2,8 @@ import t from "tap";
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { recordKey } from "../../../src/raft/storage/log/record.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 import {
   checkpoint,
   command,

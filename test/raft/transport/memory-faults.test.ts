@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import t from "tap";
 import { seeded } from "../../../bench/random.js";
-import { MemoryNetwork, type NetworkEvent } from "../../../src/raft/transport/memory/transport.js";
 import type { PeerCallFailure } from "../../../src/raft/transport/transport.js";
+import { MemoryNetwork, type NetworkEvent } from "../../simulation/engine/memory-transport.js";
 import { Basket, CountingSource, chunkOf, offers } from "./snapshot-ends.js";
 import { Witness } from "./witness.js";
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
-import { MemoryNetwork, type NetworkEvent } from "../../../src/raft/transport/memory/transport.js";
 import type { PeerCalls, PeerMessage } from "../../../src/raft/transport/transport.js";
+import { MemoryNetwork, type NetworkEvent } from "../../simulation/engine/memory-transport.js";
 import { callsContract } from "./calls-contract.js";
 import { snapshotContract } from "./snapshot-contract.js";
 import { transportContract, type World } from "./transport-contract.js";

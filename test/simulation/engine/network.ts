@@ -1,7 +1,7 @@
 import type { NodeId, RaftMessage } from "../../../src/raft/core/types.js";
-import { MemorySnapshots } from "../../../src/raft/transport/memory/transport.js";
 import type { PeerAddress, PeerMessage, Transport, TransportEvents } from "../../../src/raft/transport/transport.js";
 import type { EventQueue } from "./event-queue.js";
+import { MemorySnapshots } from "./memory-transport.js";
 import type { NodeTime } from "./node-time.js";
 import type { Random } from "./random.js";
 import { describeMessage } from "./trace/describe-message.js";

@@ -5,7 +5,6 @@ import { Replica } from "../../../src/raft/replica/replica.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import type { Defer } from "../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../src/raft/storage/memory/log-store.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { PeerAddress, PeerMessage } from "../../../src/raft/transport/transport.js";
@@ -14,6 +13,7 @@ import type { SequenceMachine } from "../../../src/sequence/machine/sequence-mac
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import type { DurableLog } from "../checkers/durable-log.js";
 import { appliedIndexIn, hasSoundHeader } from "../checkers/state-rows.js";
+import { openMemoryLogStore } from "./memory-log-store.js";
 import { describeDurable, describeTransition } from "./trace/describe-transition.js";
 import { checkRecovery, watchLog } from "./watch-log.js";
 import { watchMachine, watchState, watchStock } from "./watch-state.js";

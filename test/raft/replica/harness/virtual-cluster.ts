@@ -7,10 +7,8 @@ import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { CommandPart, Machine } from "../../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
-import { MemoryNetwork, type NetworkEvent } from "../../../../src/raft/transport/memory/transport.js";
 import type {
   ChangeMembersReply,
   ChangeMembersRequest,
@@ -18,6 +16,8 @@ import type {
   PeerMessage,
   Transport,
 } from "../../../../src/raft/transport/transport.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
+import { MemoryNetwork, type NetworkEvent } from "../../../simulation/engine/memory-transport.js";
 import { TallyMachine } from "./tally.js";
 import { NodeTime, VirtualTime } from "./virtual-time.js";
 

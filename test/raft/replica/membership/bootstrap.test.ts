@@ -4,8 +4,8 @@ import { Bootstrap } from "../../../../src/raft/replica/membership/bootstrap.js"
 import { Identities } from "../../../../src/raft/replica/membership/identities.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
 import type { Hello } from "../../../../src/raft/transport/transport.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
 import { VirtualCluster } from "../harness/virtual-cluster.js";
 
 const IDS = [1, 2, 3];

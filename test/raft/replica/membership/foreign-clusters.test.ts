@@ -1,7 +1,7 @@
 import t from "tap";
 import { type Configuration, NO_HISTORY } from "../../../../src/raft/core/types.js";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
-import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /**

@@ -5,7 +5,7 @@ import type { Entry, HardState, LogWrite, Position } from "../../../../src/raft/
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
 import { command, FOUNDING, plain, STORE_ID, temporaryDirectory, writeLog } from "../fixtures.js";
 
 /** What may happen next; numbers are taken modulo what is possible at that point. */

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
 import { STORE_ID, temporaryDirectory } from "../fixtures.js";
 import { logStoreContract } from "./contract.js";
 

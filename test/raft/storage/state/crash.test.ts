@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import t from "tap";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
-import { openMemoryLogStore } from "../../../../src/raft/storage/memory/log-store.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
 import { FOUNDING, failureOf, STORE_ID, textOf } from "../fixtures.js";
 import { build, finish } from "./build-contract.js";
 

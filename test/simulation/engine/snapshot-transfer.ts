@@ -1,5 +1,10 @@
-import { invariant } from "../../../lib/assert.js";
-import type { SnapshotFetch, SnapshotResponse, SnapshotSink, SnapshotSource } from "../transport.js";
+import { invariant } from "../../../src/lib/assert.js";
+import type {
+  SnapshotFetch,
+  SnapshotResponse,
+  SnapshotSink,
+  SnapshotSource,
+} from "../../../src/raft/transport/transport.js";
 
 export interface MemorySnapshotOptions {
   readonly sink: SnapshotSink;

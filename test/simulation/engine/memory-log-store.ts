@@ -1,9 +1,9 @@
-import type { NodeId } from "../../core/types.js";
-import { RECORD_RANGE } from "../log/record.js";
-import { LogScan } from "../log/scan.js";
-import { DiskLogStore } from "../log/store.js";
-import type { LogStore } from "../log-store.js";
-import { claimMemoryDisk, type Defer, type MemoryDisk } from "./disk.js";
+import type { NodeId } from "../../../src/raft/core/types.js";
+import { RECORD_RANGE } from "../../../src/raft/storage/log/record.js";
+import { LogScan } from "../../../src/raft/storage/log/scan.js";
+import { DiskLogStore } from "../../../src/raft/storage/log/store.js";
+import type { LogStore } from "../../../src/raft/storage/log-store.js";
+import { claimMemoryDisk, type Defer, type MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 
 export interface MemoryLogStoreOptions {
   readonly disk: MemoryDisk;

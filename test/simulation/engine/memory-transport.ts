@@ -1,6 +1,11 @@
-import { invariant } from "../../../lib/assert.js";
-import type { LogIndex, NodeId } from "../../core/types.js";
-import { SNAPSHOT_IDLE_MS, SNAPSHOTS_SERVED_MAX, snapshotFailure, TOO_MANY_SNAPSHOTS } from "../snapshot-limits.js";
+import { invariant } from "../../../src/lib/assert.js";
+import type { LogIndex, NodeId } from "../../../src/raft/core/types.js";
+import {
+  SNAPSHOT_IDLE_MS,
+  SNAPSHOTS_SERVED_MAX,
+  snapshotFailure,
+  TOO_MANY_SNAPSHOTS,
+} from "../../../src/raft/transport/snapshot-limits.js";
 import {
   type ChangeMembersReply,
   type Description,
@@ -12,7 +17,7 @@ import {
   type SnapshotSink,
   type Transport,
   type TransportEvents,
-} from "../transport.js";
+} from "../../../src/raft/transport/transport.js";
 import { MemorySnapshot } from "./snapshot-transfer.js";
 
 /** After this long without a stream, the node with the lower id dials too. */
