@@ -1,5 +1,5 @@
 import type { Command } from "../sequence/command.js";
-import type { Query, QueryAnswer } from "../sequence/query.js";
+import type { Query, QueryAnswer, QueryKind } from "../sequence/query.js";
 import type { CommandResult, LastBackup } from "../sequence/result.js";
 
 export type Consistency = "linearizable" | "local";
@@ -11,8 +11,8 @@ export interface ProposeOptions {
   readonly isAborted?: (() => boolean) | undefined;
 }
 
-export interface QueryResult {
-  readonly answer: QueryAnswer;
+export interface QueryResult<Kind extends QueryKind = QueryKind> {
+  readonly answer: QueryAnswer<Kind>;
   readonly servedBy: number;
   readonly leaderId: number | undefined;
   /** The log index that the result reflects. */
@@ -98,7 +98,11 @@ export interface ArchiveView {
 export interface Backend {
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult>;
   /** @param options pass the deadline if a proposal follows that must also finish in time */
-  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult>;
+  query<Kind extends QueryKind>(
+    query: Query<Kind>,
+    consistency: Consistency,
+    options?: ProposeOptions,
+  ): Promise<QueryResult<Kind>>;
   cluster(): ClusterView;
   /** Cheap enough to read for every draw, unlike `cluster`. Absent where there is no other node to choose. */
   readonly isLeader?: boolean | undefined;

@@ -12,7 +12,7 @@ import type { Pause } from "../sequence/machine/audit/reader.js";
 import { encodeCommand } from "../sequence/machine/codec/commands.js";
 import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
-import type { Query } from "../sequence/query.js";
+import type { Query, QueryKind } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
 import { isOneSequence } from "../sequence/tenants.js";
 import { caughtUp, propose } from "./replica-calls.js";
@@ -20,7 +20,7 @@ import { caughtUp, propose } from "./replica-calls.js";
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const LONG_READS_MAX = 64;
 /** Queries that read much of the journal, or many rows. */
-const LONG_READS: ReadonlySet<Query["kind"]> = new Set([
+const LONG_READS: ReadonlySet<QueryKind> = new Set([
   "audit",
   "export",
   "gaps",
@@ -28,6 +28,8 @@ const LONG_READS: ReadonlySet<Query["kind"]> = new Set([
   "periodReport",
   "overlaps",
 ]);
+const isLongRead = (query: Query) =>
+  LONG_READS.has(query.kind) || (query.kind === "number" && !isOneSequence(query.prefix));
 const SEEDING = "The cluster is still creating its initial sequences.";
 const DISK_FULL = "The node's disk is almost full. The node will stop if a write fails.";
 
@@ -150,9 +152,12 @@ export class NodeBackend implements Backend {
     }
   }
 
-  async query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
-    const isLong = LONG_READS.has(query.kind) || (query.kind === "number" && !isOneSequence(query.prefix));
-    if (!isLong) return this.#read(query, consistency, options);
+  async query<Kind extends QueryKind>(
+    query: Query<Kind>,
+    consistency: Consistency,
+    options?: ProposeOptions,
+  ): Promise<QueryResult<Kind>> {
+    if (!isLongRead(query)) return this.#read(query, consistency, options);
     if (this.#longReads >= LONG_READS_MAX) {
       throw new OperatingFailure("NOT_EXECUTED", "Too many long reads are queued on this node.", 1000);
     }
@@ -164,13 +169,17 @@ export class NodeBackend implements Backend {
     }
   }
 
-  async #read(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
+  async #read<Kind extends QueryKind>(
+    query: Query<Kind>,
+    consistency: Consistency,
+    options?: ProposeOptions,
+  ): Promise<QueryResult<Kind>> {
     const deadlineMs = Math.min(options?.deadlineMs ?? this.#requestDeadlineMs, this.#requestDeadlineMs);
     if (consistency === "linearizable") await this.#caughtUp(deadlineMs);
     return this.#replica.reading(() => this.#readNow(query, options));
   }
 
-  async #readNow(query: Query, options?: ProposeOptions): Promise<QueryResult> {
+  async #readNow<Kind extends QueryKind>(query: Query<Kind>, options?: ProposeOptions): Promise<QueryResult<Kind>> {
     const { appliedIndex, appliedTime, level } = this.#replica;
     // The state cannot be older than its newest entry, whatever this node's clock says.
     const pause = pauseWhile(this.#queries.pause, options?.isAborted);

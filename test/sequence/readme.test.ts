@@ -124,10 +124,9 @@ async function restore(world: World, backup: World, distance: number): Promise<v
 }
 
 async function reportedJumps(world: World): Promise<string> {
-  const period = await world.query({ kind: "period", prefix: "INV", period: "2026" });
-  if (period.kind !== "period" || period.days === undefined) return period.kind;
-  const { days, calendars } = period;
-  const report = await world.query({
+  const { days, calendars } = await world.found({ kind: "period", prefix: "INV", period: "2026" });
+  if (days === undefined) return "no period";
+  const report = await world.found({
     kind: "periodReport",
     prefix: "INV",
     days,
@@ -135,7 +134,6 @@ async function reportedJumps(world: World): Promise<string> {
     record: 100,
     time: world.time,
   });
-  if (report.kind !== "periodReport") return report.kind;
   return spans(report.lists.jumps.map((jump) => ({ first: jump.first_counter, last: jump.last_counter })));
 }
 

@@ -24,7 +24,7 @@ import { numberRenderer } from "../../src/sequence/format/render.js";
 import { encodeCommand } from "../../src/sequence/machine/codec/commands.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import type { Query, QueryAnswer } from "../../src/sequence/query.js";
+import type { Found, Query, QueryAnswer, QueryKind } from "../../src/sequence/query.js";
 import type { CommandResult, Configured, Drawn, Refused, ResetDone } from "../../src/sequence/result.js";
 
 export const NOBODY: Provenance = {
@@ -263,8 +263,14 @@ export class World {
     return result;
   }
 
-  query(query: Query): Promise<QueryAnswer> {
+  query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryAnswer<Kind>> {
     return this.queries(() => Promise.resolve()).run(query, this.time, this.level);
+  }
+
+  async found<Kind extends QueryKind>(query: Query<Kind>): Promise<Found<Kind>> {
+    const answer = await this.query(query);
+    if (answer.kind !== query.kind) throw new Error(`not found: ${JSON.stringify(answer)}`);
+    return answer as Found<Kind>;
   }
 
   /** Queries as one node has them: for what one read means for another. */

@@ -224,7 +224,7 @@ async function numbersInUse({ numbers }: Shop): Promise<readonly string[]> {
   const inUse: string[] = [];
   for (let counter = 1; ; counter++) {
     const answer = await numbers.run({ kind: "counter", prefix: "INV", counter, period: "", scope: EMPTY_SCOPE }, 0);
-    const [found] = answer.kind === "number" ? answer.numbers : [];
+    const [found] = answer.kind === "absent" ? [] : answer.numbers;
     if (found === undefined) return inUse;
     if (found.state !== "void") inUse.push(found.fullNumber);
     else ok(found.changes.at(-1)?.reason, `${found.fullNumber} is a gap without a reason`);

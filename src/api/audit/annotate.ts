@@ -4,7 +4,6 @@ import { documentOf } from "../../sequence/query.js";
 import { positionOf } from "../../sequence/report/records.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { fullNumberField, messageIdField, prefixField, reasonField, textField } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
@@ -47,8 +46,7 @@ export const EXPLAIN = defineEndpoint({
 
 /** Any use of a number can be explained, even one that can no longer be changed, such as the first of a repeat. */
 async function findUse(backend: Backend, prefix: string, text: string, drawId: string | undefined) {
-  const { answer } = await backend.query({ kind: "number", prefix, fullNumber: text }, "linearizable");
-  const { numbers } = expectAnswer(answer, "number", prefix);
+  const { numbers } = (await backend.query({ kind: "number", prefix, fullNumber: text }, "linearizable")).answer;
   const found = numbers.findLast(({ draw }) => drawId === undefined || draw.messageId === drawId);
   if (found === undefined) {
     const [field, by] = numbers.length === 0 ? ["full_number", `from ${prefix}`] : ["message_id", `by ${drawId}`];

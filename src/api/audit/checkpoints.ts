@@ -1,10 +1,10 @@
 import { type Static, Type } from "typebox";
 import { type Checkpoint, checkpointText } from "../../sequence/checkpoint-text.js";
-import type { ChainHead, CheckpointsQuery } from "../../sequence/query.js";
+import type { ChainHead, Query } from "../../sequence/query.js";
 import type { CheckpointSigner } from "../backend.js";
 import type { EndpointDependencies } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
 import { instant, nextPage } from "../schema/responses.js";
@@ -55,10 +55,13 @@ export const LIST_CHECKPOINTS = defineEndpoint({
 
 export async function signedCheckpoints(
   { backend, signer }: Pick<EndpointDependencies, "backend" | "signer">,
-  query: Omit<CheckpointsQuery, "kind">,
+  query: Omit<Query<"checkpoints">, "kind">,
 ) {
-  const { answer } = await backend.query({ kind: "checkpoints", ...query }, "linearizable");
-  const { heads, earlier, next, journal } = expectAnswer(answer, "checkpoints", query.prefix ?? "");
+  const { heads, earlier, next, journal } = await queryExisting(
+    backend,
+    { kind: "checkpoints", ...query },
+    "linearizable",
+  );
   const { clusterId } = backend.cluster();
   const time = new Date().toISOString();
   const sign = (head: ChainHead) => signCheckpoint({ clusterId, time, ...head }, signer);

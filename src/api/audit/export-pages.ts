@@ -1,7 +1,7 @@
 import type { Days } from "../../sequence/definition/closed-periods.js";
 import { dayText, includesDay } from "../../sequence/definition/closed-periods.js";
 import { dayStart } from "../../sequence/definition/time-zone.js";
-import type { AuditQuery, ExportQuery } from "../../sequence/query.js";
+import type { Found, Query } from "../../sequence/query.js";
 import { RecordDays } from "../../sequence/report/calendar.js";
 import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
 import { compareMessageIds, readRanges, seriesId } from "../../sequence/report/records.js";
@@ -9,7 +9,7 @@ import { hasSlot } from "../../sequence/slots/slots.js";
 import type { NumberRange } from "../../sequence/state/series.js";
 import { indexFrom } from "../../sequence/state/slot-ranges.js";
 import type { Backend, Consistency, ProposeOptions } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { Problem } from "../schema/problem.js";
 import { type ResolvedPeriod, resolvePeriod } from "./resolve-period.js";
 
@@ -20,7 +20,7 @@ export interface TimeRange {
 }
 
 /** An export's cursor: the entry to continue after, and the last one to include. */
-export type ExportCursor = Pick<ExportQuery, "after" | "until">;
+export type ExportCursor = Pick<Query<"export">, "after" | "until">;
 
 const START: ExportCursor = { after: 0, until: 0 };
 
@@ -74,7 +74,7 @@ interface PageOptions<Written> extends ProposeOptions {
  */
 class PageIterator<Written> implements AsyncIterableIterator<Written, undefined> {
   readonly #backend: Backend;
-  readonly #query: Omit<ExportQuery, keyof ExportCursor>;
+  readonly #query: Omit<Query<"export">, keyof ExportCursor>;
   readonly #options: PageOptions<Written>;
   /** undefined after the last page. */
   #next: ExportCursor | undefined;
@@ -116,8 +116,7 @@ class PageIterator<Written> implements AsyncIterableIterator<Written, undefined>
 
   async #page(cursor: ExportCursor): Promise<RecordPage> {
     const query = { ...this.#query, ...cursor };
-    const { answer } = await this.#backend.query(query, this.#consistency, this.#options);
-    const { lines, next, until } = expectAnswer(answer, "export", query.prefix);
+    const { lines, next, until } = await queryExisting(this.#backend, query, this.#consistency, this.#options);
     this.#consistency = "local";
     this.#next = next === undefined ? undefined : { after: next, until };
     return { lines, next: this.#next };
@@ -159,8 +158,8 @@ export async function documentFilter(
 async function movedInto(backend: Backend, prefix: string, days: Days, options: ProposeOptions) {
   const moved = new Map<string, (NumberRange & { readonly messageId: string })[]>();
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const query: AuditQuery = { kind: "audit", prefix, after, limit: 1000, filter: { kinds: ["dateCorrected"] } };
-    const page = expectAnswer((await backend.query(query, "local", options)).answer, "audit", prefix);
+    const query: Query<"audit"> = { kind: "audit", prefix, after, limit: 1000, filter: { kinds: ["dateCorrected"] } };
+    const page: Found<"audit"> = await queryExisting(backend, query, "local", options);
     for (const { period, scopeKey, epoch, ranges: [range] = [], documentDate = "", messageId } of page.records) {
       if (range === undefined || documentDate < dayText(days.first) || documentDate > dayText(days.last)) continue;
       const id = seriesId({ period, scope_key: scopeKey, epoch });

@@ -3,12 +3,12 @@ import { instantText } from "../../lib/time.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
-import type { Gap, GapCursor, GapPosition } from "../../sequence/slot-query.js";
+import type { Gap, GapCursor, GapPosition } from "../../sequence/query.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
 import { isPattern, selects } from "../../sequence/tenants.js";
 import { isPrefix } from "../../sequence/text.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
 import {
   CURSOR_EXPECTED,
@@ -73,8 +73,12 @@ export const LIST_GAPS = defineEndpoint({
   handler: async ({ prefix, state, after: cursor = "", limit = PAGE_LIMIT_DEFAULT }, { backend, readOptions }) => {
     const states = state === undefined ? GAP_STATES : [state];
     const after = parseCursor(cursor, prefix);
-    const { answer } = await backend.query({ kind: "gaps", prefix, after, limit, states }, "linearizable", readOptions);
-    const { gaps, next } = expectAnswer(answer, "gaps", prefix);
+    const { gaps, next } = await queryExisting(
+      backend,
+      { kind: "gaps", prefix, after, limit, states },
+      "linearizable",
+      readOptions,
+    );
     const definitions = new Map<string, Definition>();
     for (const owner of new Set(gaps.map((gap) => gap.prefix))) {
       const { answer: known } = await backend.query({ kind: "definition", prefix: owner }, "local");
@@ -132,11 +136,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
     const after = parseCursor(cursor, prefix);
     const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed: { since, before } } as const;
-    const { gaps, next } = expectAnswer(
-      (await backend.query(query, "linearizable", readOptions)).answer,
-      "gaps",
-      prefix,
-    );
+    const { gaps, next } = await queryExisting(backend, query, "linearizable", readOptions);
     const numbers = gaps.map((gap) => {
       const { state, since: time, reason, declare_by, epoch, ...entry } = gapJson({ ...gap, changes: [] }, undefined);
       const { first = "", last = "" } = gap.numbers ?? {};

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import {
   flagField,
   instantField,
@@ -29,12 +29,12 @@ export const LIST_RECORDS_RPC = defineEndpoint({
     const { prefix, after = "", limit, newest_first: newestFirst, from_time = "", to_time = "" } = request;
     const filter = { ...auditFilter(request), ...parseTimeRange(from_time, to_time) };
     const query = { kind: "audit", after, limit: limit || PAGE_LIMIT_DEFAULT, newestFirst, filter } as const;
-    const { answer } = await backend.query(
+    const { records, next = "" } = await queryExisting(
+      backend,
       prefix === undefined ? query : { ...query, prefix },
       "linearizable",
       readOptions,
     );
-    const { records, next = "" } = expectAnswer(answer, "audit", prefix ?? "");
     return { records: records.map(toEventMessage), next };
   },
 });

@@ -1,8 +1,8 @@
 import { type Static, Type } from "typebox";
-import type { AuditQuery } from "../../sequence/query.js";
+import type { Query } from "../../sequence/query.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { auditExample } from "../schema/examples.js";
 import {
   messageIdField,
@@ -55,8 +55,7 @@ async function listRecords(
 ) {
   const newestFirst = order === "desc" ? { newestFirst: true } : {};
   const about = prefix === undefined ? {} : { prefix };
-  const query: AuditQuery = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
-  const { answer } = await backend.query(query, "linearizable", readOptions);
-  const { records, next } = expectAnswer(answer, "audit", prefix ?? "");
+  const query: Query<"audit"> = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
+  const { records, next } = await queryExisting(backend, query, "linearizable", readOptions);
   return { records: records.map(recordJson), next: next ?? null };
 }

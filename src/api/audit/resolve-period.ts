@@ -1,10 +1,10 @@
 import { ALL_DAYS, type Days } from "../../sequence/definition/closed-periods.js";
-import type { OrShared, PeriodAnswer } from "../../sequence/query.js";
+import type { Found, OrShared } from "../../sequence/query.js";
 import type { Backend } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";
 
-export interface ResolvedPeriod extends PeriodAnswer {
+export interface ResolvedPeriod extends Found<"period"> {
   readonly days: Days;
 }
 
@@ -19,8 +19,11 @@ export async function resolvePeriod(
   period: string | undefined,
   { field = "period", ...shared }: OrShared & { readonly field?: string } = {},
 ): Promise<ResolvedPeriod> {
-  const { answer } = await backend.query({ kind: "period", prefix, period: period ?? "", ...shared }, "linearizable");
-  const resolved = expectAnswer(answer, "period", prefix);
+  const resolved = await queryExisting(
+    backend,
+    { kind: "period", prefix, period: period ?? "", ...shared },
+    "linearizable",
+  );
   const days = period === undefined ? ALL_DAYS : resolved.days;
   if (days === undefined) throw invalidField(field, "a valid period, such as 2026, 2026-Q4, 2026-11 or 2026-11-20");
   return { ...resolved, days };

@@ -6,7 +6,7 @@ import { type DatedSeries, NumbersByDate, stateAt } from "../../sequence/report/
 import { monthText, type SeriesName } from "../../sequence/report/records.js";
 import { sizeOf } from "../../sequence/state/slot-ranges.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { RecordExports } from "./export-pages.js";
@@ -51,7 +51,7 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
     }
     const fullNumber = async ({ period, scope_key: scopeKey, epoch }: SeriesName, counter: number) => {
       const query = { kind: "counter", prefix, counter, period, scope: EMPTY_SCOPE, scopeKey } as const;
-      const found = expectAnswer((await backend.query(query, "local", readOptions)).answer, "number", prefix).numbers;
+      const found = (await queryExisting(backend, query, "local", readOptions)).numbers;
       return found.findLast(({ draw }) => (draw.epoch ?? 0) === epoch)?.fullNumber ?? "";
     };
     const months: MonthCount[] = [];

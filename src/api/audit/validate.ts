@@ -1,8 +1,8 @@
 import { type Static, Type } from "typebox";
-import type { SeriesCount, SeriesRef } from "../../sequence/slot-query.js";
+import type { SeriesCount, SeriesRef } from "../../sequence/query.js";
 import { PREFIX_SYNTAX } from "../../sequence/text.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";
 import {
   CURSOR_EXPECTED,
@@ -57,8 +57,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   ) => {
     const after = cursor === "" ? undefined : parseCursor(cursor);
     const query = { kind: "validation", prefix, after, limit, onlyRepeated: issued_twice } as const;
-    const { answer } = await backend.query(query, "linearizable", readOptions);
-    const { series, isMore } = expectAnswer(answer, "validation", prefix ?? "");
+    const { series, isMore } = await queryExisting(backend, query, "linearizable", readOptions);
     const last = isMore ? series.at(-1) : undefined;
     return {
       valid: series.every(({ problems }) => problems.length === 0),

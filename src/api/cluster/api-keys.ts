@@ -8,7 +8,6 @@ import { snakeCase } from "../../sequence/text.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { flagField, integer, patternField, textField, word } from "../schema/fields.js";
 import { invalidField, refusalProblem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
@@ -105,8 +104,7 @@ export const LIST_KEYS = defineEndpoint({
     },
   },
   handler: async ({ with_keyless: withKeyless = false }, { backend, isOpen, shared }) => {
-    const { answer } = await backend.query({ kind: "keyHolders" }, "linearizable");
-    const { holders } = expectAnswer(answer, "keyHolders", "");
+    const { holders } = (await backend.query({ kind: "keyHolders" }, "linearizable")).answer;
     return {
       callers: holders.map(({ name, role, limits, formerNames, keys, changedAt, changedBy }) => ({
         name,

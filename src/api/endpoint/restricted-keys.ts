@@ -1,11 +1,10 @@
 import { CLUSTER_KINDS } from "../../sequence/audit-trail.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import type { DefinitionsQuery } from "../../sequence/query.js";
+import type { Query } from "../../sequence/query.js";
 import { intersect, isPattern, selects, sortKey, tenantOf } from "../../sequence/tenants.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend, Consistency } from "../backend.js";
 import { Problem } from "../schema/problem.js";
-import { expectAnswer } from "./results.js";
 
 interface RestrictedCaller {
   readonly principal: string;
@@ -80,14 +79,14 @@ function clusterProblem({ principal, isAdministrator = false }: RestrictedCaller
 export async function visibleDefinitions(
   { readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">,
   backend: Backend,
-  page: Omit<DefinitionsQuery, "kind">,
+  page: Omit<Query<"definitions">, "kind">,
   consistency: Consistency,
 ): Promise<{ readonly definitions: readonly Definition[]; readonly next?: string | undefined }> {
   const { after, limit, start = "", pattern: wanted } = page;
   const read = async (pattern: string | undefined) => {
     if (pattern === undefined || isPattern(pattern)) {
       const { answer } = await backend.query({ kind: "definitions", ...page, pattern }, consistency);
-      return expectAnswer(answer, "definitions", after);
+      return answer;
     }
     const { answer } = await backend.query({ kind: "definition", prefix: pattern }, consistency);
     const isOnPage = sortKey(pattern) > sortKey(after) && sortKey(pattern).startsWith(sortKey(start));

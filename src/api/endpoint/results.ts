@@ -1,8 +1,8 @@
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import type { Absent, QueryAnswer } from "../../sequence/query.js";
+import type { Found, Query, QueryAnswer, QueryKind } from "../../sequence/query.js";
 import type { CommandResult, Refused } from "../../sequence/result.js";
-import type { Backend, Consistency } from "../backend.js";
+import type { Backend, Consistency, ProposeOptions } from "../backend.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];
@@ -21,15 +21,23 @@ export function expectResult<Kind extends ResultKind>(
   return result as Extract<CommandResult, { readonly kind: Kind }>;
 }
 
-/** Narrows a query's answer to the expected kind. A missing sequence is a 404. */
-export function expectAnswer<Kind extends Exclude<QueryAnswer, Absent>["kind"]>(
-  answer: QueryAnswer,
-  kind: Kind,
-  prefix: string,
-): Extract<QueryAnswer, { readonly kind: Kind }> {
-  if (answer.kind === "absent") throw noSequence(prefix, answer);
-  invariant(answer.kind === kind, () => `expected a query result of kind ${kind}, not ${answer.kind}`);
-  return answer as Extract<QueryAnswer, { readonly kind: Kind }>;
+/** Runs a query about a sequence that has to exist. A missing sequence is a 404. */
+export async function queryExisting<Kind extends Exclude<QueryKind, "events">>(
+  backend: Pick<Backend, "query">,
+  query: Query<Kind> & { readonly prefix?: string | undefined },
+  consistency: Consistency,
+  options?: ProposeOptions,
+): Promise<Found<Kind>> {
+  const answer: QueryAnswer = (await backend.query<Kind>(query, consistency, options)).answer;
+  if (answer.kind === "absent") throw noSequence(query.prefix ?? "", answer);
+  return answer as Found<Kind>;
+}
+
+/** Reads this node's events, from a cursor that this node returned. */
+export async function ownEvents(backend: Pick<Backend, "query">, query: Query<"events">): Promise<Found<"events">> {
+  const { answer } = await backend.query(query, "local");
+  invariant(answer.kind === "events", "a node must accept its own cursor");
+  return answer;
 }
 
 const PAGE_LIMIT = 100;
@@ -41,9 +49,9 @@ export async function* definitionsOf(
   consistency: Consistency = "local",
 ): AsyncGenerator<Definition> {
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const { answer } = await backend.query({ kind: "definitions", after, limit: PAGE_LIMIT, pattern }, consistency);
-    if (answer.kind !== "definitions") return;
-    yield* answer.definitions;
-    after = answer.next;
+    const query: Query<"definitions"> = { kind: "definitions", after, limit: PAGE_LIMIT, pattern };
+    const page: Found<"definitions"> = (await backend.query(query, consistency)).answer;
+    yield* page.definitions;
+    after = page.next;
   }
 }

@@ -1,8 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
-import { type EventsAnswer, type EventsQuery, LATEST } from "../../sequence/query.js";
+import { type Found, LATEST, type Query } from "../../sequence/query.js";
 import type { Backend, Consistency } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */
@@ -40,9 +39,9 @@ export class EventFeed {
    * @throws OperatingFailure if this node is cut off from the cluster, so that no more events would come
    */
   async *follow<Written extends string | object>(
-    query: EventsQuery,
+    query: Query<"events">,
     following: FollowOptions,
-    write: (page: EventsAnswer) => Written,
+    write: (page: Found<"events">) => Written,
   ): AsyncGenerator<Written, void, undefined> {
     if (this.#readers >= READERS_MAX) {
       throw new Problem("NOT_EXECUTED", `too many event streams on this node (the limit is ${READERS_MAX})`);
@@ -66,9 +65,9 @@ export class EventFeed {
    * until the next call, which may never come.
    */
   #reader<Written>(
-    query: EventsQuery,
+    query: Query<"events">,
     { quietMs, signal }: FollowOptions,
-    write: (page: EventsAnswer) => Written,
+    write: (page: Found<"events">) => Written,
   ): () => Promise<Written | undefined> {
     let { after } = query;
     let isMore = true;
@@ -90,14 +89,13 @@ export class EventFeed {
     };
   }
 
-  async #read(query: EventsQuery, consistency: Consistency, signal: AbortSignal): Promise<EventsAnswer> {
+  async #read(query: Query<"events">, consistency: Consistency, signal: AbortSignal): Promise<Found<"events">> {
     const { answer } = await this.#backend.query(query, consistency, { isAborted: () => signal.aborted });
     if (answer.kind === "foreignCursor") throw invalidField("after", CURSOR_EXPECTED);
-    const page = expectAnswer(answer, "events", query.prefix ?? "");
-    const isInFuture = query.after !== LATEST && Number.parseInt(query.after, 10) > page.appliedIndex;
+    const isInFuture = query.after !== LATEST && Number.parseInt(query.after, 10) > answer.appliedIndex;
     // This node is up to date, so a later cursor can't be valid. Waiting for it would skip the events before it.
     if (isInFuture && consistency === "linearizable") throw invalidField("after", CURSOR_EXPECTED);
-    return page;
+    return answer;
   }
 
   /** Waits for entries after the index. @returns true if the wait timed out, so that an empty page is due */

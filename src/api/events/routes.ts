@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import { type Static, Type } from "typebox";
-import type { EventsAnswer, EventsQuery } from "../../sequence/query.js";
+import type { Found, Query } from "../../sequence/query.js";
 import { auditFilter, filterProperties } from "../audit/filter.js";
 import { eventJson, numberedRecordSchema } from "../audit/record-schema.js";
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
@@ -150,7 +150,7 @@ export function ticketEndpoint(tickets: EventTickets) {
   });
 }
 
-function eventsQuery(query: Static<typeof querystring>, lastEventId: string | undefined): EventsQuery {
+function eventsQuery(query: Static<typeof querystring>, lastEventId: string | undefined): Query<"events"> {
   const { limit = PAGE_LIMIT_DEFAULT, expand = false, prefix } = query;
   const after = lastEventId ?? query.after ?? "";
   const all = { kind: "events", after, limit, filter: auditFilter(query), expand } as const;
@@ -159,11 +159,11 @@ function eventsQuery(query: Static<typeof querystring>, lastEventId: string | un
 
 /** The first page with events, or an empty page when the wait is over. */
 async function firstEvents(
-  pages: AsyncIterable<EventsAnswer>,
+  pages: AsyncIterable<Found<"events">>,
   mayWait: boolean,
-  { after }: EventsQuery,
-): Promise<Pick<EventsAnswer, "records" | "next">> {
-  let last: Pick<EventsAnswer, "records" | "next"> = { records: [], next: after };
+  { after }: Query<"events">,
+): Promise<Pick<Found<"events">, "records" | "next">> {
+  let last: Pick<Found<"events">, "records" | "next"> = { records: [], next: after };
   let count = 0;
   for await (const page of pages) {
     last = page;

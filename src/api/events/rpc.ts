@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import type { WatchRequest, WatchResponse } from "../../generated/sequentialid/sequential_id.js";
-import type { EventsQuery } from "../../sequence/query.js";
+import type { Query } from "../../sequence/query.js";
 import { auditFilter } from "../audit/filter.js";
 import { messageFilterProperties, toEventMessage } from "../audit/record-messages.js";
 import { requestReader } from "../endpoint/messages.js";
@@ -35,7 +35,7 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
 }
 
 /** @throws Problem VALIDATION_ERROR */
-function eventsQuery(request: WatchRequest): EventsQuery {
+function eventsQuery(request: WatchRequest): Query<"events"> {
   const { after = "", prefix, expand, ...filter } = readRequest(request);
   const query = { kind: "events", after, limit: PAGE_LIMIT_DEFAULT, filter: auditFilter(filter), expand } as const;
   return prefix === undefined ? query : { ...query, prefix };

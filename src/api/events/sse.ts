@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { EventRecord, EventsAnswer } from "../../sequence/query.js";
+import type { EventRecord, Found } from "../../sequence/query.js";
 import { eventJson } from "../audit/record-schema.js";
 import { BROWSER_HEADERS } from "../rest/hooks/cors.js";
 
@@ -25,7 +25,7 @@ export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator
  * Clients send the last id that they saw as Last-Event-ID. Each page ends with an id without an event, because filters may have skipped
  * many events since the last one. An empty page also shows proxies that the connection is alive.
  */
-export function streamedPage({ records, next }: EventsAnswer): string {
+export function streamedPage({ records, next }: Found<"events">): string {
   return `${records.map(formatEvent).join("")}id: ${next}\n\n`;
 }
 

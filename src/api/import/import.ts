@@ -13,7 +13,7 @@ import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";
-import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { expectResult, queryExisting } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
 import {
   countField,
@@ -24,7 +24,7 @@ import {
   reasonField,
   textField,
 } from "../schema/fields.js";
-import { invalidField, Problem, refusalProblem, toProblem } from "../schema/problem.js";
+import { invalidField, noSequence, Problem, refusalProblem, toProblem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { listEnds, toImportCommands } from "./parse-numbers.js";
 
@@ -187,11 +187,9 @@ export const TAKE_OVER = defineEndpoint({
     const { prefix, numbers, reason, behind = [], dry_run: isDryRun = false } = given;
     if (behind.length > 0 && !isDryRun) throw invalidField("behind", "omitted unless dry_run is true");
     if (isOfTenants(caller)) await rejectSuspended(backend, tenantOf(prefix), readOptions);
-    const known = await backend.query({ kind: "definition", prefix }, "linearizable");
-    const { copy, sharedVersion } = known.answer.kind === "absent" ? known.answer : {};
-    const definition = copy ?? expectAnswer(known.answer, "definition", prefix).definition;
+    const { definition, ...copied } = await definitionOrCopy(backend, prefix);
     const provenance = requestProvenance(given, caller);
-    const about = { kind: "takeOver", prefix, reason, provenance, ...(copy && { sharedVersion }) } as const;
+    const about = { kind: "takeOver", prefix, reason, provenance, ...copied } as const;
     const commands = toImportCommands(definition, numbers, nameInNumbers).map(
       (one): TakeOver => ({ ...about, ...one }),
     );
@@ -214,10 +212,18 @@ export const TAKE_OVER = defineEndpoint({
   },
 });
 
+/** A tenant's first import creates its sequence, from the version of the per-tenant definition that was read here. */
+async function definitionOrCopy(backend: Backend, prefix: string) {
+  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
+  if (answer.kind === "definition") return { definition: answer.definition };
+  if (answer.copy === undefined) throw noSequence(prefix, answer);
+  return { definition: answer.copy, sharedVersion: answer.sharedVersion };
+}
+
 /** Apply accepts imports for a suspended tenant, so that the cluster's operators can import while it can't draw. */
 async function rejectSuspended(backend: Backend, tenant: string, options: ProposeOptions): Promise<void> {
   const query = { kind: "tenants", search: "", after: "", limit: 1, patterns: [withTenant(tenant, ANY)] } as const;
-  const { tenants } = expectAnswer((await backend.query(query, "linearizable", options)).answer, "tenants", "");
+  const { tenants } = (await backend.query(query, "linearizable", options)).answer;
   if (tenants[0]?.suspended !== true) return;
   throw refusalProblem(refused("CONFLICT", "prefix", "tenantSuspended", { tenant }), (field) => field);
 }
@@ -237,7 +243,7 @@ async function requireSameTexts(
   options: ProposeOptions,
 ): Promise<void> {
   const query = { kind: "otherText", prefix, commands: [...before, ...commands] } as const;
-  const { found } = expectAnswer((await backend.query(query, "local", options)).answer, "otherText", prefix);
+  const { found } = await queryExisting(backend, query, "local", options);
   if (found === undefined) return;
   const { command, listed, other, differsIn } = found;
   const message = `${listed} and ${other} have the same counter, and ${prefix} can't contain both: ${REMEDIES[differsIn]}`;
@@ -324,8 +330,7 @@ async function dryRunImport(
 ): Promise<readonly Imported[]> {
   const { level } = backend.cluster();
   const query = { kind: "importDryRun", prefix, commands: [...before, ...commands], level } as const;
-  const { answer } = await backend.query(query, "linearizable");
-  const { results } = expectAnswer(answer, "importDryRun", prefix);
+  const { results } = await queryExisting(backend, query, "linearizable");
   // Ignore the results for `before`. Earlier calls have checked those numbers, and here they lack their dates and
   // documents, so they might be rejected.
   return results

@@ -2,11 +2,11 @@ import type { Provenance } from "../../sequence/command.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { rulesAt } from "../../sequence/levels.js";
-import type { StatusAnswer } from "../../sequence/query.js";
+import type { Found } from "../../sequence/query.js";
 import type { CommandResult } from "../../sequence/result.js";
 import { RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
 import type { Backend, QueryResult } from "../backend.js";
-import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { expectResult } from "../endpoint/results.js";
 import { KEY_HEADER } from "../rest/request-context.js";
 import { SITES_SEQUENCE } from "./site-responses.js";
 
@@ -90,9 +90,7 @@ export class SiteNumbers {
   async #heldMs(prefix: string): Promise<number> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     const { suppressedSeconds } =
-      answer.kind === "absent"
-        ? (answer.copy ?? defaultDefinition(prefix, 0))
-        : expectAnswer(answer, "definition", prefix).definition;
+      answer.kind === "absent" ? (answer.copy ?? defaultDefinition(prefix, 0)) : answer.definition;
     return suppressedSeconds * 1000;
   }
 
@@ -103,7 +101,7 @@ export class SiteNumbers {
   ): Promise<Omit<QueryResult, "answer"> & { readonly answer: StatusFigures }> {
     const reading = await this.#backend.query({ kind: "status", prefix, scope }, "local");
     if (reading.answer.kind === "absent") return { ...reading, answer: UNUSED };
-    return { ...reading, answer: expectAnswer(reading.answer, "status", prefix) };
+    return { ...reading, answer: reading.answer };
   }
 
   /** The status of several series, added up. */
@@ -125,7 +123,7 @@ export class SiteNumbers {
   async reset(prefix: string, series: readonly ScopeValues[], provenance: Provenance): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     if (answer.kind === "absent") return;
-    const { start, step } = expectAnswer(answer, "definition", prefix).definition;
+    const { start, step } = answer.definition;
     const newValue = Math.max(0, start - step);
     const reset = { kind: "reset", provenance, prefix, period: "", newValue, force: true } as const;
     for (const scope of series) {
@@ -152,7 +150,7 @@ export class SiteNumbers {
   }
 }
 
-type StatusFigures = Pick<StatusAnswer, "currentCounter" | "released" | "totalGenerated">;
+type StatusFigures = Pick<Found<"status">, "currentCounter" | "released" | "totalGenerated">;
 const UNUSED: StatusFigures = { currentCounter: 0, released: 0, totalGenerated: 0 };
 
 const NAMES: Readonly<Record<string, string>> = {

@@ -105,7 +105,7 @@ export async function withSites(
   async function drawBefore({ messageId, period = "", scopeKey = "" }: AuditRecord, counter: number) {
     const scopeValues = scopeValuesOf(scope, scopeKey) ?? EMPTY_SCOPE;
     const { answer } = await backend.query({ kind: "counter", prefix, counter, period, scope: scopeValues }, "local");
-    const draws = answer.kind === "number" ? answer.numbers : [];
+    const draws = answer.kind === "absent" ? [] : answer.numbers;
     return draws.find(({ changes }) => changes.some((change) => change.messageId === messageId))?.draw;
   }
 }

@@ -5,12 +5,11 @@ import type { Provenance } from "../../sequence/command.js";
 import { defaultDefinition } from "../../sequence/definition/definition.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { rulesAt } from "../../sequence/levels.js";
-import type { AuditRecord, FoundNumber } from "../../sequence/query.js";
-import { toNumberRef } from "../../sequence/query.js";
+import { type AuditRecord, type FoundNumber, toNumberRef } from "../../sequence/query.js";
 import { normalForms, normalizedScope } from "../../sequence/state/normalize.js";
 import { scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/state/series-identity.js";
 import type { Backend, ProposeOptions } from "../backend.js";
-import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { expectResult, queryExisting } from "../endpoint/results.js";
 import { isEqual } from "../numbers/resolve-number.js";
 import { abortOnDisconnect, readDeadline, readIdempotencyKey, requestCaller } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
@@ -64,7 +63,7 @@ async function releaseForSite(
     const query = { kind: "counter", prefix, counter, period: "", scope } as const;
     const readDraws = async (drawsMost?: number) => {
       const limited = drawsMost === undefined ? query : { ...query, drawsMost };
-      return expectAnswer((await backend.query(limited, "linearizable", options)).answer, "number", prefix).numbers;
+      return (await queryExisting(backend, limited, "linearizable", options)).numbers;
     };
     const [holder] = await readDraws(1);
     if (holder?.isCurrent !== true) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);
@@ -115,7 +114,7 @@ async function findSeries(
 ): Promise<FoundSeries> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "local");
   if (answer.kind === "absent") return { series: [scopeValues], scopeKey: undefined };
-  const { scope } = expectAnswer(answer, "definition", prefix).definition;
+  const { scope } = answer.definition;
   if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
   if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {
     const rules = rulesAt(backend.cluster().level);
@@ -479,7 +478,7 @@ class SiteRoutes {
     const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
     const counters: number[] = [];
-    for (const { first, last, count, ...gap } of expectAnswer(answer, "gaps", prefix).gaps) {
+    for (const { first, last, count, ...gap } of answer.gaps) {
       if (scopeKey !== undefined && scopeKey !== gap.scopeKey) continue;
       const step = count === 1 ? 1 : (last - first) / (count - 1);
       for (let counter = first; counter <= last && counters.length < GAPS_MAX; counter += step) counters.push(counter);
@@ -494,9 +493,7 @@ class SiteRoutes {
     const query = { kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
     const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
-    const series = expectAnswer(answer, "validation", prefix).series.filter(
-      (one) => scopeKey === undefined || scopeKey === one.scopeKey,
-    );
+    const series = answer.series.filter((one) => scopeKey === undefined || scopeKey === one.scopeKey);
     const counters = new Set(series.flatMap(({ repeated }) => repeated.map(({ counter }) => counter)));
     return [...counters].sort((a, b) => a - b);
   }
@@ -541,14 +538,10 @@ class SiteRoutes {
     const query = { kind: "audit", prefix, newestFirst: true, after: "", limit, filter } as const;
     const { answer } = await this.#backend.query(query, "linearizable", readOptions);
     if (answer.kind === "absent") return [];
-    const { records } = expectAnswer(answer, "audit", prefix);
-    const known = await this.#backend.query({ kind: "definition", prefix }, "local");
+    const { answer: known } = await this.#backend.query({ kind: "definition", prefix }, "local");
     // A deleted sequence keeps its audit trail.
-    const definition =
-      known.answer.kind === "definition"
-        ? known.answer.definition
-        : ((known.answer.kind === "absent" ? known.answer.copy : undefined) ?? defaultDefinition(prefix, 0));
-    const scoped = await withSites(this.#backend, definition, records);
+    const definition = known.kind === "absent" ? (known.copy ?? defaultDefinition(prefix, 0)) : known.definition;
+    const scoped = await withSites(this.#backend, definition, answer.records);
     return scoped.flatMap((record) => toSiteRecords(record, this.#node, definition.step)).slice(0, limit);
   }
 
@@ -560,7 +553,7 @@ class SiteRoutes {
       const query = { kind: "counter", prefix, counter, period: "", scope } as const;
       const { answer } = await this.#backend.query(query, "linearizable", readOptions);
       if (answer.kind === "absent") return [];
-      for (const { draw, changes } of expectAnswer(answer, "number", prefix).numbers) {
+      for (const { draw, changes } of answer.numbers) {
         records.push(draw, ...changes.map((change) => withScopeOfDraw(draw, change)));
       }
     }

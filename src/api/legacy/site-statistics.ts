@@ -1,6 +1,6 @@
 import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
 import type { Backend, ClusterView } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { ownEvents } from "../endpoint/results.js";
 import { STRATEGY, utcSeconds } from "./site-responses.js";
 
 const PAGE = 1000;
@@ -50,7 +50,7 @@ export class SiteStatistics {
   async #catchUp(): Promise<void> {
     for (let pages = 0; pages < PAGES_PER_READ; pages++) {
       const query = { kind: "events", prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
-      const { records, next, isMore } = expectAnswer((await this.#backend.query(query, "local")).answer, "events", "");
+      const { records, next, isMore } = await ownEvents(this.#backend, query);
       this.#after = next;
       this.isBehind = isMore;
       for (const record of records) {

@@ -1,10 +1,10 @@
 import { Type } from "typebox";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import type { CorrectionAnswer } from "../../sequence/query.js";
+import type { Found } from "../../sequence/query.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { expectResult, queryExisting } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
 import {
   DAY_EXPECTED,
@@ -70,8 +70,7 @@ export const CORRECT_DATE = defineEndpoint({
     } = await resolveNumber({ prefix, ...wanted }, context.backend, undefined);
     const command = { kind: "correctDate", ...number, counter, documentDate, reason } as const;
     const tried = { ...command, provenance: requestProvenance({}, context.caller) };
-    const { answer } = await context.backend.query({ kind: "correction", prefix, command: tried }, "local");
-    const checked = expectAnswer(answer, "correction", prefix);
+    const checked = await queryExisting(context.backend, { kind: "correction", prefix, command: tried }, "local");
     const fieldName = (field: string) =>
       field === "documentDate" || field === "prefix" ? snakeCase(field) : "full_number";
     const { oldDocumentDate, earlier } = isDryRun
@@ -84,7 +83,7 @@ export const CORRECT_DATE = defineEndpoint({
   },
 });
 
-function describeWarnings(fullNumber: string, day: string, { textOnDate, passed }: CorrectionAnswer): string[] {
+function describeWarnings(fullNumber: string, day: string, { textOnDate, passed }: Found<"correction">): string[] {
   const order = passed.map((other) => {
     const date = formatCivilDate(other.date);
     const side = date < day ? "after the next" : "before the previous";
@@ -95,8 +94,7 @@ function describeWarnings(fullNumber: string, day: string, { textOnDate, passed 
 }
 
 async function numberOfDocument(prefix: string, documentRef: string, { backend, formatter }: EndpointContext) {
-  const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-  const { drawn } = expectAnswer(answer, "document", prefix);
+  const { drawn } = await queryExisting(backend, { kind: "document", prefix, documentRef }, "linearizable");
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
   if (drawn.count > 1)
     throw invalidField("document_ref", "a document with a single number; use full_number for a document with several");

@@ -1,13 +1,12 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
-import type { FoundNumber, Query } from "../../sequence/query.js";
-import { documentOf, FOUND_MAX } from "../../sequence/query.js";
+import { documentOf, FOUND_MAX, type FoundNumber, type Query } from "../../sequence/query.js";
 import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { foundNumberExample } from "../schema/examples.js";
 import {
   counterField,
@@ -124,20 +123,19 @@ async function findByDocument(
   documentRef: string,
   prefix: string,
 ): Promise<Static<typeof batchResponse>> {
-  const reading = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-  const { drawn } = expectAnswer(reading.answer, "document", prefix);
+  const { drawn } = await queryExisting(backend, { kind: "document", prefix, documentRef }, "linearizable");
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
   return batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
 }
 
 async function findByNumber(
   { backend, readOptions }: EndpointContext,
-  query: Extract<Query, { readonly kind: "number" | "counterSearch" }>,
+  query: Query<"number" | "counterSearch">,
 ): Promise<Static<typeof numberResponse>> {
   const { prefix } = query;
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
-  const reading = await backend.query({ ...query, withReasons: true }, "linearizable", readOptions);
-  const { numbers, skipped } = expectAnswer(reading.answer, "number", prefix ?? "");
+  const { answer } = await backend.query({ ...query, withReasons: true }, "linearizable", readOptions);
+  const { numbers, skipped } = answer;
   const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
   if (numbers.length > 0)
     return { full_number: fullNumber, numbers: numbers.map(foundNumberJson), ...(truncated && { truncated }) };
@@ -195,7 +193,7 @@ export const FIND_DOCUMENT_RPC = defineEndpoint({
   request: { prefix: prefixField, document_ref: Type.String({ ...textField, minLength: 1 }) },
   handler: async ({ prefix, document_ref: documentRef }, { backend, formatter }) => {
     const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-    const drawn = answer.kind === "absent" ? undefined : expectAnswer(answer, "document", prefix).drawn;
+    const drawn = answer.kind === "absent" ? undefined : answer.drawn;
     return { found: drawn !== undefined, numbers: drawn && batchMessage(drawn, formatter) };
   },
 });

@@ -3,10 +3,9 @@ import { invalid, refused } from "../../sequence/rejection.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { prefixField, previewCountField } from "../schema/fields.js";
-import { refusalProblem } from "../schema/problem.js";
+import { noSequence, refusalProblem } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
 
 const COUNT_DEFAULT = 10;
@@ -33,7 +32,8 @@ export const PREVIEW_NUMBERS = defineEndpoint({
     const query = { kind: "preview", prefix, scope: requestScope(scope), count } as const;
     const { answer } = await backend.query(query, "linearizable");
     await checkTenant(backend, prefix);
-    const { fullNumbers, period } = expectAnswer(answer, "preview", prefix);
+    if (answer.kind === "absent") throw noSequence(prefix, answer);
+    const { fullNumbers, period } = answer;
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers] };
   },
 });

@@ -1,10 +1,9 @@
 import type { Provenance } from "../../sequence/command.js";
-import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../sequence/query.js";
-import { toNumberRef } from "../../sequence/query.js";
+import { type AuditRecord, type FoundNumber, type Query, toNumberRef } from "../../sequence/query.js";
 import type { NumberRef } from "../../sequence/settlement/number.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import type { Backend } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
@@ -71,8 +70,8 @@ const DRAWS_MAX = 2;
 /** The latest draws of the number, oldest first. A text finds only draws with exactly that text. */
 async function findDraws(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "", message_id: messageId = "" } = given;
-  const read = async (query: NumberQuery | CounterQuery) =>
-    expectAnswer((await backend.query(query, "linearizable")).answer, "number", prefix).numbers;
+  const read = async (query: Query<"number" | "counter">) =>
+    (await queryExisting(backend, query, "linearizable")).numbers;
   if (fullNumber !== undefined) return read({ kind: "number", prefix, fullNumber, drawsMost: DRAWS_MAX });
   if (counter === undefined) throw invalidField("full_number", "set if counter is omitted");
   const query = { kind: "counter", prefix, counter, period, scope: requestScope(given) } as const;

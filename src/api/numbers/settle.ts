@@ -13,7 +13,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { toMessage } from "../endpoint/messages.js";
 import type { NumberFormatter } from "../endpoint/number-formatter.js";
 import { reservedPrefix } from "../endpoint/restricted-keys.js";
-import { expectAnswer, expectResult } from "../endpoint/results.js";
+import { expectResult, queryExisting } from "../endpoint/results.js";
 import type { RpcResponse } from "../endpoint/rpc.js";
 import { toImportCommands } from "../import/parse-numbers.js";
 import { requestProvenance, requestScope } from "../schema/caller.js";
@@ -57,12 +57,9 @@ async function importUnused(
   if (counter !== (request.counter ?? counter)) throw otherCounter(counter, request.full_number ?? "");
   const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(request));
   const gapAt = async (epoch: number) => {
-    const after = { period, scopeKey, epoch, counter: counter - 1 };
-    const { answer } = await backend.query(
-      { kind: "gaps", prefix, after: { prefix, position: after }, limit: 1, states: ["skipped"] },
-      "linearizable",
-    );
-    return expectAnswer(answer, "gaps", prefix).gaps[0];
+    const after = { prefix, position: { period, scopeKey, epoch, counter: counter - 1 } };
+    const query = { kind: "gaps", prefix, after, limit: 1, states: ["skipped"] } as const;
+    return (await queryExisting(backend, query, "linearizable")).gaps[0];
   };
   // Only the current epoch accepts imports. A cursor past the last epoch returns the current epoch's first gap.
   const first = await gapAt(Number.MAX_SAFE_INTEGER);

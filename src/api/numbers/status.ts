@@ -3,10 +3,10 @@ import { instantText } from "../../lib/time.js";
 import { numbersLeft } from "../../sequence/draws/remaining.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField } from "../schema/fields.js";
+import { noSequence } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
 import { toConfigInfo } from "../sequences/definition-schema.js";
@@ -128,5 +128,6 @@ export async function readStatus(
     { kind: "status", prefix, scope: requestScope(scope), ...(orShared && { orShared }) },
     consistency,
   );
-  return { reading: result, status: expectAnswer(result.answer, "status", prefix) };
+  if (result.answer.kind === "absent") throw noSequence(prefix, result.answer);
+  return { reading: result, status: result.answer };
 }

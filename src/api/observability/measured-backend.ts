@@ -1,7 +1,7 @@
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Command, Draw, Reset } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import type { Query } from "../../sequence/query.js";
+import type { Query, QueryKind } from "../../sequence/query.js";
 import type { CommandResult, Drawn } from "../../sequence/result.js";
 import { tenantOf } from "../../sequence/tenants.js";
 import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../backend.js";
@@ -42,7 +42,11 @@ export class MeasuredBackend implements Backend {
     return result;
   }
 
-  query(query: Query, consistency: Consistency, options?: ProposeOptions): Promise<QueryResult> {
+  query<Kind extends QueryKind>(
+    query: Query<Kind>,
+    consistency: Consistency,
+    options?: ProposeOptions,
+  ): Promise<QueryResult<Kind>> {
     return this.#inner.query(query, consistency, options);
   }
 

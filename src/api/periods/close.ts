@@ -4,7 +4,7 @@ import { dayText } from "../../sequence/definition/closed-periods.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 
@@ -70,11 +70,7 @@ export const CLOSE_PERIOD = defineEndpoint({
 
 async function isAllHard(backend: Backend, { prefix, firstDay, lastDay, changed }: PeriodClosed): Promise<boolean> {
   if (changed) return false;
-  const { closings } = expectAnswer(
-    (await backend.query({ kind: "closings", prefix }, "local")).answer,
-    "closings",
-    prefix,
-  );
+  const { closings } = await queryExisting(backend, { kind: "closings", prefix }, "local");
   return closings.some(
     ({ mode, first, last }) => mode === "hard" && dayText(first) <= firstDay && dayText(last) >= lastDay,
   );

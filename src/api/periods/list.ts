@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { dayText } from "../../sequence/definition/closed-periods.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { prefixField } from "../schema/fields.js";
 
 const closing = Type.Object({
@@ -29,8 +29,7 @@ export const LIST_CLOSINGS = defineEndpoint({
     response: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },
   },
   handler: async ({ prefix }, { backend }) => {
-    const { answer } = await backend.query({ kind: "closings", prefix }, "linearizable");
-    const { closings } = expectAnswer(answer, "closings", prefix);
+    const { closings } = await queryExisting(backend, { kind: "closings", prefix }, "linearizable");
     const days = closings.map(({ first, last, mode }) => ({
       first_day: dayText(first),
       last_day: dayText(last),

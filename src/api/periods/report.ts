@@ -7,7 +7,7 @@ import { localDate } from "../../sequence/definition/time-zone.js";
 import { signedCheckpoints } from "../audit/checkpoints.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { queryExisting } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { closedPeriodField, flagField, prefixField } from "../schema/fields.js";
 import { periodReport } from "./report-schema.js";
@@ -89,7 +89,7 @@ export const REPORT_PERIOD = defineEndpoint({
     const { record = 0, time = new Date().toISOString() } = checkpoints[0] ?? {};
     const { definition, days, calendars } = await resolvePeriod(backend, prefix, period, shared);
     const query = { kind: "periodReport", prefix, days, calendars, record, time: Date.parse(time), ...shared } as const;
-    const found = expectAnswer((await backend.query(query, "local", readOptions)).answer, "periodReport", prefix);
+    const found = await queryExisting(backend, query, "local", readOptions);
     const report = {
       prefix,
       description: definition.description,

@@ -1,7 +1,7 @@
 import type { AuditFilter, AuditRecord } from "../../sequence/query.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend } from "../backend.js";
-import { expectAnswer } from "../endpoint/results.js";
+import { ownEvents, queryExisting } from "../endpoint/results.js";
 import { DrawTally } from "./activity-counter.js";
 
 const PAGE = 1000;
@@ -79,15 +79,14 @@ export class DrawActivity {
       limit: PAGE,
       filter: { ...DRAWS, from },
     } as const;
-    const { records, next } = expectAnswer((await this.#backend.query(query, "local")).answer, "audit", "");
+    const { records, next } = await queryExisting(this.#backend, query, "local");
     this.#add(records);
     this.#oldest = next ?? this.#oldest;
     this.#countedSince = next === undefined ? 0 : (records.at(-1)?.time ?? this.#countedSince);
   }
 
-  async #events(after: string) {
-    const query = { kind: "events", after, limit: PAGE, filter: DRAWS } as const;
-    return expectAnswer((await this.#backend.query(query, "local")).answer, "events", "");
+  #events(after: string) {
+    return ownEvents(this.#backend, { kind: "events", after, limit: PAGE, filter: DRAWS });
   }
 
   #add(records: readonly AuditRecord[]): void {

@@ -11,7 +11,6 @@ import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields, type RestContext } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
 import {
   conditionHeaders,
   isUnchanged,
@@ -23,7 +22,7 @@ import {
 } from "../rest/etag.js";
 import { definitionExample, settingsExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
-import { invalidField, Problem } from "../schema/problem.js";
+import { invalidField, noSequence, Problem } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
@@ -57,9 +56,12 @@ const read = {
     const { prefix, consistency = "linearizable", version, or_shared: orShared } = request;
     const query = { kind: "definition", prefix, version, ...(orShared && { orShared }) } as const;
     const { answer } = await backend.query(query, consistency);
-    if (answer.kind === "absent" && version !== undefined)
-      throw new Problem("NOT_FOUND", `${prefix} has no version ${version}`);
-    const { definition, wasDeleted } = expectAnswer(answer, "definition", prefix);
+    if (answer.kind === "absent") {
+      throw version === undefined
+        ? noSequence(prefix, answer)
+        : new Problem("NOT_FOUND", `${prefix} has no version ${version}`);
+    }
+    const { definition, wasDeleted } = answer;
     const { headers } = reply.request;
     requireIfMatch(definition.version, headers);
     if (isUnchanged(definition.version, headers)) reply.code(304);
@@ -195,7 +197,7 @@ export function describeConfigured({ definition, created }: Configured): string 
 
 export async function findDefinition(backend: Backend, prefix: string): Promise<Definition | undefined> {
   const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-  return answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
+  return answer.kind === "absent" ? undefined : answer.definition;
 }
 
 export function notCreated(prefix: string): Problem {

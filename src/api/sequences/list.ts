@@ -3,7 +3,6 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { definitionExample } from "../schema/examples.js";
 import {
   flagField,
@@ -64,6 +63,6 @@ async function shortStatus(backend: Backend, prefix: string) {
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (answer.kind === "absent") return {};
-  const { nextFullNumber, totalGenerated } = expectAnswer(answer, "status", prefix);
+  const { nextFullNumber, totalGenerated } = answer;
   return { status: { next_full_number: nextFullNumber ?? null, total_generated: totalGenerated } };
 }

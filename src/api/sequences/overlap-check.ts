@@ -9,7 +9,6 @@ import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
-import { expectAnswer } from "../endpoint/results.js";
 import type { Caller } from "../schema/caller.js";
 import { patternField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
@@ -35,8 +34,7 @@ export async function proposeUnlessOverlap(
   if (command.allowsOverlap === true) return propose(command, "configured", fieldName);
   for (let attempt = 1; ; attempt++) {
     const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
-    const current = answer.kind === "absent" ? undefined : expectAnswer(answer, "definition", prefix).definition;
-    const next = changeDefinition(prefix, current ?? (answer.kind === "absent" ? answer.copy : undefined), change, 0);
+    const next = changeDefinition(prefix, answer.kind === "absent" ? answer.copy : answer.definition, change, 0);
     // An invalid definition skips the overlap check, because apply rejects it.
     const { messages, formatChanges } = await sharedNumbers(backend, "kind" in next ? [] : [next], caller);
     const [message] = messages;
@@ -66,8 +64,7 @@ export async function sharedNumbers(
   definitions: readonly Definition[],
   caller: Caller,
 ): Promise<{ readonly messages: readonly (string | undefined)[]; readonly formatChanges: number }> {
-  const { answer } = await backend.query({ kind: "sharedNumbers", definitions }, "local");
-  const { shared, formatChanges } = expectAnswer(answer, "sharedNumbers", "");
+  const { shared, formatChanges } = (await backend.query({ kind: "sharedNumbers", definitions }, "local")).answer;
   const messages = definitions.map(({ prefix }, index) => {
     const number = shared[index];
     const other = number && mayRead(caller, number.prefix) ? number.prefix : "another sequence";
@@ -103,12 +100,8 @@ export const LIST_OVERLAPS = defineEndpoint({
   }),
   example: { response: { overlaps: [{ prefixes: ["INV", "OLD"], full_number: "INV111111" }], complete: true } },
   handler: async ({ prefix: pattern }, { backend, caller, readOptions }) => {
-    const { answer } = await backend.query(
-      { kind: "overlaps", limit: OVERLAPS_MAX, pattern },
-      "linearizable",
-      readOptions,
-    );
-    const { overlaps, isComplete } = expectAnswer(answer, "overlaps", "");
+    const query = { kind: "overlaps", limit: OVERLAPS_MAX, pattern } as const;
+    const { overlaps, isComplete } = (await backend.query(query, "linearizable", readOptions)).answer;
     return {
       overlaps: overlaps.map(({ prefixes, fullNumber }) => ({
         prefixes: prefixes.filter((prefix) => mayRead(caller, prefix)),

@@ -4,7 +4,6 @@ import type { Configure } from "../../sequence/command.js";
 import { type Definition, defaultDefinition, SETTING_NAMES } from "../../sequence/definition/definition.js";
 import type { ConfigureDryRun } from "../../sequence/query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { expectAnswer } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";
 import { flagField, prefixField } from "../schema/fields.js";
@@ -88,11 +87,9 @@ export const PLAN_SEQUENCES = defineEndpoint({
       // Expanding a zone takes about 30 ms, so yield to the event loop after each.
       if (settings.time_zone !== undefined) await setImmediate();
     }
-    const { answer } = await backend.query(
-      { kind: "dryRun", commands, level: backend.cluster().level },
-      "linearizable",
-    );
-    const { outcomes } = expectAnswer(answer, "dryRun", "");
+    const { outcomes } = (
+      await backend.query({ kind: "dryRun", commands, level: backend.cluster().level }, "linearizable")
+    ).answer;
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
     const sequences = outcomes.map((outcome, index) => {

@@ -5,7 +5,7 @@ import { ANY, withTenant } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
-import { definitionsOf, expectAnswer } from "../endpoint/results.js";
+import { definitionsOf } from "../endpoint/results.js";
 import {
   flagField,
   PAGE_LIMIT_DEFAULT,
@@ -46,8 +46,7 @@ const LIST_TENANTS = defineEndpoint({
   handler: async ({ search = "", after = "", limit = PAGE_LIMIT_DEFAULT }, { backend, caller, readOptions }) => {
     const patterns = caller.readablePrefixes ?? [withTenant(ANY, ANY)];
     const query = { kind: "tenants", search, after, limit, patterns } as const;
-    const { answer } = await backend.query(query, "linearizable", readOptions);
-    const { tenants, next = null } = expectAnswer(answer, "tenants", "");
+    const { tenants, next = null } = (await backend.query(query, "linearizable", readOptions)).answer;
     return { tenants, next };
   },
 });

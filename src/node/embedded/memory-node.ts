@@ -11,7 +11,7 @@ import type { Command, CommandResult } from "../../sequence/command.js";
 import { encodeCommand } from "../../sequence/machine/codec/commands.js";
 import { SequenceQueries } from "../../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
-import type { Query } from "../../sequence/query.js";
+import type { Query, QueryKind } from "../../sequence/query.js";
 import { mountMachines } from "../state-machines.js";
 
 const NONCE = "memory";
@@ -117,7 +117,7 @@ export class MemoryNode implements Backend {
     return this.#memory.apply({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }) as CommandResult;
   }
 
-  async query(query: Query): Promise<QueryResult> {
+  async query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryResult<Kind>> {
     const answer = await this.#queries.run(query, this.#now(), this.#memory.level);
     const { appliedIndex } = this.#memory;
     return { answer, servedBy: ID, leaderId: ID, appliedIndex, lag: 0, clusterHealthy: true };

@@ -2,7 +2,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
-import { definitionsOf, expectAnswer } from "../../api/endpoint/results.js";
+import { definitionsOf } from "../../api/endpoint/results.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { placeholderIn } from "../../client/arguments.js";
@@ -13,7 +13,7 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
-import type { Query, TenantsAnswer } from "../../sequence/query.js";
+import type { Found, Query } from "../../sequence/query.js";
 import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
@@ -193,12 +193,14 @@ export function watchTenants(backend: Pick<Backend, "query">, logger: Logger) {
     const alike: string[] = [];
     let read = 0;
     for (let after: string | undefined = ""; after !== undefined; ) {
-      const query: Query = { kind: "tenants", after, limit: 1000, search: "", patterns: [withTenant(ANY, ANY)] };
-      const { tenants, next }: TenantsAnswer = expectAnswer(
-        (await backend.query(query, "local")).answer,
-        "tenants",
-        "",
-      );
+      const query: Query<"tenants"> = {
+        kind: "tenants",
+        after,
+        limit: 1000,
+        search: "",
+        patterns: [withTenant(ANY, ANY)],
+      };
+      const { tenants, next }: Found<"tenants"> = (await backend.query(query, "local")).answer;
       alike.push(...tenants.map(({ tenant }) => tenant).filter((id) => spellings.has(id.toLowerCase())));
       read += tenants.length;
       after = next;

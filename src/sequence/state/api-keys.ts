@@ -48,11 +48,6 @@ export interface KeyHolder {
   readonly changedBy: string;
 }
 
-export interface KeyHoldersAnswer {
-  readonly kind: "keyHolders";
-  readonly holders: readonly KeyHolder[];
-}
-
 export interface Held {
   readonly holder: KeyHolder;
   readonly key: HeldKey;

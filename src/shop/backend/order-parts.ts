@@ -8,8 +8,7 @@ import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
-import type { FoundNumber } from "../../sequence/query.js";
-import { toNumberRef } from "../../sequence/query.js";
+import { type FoundNumber, toNumberRef } from "../../sequence/query.js";
 import type { Author } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";
@@ -164,7 +163,7 @@ export class OrderParts {
     for (const prefix of [this.#options.invoicePrefix, undefined]) {
       // The order was just read or changed here, so this node is up to date.
       const { answer } = await this.#options.numbers.query({ kind: "number", prefix, fullNumber }, "local");
-      const found = answer.kind === "number" ? answer.numbers.findLast(isOwn) : undefined;
+      const found = answer.numbers.findLast(isOwn);
       if (found !== undefined) return found;
     }
     return undefined;

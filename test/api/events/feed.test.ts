@@ -3,14 +3,14 @@ import { get, type IncomingMessage } from "node:http";
 import t from "tap";
 import { EventFeed } from "../../../src/api/events/feed.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
-import type { AuditRecord, EventsAnswer, EventsQuery } from "../../../src/sequence/query.js";
+import type { AuditRecord, Found, Query } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
 import { garbageCollector } from "../../support/garbage-collector.js";
 import { call, ScriptedBackend, startTestServer } from "../harness/rest.js";
 
-const query: EventsQuery = { kind: "events", after: "", limit: 100, filter: {} };
-const nothing: EventsAnswer = { kind: "events", records: [], next: "7-0", isMore: false, appliedIndex: 49 };
-const asRead = (page: EventsAnswer) => page;
+const query: Query<"events"> = { kind: "events", after: "", limit: 100, filter: {} };
+const nothing: Found<"events"> = { kind: "events", records: [], next: "7-0", isMore: false, appliedIndex: 49 };
+const asRead = (page: Found<"events">) => page;
 const patient = { quietMs: 60_000, signal: new AbortController().signal };
 
 t.test("a subscriber on a partitioned node gets an error so that it can switch nodes", async (t) => {

@@ -1,7 +1,7 @@
 import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { Query, QueryAnswer, StatusAnswer } from "../../../src/sequence/query.js";
+import type { Found, Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";
 import type { CommandResult, Drawn, ResetDone } from "../../../src/sequence/result.js";
 
 export const definition: Definition = {
@@ -37,7 +37,7 @@ export const resetDone: ResetDone = {
   skipped: undefined,
 };
 
-export const statusAnswer: StatusAnswer = {
+export const statusAnswer: Found<"status"> = {
   kind: "status",
   definition,
   period: "",
@@ -57,7 +57,7 @@ export class ScriptedBackend implements Backend {
   readonly proposeOptions: (ProposeOptions | undefined)[] = [];
   readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
   result: (command: Command) => Promise<CommandResult> = async () => drawn;
-  answer: (query: Query) => Promise<QueryAnswer> = async () => ({ kind: "absent" });
+  answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = async () => ({ kind: "absent" });
   view: ClusterView = {
     clusterId: "cluster-1",
     nodeId: 2,
@@ -84,12 +84,25 @@ export class ScriptedBackend implements Backend {
     return this.result(command);
   }
 
-  async query(query: Query, consistency: Consistency): Promise<QueryResult> {
+  async query<Kind extends QueryKind>(
+    query: Query<Kind>,
+    consistency: Consistency,
+    options?: ProposeOptions,
+  ): Promise<QueryResult<Kind>> {
     this.queries.push({ query, consistency });
     // The overlap check runs for every definition, whatever the test scripts.
-    const answer: QueryAnswer =
-      query.kind === "sharedNumbers" ? { kind: query.kind, shared: [], formatChanges: 0 } : await this.answer(query);
-    return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };
+    const scripted =
+      query.kind === "sharedNumbers"
+        ? { kind: query.kind, shared: [], formatChanges: 0 }
+        : await this.answer(query, options);
+    return {
+      answer: scripted as QueryAnswer<Kind>,
+      servedBy: 2,
+      leaderId: 3,
+      appliedIndex: 49,
+      lag: 1,
+      clusterHealthy: true,
+    };
   }
 
   cluster(): ClusterView {

@@ -1,5 +1,4 @@
 import t from "tap";
-import type { Backend } from "../../../src/api/backend.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { AuditRecord } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
@@ -296,12 +295,9 @@ t.test("a long-running journal read is signalled to abort when the caller discon
   const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   let leave = () => {};
   let ended = Promise.resolve();
-  (backend as Backend).query = async (query, _consistency, options) => {
-    const request = { servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 0, clusterHealthy: true };
-    if (query.kind === "definition") return { ...request, answer: { kind: "definition", definition } };
-    if (query.kind === "period") {
-      return { ...request, answer: { kind: "period", definition, days: undefined, calendars: [] } };
-    }
+  backend.answer = async ({ kind }, options) => {
+    if (kind === "definition") return { kind, definition };
+    if (kind === "period") return { kind, definition, days: undefined, calendars: [] };
     leave();
     ended = until(() => options?.isAborted?.() === true);
     await ended;

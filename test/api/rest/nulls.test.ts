@@ -58,7 +58,7 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
     if (kind === "sharedNumbers") return { kind, shared: [], formatChanges: 0 };
     if (kind === "otherText") return { kind, found: undefined };
     if (kind === "correction") return { kind, result: REFUSED, textOnDate: undefined, passed: [] };
-    return kind === "counter" || kind === "number" ? { kind: "number", numbers: [FOUND] } : { kind: "absent" };
+    return kind === "counter" || kind === "number" ? { kind, numbers: [FOUND] } : { kind: "absent" };
   };
   const { body } = await call(app, { url: "/openapi.json" });
   const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;

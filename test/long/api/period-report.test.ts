@@ -3,7 +3,7 @@ import type { Backend } from "../../../src/api/backend.js";
 import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
 import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
 import type { Days } from "../../../src/sequence/definition/closed-periods.js";
-import type { PeriodAnswer, PeriodReportAnswer } from "../../../src/sequence/query.js";
+import type { Found } from "../../../src/sequence/query.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
@@ -151,7 +151,7 @@ t.test(
       return get(key);
     };
     const report = async (period: string) => {
-      const { days, calendars } = (await world.query({ kind: "period", prefix: "I", period })) as PeriodAnswer & {
+      const { days, calendars } = (await world.query({ kind: "period", prefix: "I", period })) as Found<"period"> & {
         days: Days;
       };
       blocks = 0;
@@ -167,7 +167,7 @@ t.test(
         total,
         void: voids,
         after_close: afterClose,
-      } = ((await queries.run(query, world.time)) as PeriodReportAnswer).lists;
+      } = ((await queries.run(query, world.time)) as Found<"periodReport">).lists;
       return { total, voids, listed: afterClose.length, isCheap: blocks < 20 };
     };
     const queries = world.queries(() => Promise.resolve());

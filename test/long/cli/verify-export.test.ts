@@ -4,6 +4,7 @@ import t from "tap";
 import type { SignedCheckpoint } from "../../../src/admin/verify/checkpoint.js";
 import { ExportCheck, type ExportReport } from "../../../src/admin/verify/export.js";
 import { nextLink, withLinks, withoutLinks } from "../../../src/sequence/machine/audit/hash-link.js";
+import type { QueryAnswer } from "../../../src/sequence/query.js";
 import { type ArbitraryEntry, arbitraryEntry } from "../../sequence/arbitrary-entries.js";
 import { World } from "../../sequence/world.js";
 
@@ -24,7 +25,7 @@ function goOn(world: World, history: readonly ArbitraryEntry[]): World {
 async function exported(world: World, prefix: string, times: { from?: number; to?: number } = {}): Promise<string[]> {
   const lines: string[] = [];
   for (let after: number | undefined = 0; after !== undefined; ) {
-    const page = await world.query({ kind: "export", prefix, ...times, after, until: 0 });
+    const page: QueryAnswer<"export"> = await world.query({ kind: "export", prefix, ...times, after, until: 0 });
     if (page.kind !== "export") return lines;
     lines.push(...page.lines);
     after = page.next;
@@ -33,9 +34,7 @@ async function exported(world: World, prefix: string, times: { from?: number; to
 }
 
 async function checkpointOf(world: World, prefix: string): Promise<SignedCheckpoint[]> {
-  const answer = await world.query({ kind: "checkpoints", prefix, after: "", limit: 1 });
-  const heads = answer.kind === "checkpoints" ? answer.heads : [];
-  const earlier = answer.kind === "checkpoints" ? answer.earlier : [];
+  const { heads, earlier } = await world.found({ kind: "checkpoints", prefix, after: "", limit: 1 });
   return heads.map((head, place) => ({ ...head, clusterId: "c", time: "", publicKey: "", earlier: earlier[place] }));
 }
 

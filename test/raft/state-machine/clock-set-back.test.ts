@@ -148,8 +148,8 @@ t.test("audit queries by time also find records written after the clock was set 
   world.time += DAY_MS;
   world.drawn(draw("P"));
   const timesOf = async (filter: { readonly from?: number; readonly to?: number }) => {
-    const answer = await world.query({ kind: "audit", prefix: "P", after: "", limit: 100, filter });
-    return answer.kind === "audit" ? answer.records.map(({ time }) => time - PRESENT) : answer;
+    const { records } = await world.found({ kind: "audit", prefix: "P", after: "", limit: 100, filter });
+    return records.map(({ time }) => time - PRESENT);
   };
   t.same(await timesOf({ to: PRESENT + DAY_MS }), [0, 1000]);
   t.same(await timesOf({ from: PRESENT + DAY_MS }), [YEAR_MS, 1000 + DAY_MS]);

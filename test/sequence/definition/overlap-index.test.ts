@@ -9,7 +9,6 @@ const asked: Definition = { ...defaultDefinition("NEW", 0), template: "1{SEQ:8}"
 
 async function sharedBy(world: World, definition: Definition = asked): Promise<SharedNumber | undefined> {
   const response = await world.query({ kind: "sharedNumbers", definitions: [definition] });
-  if (response.kind !== "sharedNumbers") throw new Error(`answered with ${response.kind}`);
   return response.shared[0];
 }
 
@@ -100,7 +99,7 @@ t.test("an incrementally updated index agrees with one rebuilt from all definiti
     for (const command of changes) world.apply(command);
     const page = await world.query({ kind: "definitions", after: "", limit: 100 });
     const anew = new NumbersInUse();
-    for (const definition of page.kind === "definitions" ? page.definitions : []) anew.add(definition);
+    for (const definition of page.definitions) anew.add(definition);
     const definition = { ...defaultDefinition("NEW", 0), template: text };
     const [heard, read] = [await sharedBy(world, definition), await anew.sharedBy(definition, noPause)];
     // Which of several it names depends on the order.

@@ -4,14 +4,13 @@ import { batch, draw, release, voided, World } from "../world.js";
 
 /** Where numbers are missing, and the reasons that are known. */
 async function gaps(world: World, prefix = "P"): Promise<readonly string[]> {
-  const response = await world.query({
+  const response = await world.found({
     kind: "gaps",
     prefix,
     after: undefined,
     limit: 1000,
     states: ["released", "void", "skipped"],
   });
-  if (response.kind !== "gaps") throw new Error(`no gaps: ${response.kind}`);
   return response.gaps.map(({ period, first, last, changes }) => {
     const reason = String(changes.at(-1)?.reason ?? "without a reason");
     return `${period}: ${first} to ${last}, ${reason}`;
@@ -19,8 +18,7 @@ async function gaps(world: World, prefix = "P"): Promise<readonly string[]> {
 }
 
 async function skipped(world: World): Promise<number> {
-  const response = await world.query({ kind: "validation", prefix: "P", after: undefined, limit: 1000 });
-  if (response.kind !== "validation") throw new Error(`no validation: ${response.kind}`);
+  const response = await world.found({ kind: "validation", prefix: "P", after: undefined, limit: 1000 });
   t.same(
     response.series.flatMap(({ problems }) => problems),
     [],

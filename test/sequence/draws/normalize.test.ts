@@ -15,8 +15,7 @@ function worldOfSites(level: number): World {
 }
 
 async function nextOf(world: World, site: string): Promise<string | undefined> {
-  const response = await world.query({ kind: "status", prefix: "BX", ...at(site) });
-  return response.kind === "status" ? response.nextFullNumber : undefined;
+  return (await world.found({ kind: "status", prefix: "BX", ...at(site) })).nextFullNumber;
 }
 
 t.test("site names that differ only in Unicode form or whitespace share one counter", async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { AuditQuery, AuditRecord, EventsAnswer, EventsQuery, QueryAnswer } from "../../../src/sequence/query.js";
+import type { AuditRecord, Found, Query } from "../../../src/sequence/query.js";
 import type { Draw } from "../../../src/sequence/state/draw-request.js";
 import {
   batch,
@@ -16,13 +16,10 @@ import {
   World,
 } from "../world.js";
 
-type Asked = Partial<Omit<AuditQuery, "kind">>;
-type Page = Extract<QueryAnswer, { readonly kind: "audit" }>;
+type Asked = Partial<Omit<Query<"audit">, "kind">>;
 
-async function page(world: World, asked: Asked): Promise<Page> {
-  const response = await world.query({ kind: "audit", after: "", limit: 100, filter: {}, ...asked });
-  if (response.kind !== "audit") throw new Error(`the answer is ${response.kind}`);
-  return response;
+function page(world: World, asked: Asked): Promise<Found<"audit">> {
+  return world.found({ kind: "audit", after: "", limit: 100, filter: {}, ...asked });
 }
 
 /** All pages, one after the other. */
@@ -30,17 +27,15 @@ async function all(world: World, asked: Asked): Promise<{ records: AuditRecord[]
   const records: AuditRecord[] = [];
   let pages = 0;
   for (let after: string | undefined = asked.after ?? ""; after !== undefined; pages++) {
-    const { records: more, next }: Page = await page(world, { ...asked, after });
+    const { records: more, next }: Found<"audit"> = await page(world, { ...asked, after });
     records.push(...more);
     after = next;
   }
   return { records, pages };
 }
 
-async function events(world: World, asked: Partial<Omit<EventsQuery, "kind">> = {}): Promise<EventsAnswer> {
-  const response = await world.query({ kind: "events", after: "", limit: 100, filter: {}, ...asked });
-  if (response.kind !== "events") throw new Error(`the answer is ${response.kind}`);
-  return response;
+function events(world: World, asked: Partial<Omit<Query<"events">, "kind">> = {}): Promise<Found<"events">> {
+  return world.found({ kind: "events", after: "", limit: 100, filter: {}, ...asked });
 }
 
 const idsOf = (records: readonly AuditRecord[]) => records.map(({ messageId }) => messageId);

@@ -3,7 +3,6 @@ import { batch, configure, draw, NOBODY, NOWHERE, reset, World } from "../world.
 
 async function find(world: World, fullNumber: string, prefix?: string) {
   const response = await world.query({ kind: "number", fullNumber, prefix });
-  if (response.kind !== "number") throw new Error(`the answer is ${response.kind}`);
   return response.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
 }
 

@@ -1,5 +1,4 @@
 import t from "tap";
-import type { Query, QueryAnswer } from "../../../src/sequence/query.js";
 import { batch, configure, DAY_MS, draw, NOBODY, NOWHERE, reset, World } from "../world.js";
 
 const CLERK = {
@@ -11,18 +10,12 @@ const CLERK = {
   requestId: "r1",
 };
 
-async function ask<Kind extends QueryAnswer["kind"]>(world: World, query: Query & { readonly kind: Kind }) {
-  const response = await world.query(query);
-  if (response.kind !== query.kind) throw new Error(`the answer is ${response.kind}`);
-  return response as Extract<QueryAnswer, { kind: Kind }>;
-}
-
 function status(world: World, prefix: string, scope = NOWHERE) {
-  return ask(world, { kind: "status", prefix, scope });
+  return world.found({ kind: "status", prefix, scope });
 }
 
 function audit(world: World, prefix: string, more: { after?: string; limit?: number; filter?: object } = {}) {
-  return ask(world, { kind: "audit", prefix, after: "", limit: 100, filter: {}, ...more });
+  return world.found({ kind: "audit", prefix, after: "", limit: 100, filter: {}, ...more });
 }
 
 t.test("every query returns 'absent' for an unknown prefix", async (t) => {
@@ -84,7 +77,7 @@ t.test("a preview returns the upcoming numbers without consuming them", async (t
   const world = new World();
   world.configured("P", { step: 5, maximum: 18 });
   world.number("P");
-  const preview = await ask(world, { kind: "preview", prefix: "P", scope: NOWHERE, count: 5 });
+  const preview = await world.found({ kind: "preview", prefix: "P", scope: NOWHERE, count: 5 });
   t.same(preview, { kind: "preview", fullNumbers: ["P000006", "P000011", "P000016"], period: "" });
   t.equal(world.number("P"), "P000006");
 });
@@ -96,15 +89,13 @@ t.test("definitions are paginated in prefix order, and each is listed at its lat
   world.configured("A0", { step: 2 });
   const seen: string[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: { definitions: readonly { prefix: string; step: number }[]; next: string | undefined } = await ask(
-      world,
-      { kind: "definitions", after, limit: 2 },
-    );
+    const page: { definitions: readonly { prefix: string; step: number }[]; next: string | undefined } =
+      await world.found({ kind: "definitions", after, limit: 2 });
     seen.push(...page.definitions.map(({ prefix, step }) => `${prefix}:${step}`));
     after = page.next;
   }
   t.same(seen, ["A:1", "A-1:1", "A.1:1", "A0:2", "B:1", "a:1"]);
-  t.match(await ask(world, { kind: "definition", prefix: "A0" }), { definition: { version: 2, explicit: true } });
+  t.match(await world.found({ kind: "definition", prefix: "A0" }), { definition: { version: 2, explicit: true } });
 });
 
 t.test("the audit trail lists who did what, in order, and omits commands that had no effect", async (t) => {

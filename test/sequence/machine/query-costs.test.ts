@@ -1,10 +1,10 @@
 import t from "tap";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { Query, QueryAnswer } from "../../../src/sequence/query.js";
+import type { Query, QueryKind } from "../../../src/sequence/query.js";
 import { configure, DAY_MS, draw, release, reserve, takeOver, voided, World } from "../world.js";
 
 /** Every key that one node reads by itself while it answers. */
-async function readsFor(world: World, query: Query): Promise<{ keys: readonly string[]; answer: QueryAnswer }> {
+async function readsFor<Kind extends QueryKind>(world: World, query: Query<Kind>) {
   const { state } = world;
   const keys: string[] = [];
   const get = state.get.bind(state);
@@ -12,7 +12,7 @@ async function readsFor(world: World, query: Query): Promise<{ keys: readonly st
     keys.push(key);
     return get(key);
   };
-  const answer = await world.query(query);
+  const answer = await world.found(query);
   state.get = get;
   return { keys, answer };
 }
@@ -55,7 +55,7 @@ t.test("listing a page of gaps reads each journal entry only once", async (t) =>
   world.entry(Array.from({ length: 50 }, (_, index) => voided("P", 601 + 2 * index)));
   const states = ["skipped", "void"] as const;
   const { keys, answer } = await readsFor(world, { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states });
-  const gaps = answer.kind === "gaps" ? answer.gaps : [];
+  const { gaps } = answer;
   t.equal(gaps.length, 350);
   t.ok(gaps.every(({ changes }) => changes.length === 1));
   const entries = keys.filter((key) => key.startsWith("j/"));
@@ -98,7 +98,7 @@ t.test("concurrent lookups of numbers in the same log entry share a single read"
       );
     }),
   );
-  t.ok(found.every((response) => response.kind === "number" && response.numbers.length === 1));
+  t.ok(found.every((response) => response.kind !== "absent" && response.numbers.length === 1));
   t.equal(blocks, 1);
   t.equal(scans, 100, "each lookup needs one scan to find its entry");
   t.ok(pauses <= 200, "no lookup waits for the ones before it");
@@ -115,12 +115,11 @@ t.test("the current holder of a reissued number is found without reading all of 
   const question = { kind: "number", fullNumber: "P000001", prefix: "P" } as const;
   const all = await readsFor(world, question);
   const newest = await readsFor(world, { ...question, drawsMost: 2 });
-  const numbersIn = ({ answer }: typeof all) => (answer.kind === "number" ? answer.numbers : []);
-  t.equal(numbersIn(all).length, 51);
-  t.same(numbersIn(newest), numbersIn(all).slice(-2));
+  t.equal(all.answer.numbers.length, 51);
+  t.same(newest.answer.numbers, all.answer.numbers.slice(-2));
   t.ok(newest.keys.filter((key) => key.startsWith("j/")).length <= 4);
   world.configured("P", { template: "{PREFIX}{SEQ:7}" });
-  t.match(numbersIn(await readsFor(world, { ...question, drawsMost: 2 })), [{}, { draw: { documentRef: "last" } }]);
+  t.match((await world.found({ ...question, drawsMost: 2 })).numbers, [{}, { draw: { documentRef: "last" } }]);
 });
 
 t.test("draws that reuse released numbers don't rescan the reserved numbers each time", async (t) => {
@@ -145,9 +144,9 @@ t.test("draws that reuse released numbers don't rescan the reserved numbers each
     looks = 0;
     tables.putPool(series, { ...pool, ranges: watched });
     const scope = { site: "", partition: "", documentType: "" };
-    const response = await world.query({ kind: "preview", prefix: "P", scope, count: 1 });
+    const response = await world.found({ kind: "preview", prefix: "P", scope, count: 1 });
     tables.putPool(series, pool);
-    return response.kind === "preview" && response.fullNumbers[0];
+    return response.fullNumbers[0];
   };
   t.equal(world.number("P"), "P001001");
   t.equal(await preview(), "P001003");
@@ -192,8 +191,7 @@ t.test("an export page ends at the size limit, and the next page resumes where i
   const lengths: number[] = [];
   let lines = 0;
   for (let [after, until] = [0, 0]; ; ) {
-    const page = await world.query({ kind: "export", prefix: "P", after, until });
-    if (page.kind !== "export") throw new Error(page.kind);
+    const page = await world.found({ kind: "export", prefix: "P", after, until });
     lengths.push(page.lines.join("\n").length);
     lines += page.lines.length;
     if (page.next === undefined) break;
@@ -220,10 +218,7 @@ t.test(
       });
     }
     const scope = { site: "", partition: "", documentType: "" };
-    const preview = async () => {
-      const response = await world.query({ kind: "preview", prefix: "P", scope, count: 9 });
-      return response.kind === "preview" ? response.fullNumbers : [];
-    };
+    const preview = async () => (await world.found({ kind: "preview", prefix: "P", scope, count: 9 })).fullNumbers;
     const promised = await preview();
     t.match(await world.query({ kind: "status", prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });
     t.same(

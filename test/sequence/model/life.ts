@@ -8,7 +8,7 @@ import type { OfflineNode } from "../../../src/node/recovery/rebuild/offline-nod
 import { skipAhead } from "../../../src/node/recovery/rebuild/safety-distance.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
-import type { Query } from "../../../src/sequence/query.js";
+import type { QueryKind } from "../../../src/sequence/query.js";
 import { configure, NOBODY, World } from "../world.js";
 import { type CommandStep, type Life, type Scene, type Step, toCommand } from "./generator.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./ledger/books.js";
@@ -25,7 +25,7 @@ const YEAR = 2020;
 /** From this level on, lives have tenants, queries and restores. */
 const TENANTS_LEVEL = 9;
 
-const QUERY_KINDS = Object.keys(QUERY_JUDGES) as Query["kind"][];
+const QUERY_KINDS = Object.keys(QUERY_JUDGES) as QueryKind[];
 
 /** Plays one life against the real state machine and the ledger. */
 export class LifeRun {
@@ -34,7 +34,7 @@ export class LifeRun {
   /** A fault below MANUAL_LEVEL ended the life. Those levels can't be fixed, since old logs must replay unchanged. */
   isAbandoned = false;
   /** The kinds of queries that their own judges asked. */
-  readonly judgedQueries = new Set<Query["kind"]>();
+  readonly judgedQueries = new Set<QueryKind>();
   readonly #rest: RestDriver;
   readonly #sent: Command[] = [];
   readonly #transcript: (() => string)[] = [];
@@ -103,7 +103,7 @@ export class LifeRun {
     else await this.#request(request, allowsOverlap);
   }
 
-  async #read(kind: Query["kind"] | undefined): Promise<void> {
+  async #read(kind: QueryKind | undefined): Promise<void> {
     const { world, books } = this;
     if (kind === undefined) return;
     Object.assign(books, { time: world.time, steadyTime: world.steadyTime });
@@ -113,7 +113,7 @@ export class LifeRun {
   }
 
   /** @param judged the kind of query whose judge is reading */
-  #folio(judged?: Query["kind"]): Folio {
+  #folio(judged?: QueryKind): Folio {
     const { world } = this;
     return {
       query: (query) => {

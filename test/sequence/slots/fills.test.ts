@@ -7,8 +7,8 @@ const CONFLICT = { code: "CONFLICT" } as const;
 
 async function gapsOf(world: World): Promise<readonly string[]> {
   const states = ["skipped", "void"] as const;
-  const response = await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 100, states });
-  return response.kind === "gaps" ? response.gaps.map(({ first, last, state }) => `${first}-${last} ${state}`) : [];
+  const { gaps } = await world.found({ kind: "gaps", prefix: "A", after: undefined, limit: 100, states });
+  return gaps.map(({ first, last, state }) => `${first}-${last} ${state}`);
 }
 
 /** The backup has 1 to 3, and the restore skipped 4 to 13. */
@@ -218,10 +218,10 @@ t.test(
       world.level = 9;
       for (const counter of voids) world.apply(voided("A", counter));
       world.reset("A", 0, { force: true });
-      const found: (string | false)[] = [];
+      const found: string[] = [];
       for (const fullNumber of ["A-20", "A-25", "A-30"]) {
         const response = await world.query({ kind: "number", fullNumber, prefix: "A" });
-        found.push(response.kind === "number" && response.numbers.map(({ state }) => state).join());
+        found.push(response.numbers.map(({ state }) => state).join());
       }
       return found;
     };

@@ -87,7 +87,6 @@ export class StatusReads {
             if (node.integrity === "faulty") this.#world.divergence.answered(node, appliedIndex);
             return;
           }
-          if (status.kind !== "status" && status.kind !== "absent") return;
           const seen =
             status.kind === "absent"
               ? NOTHING

@@ -1,6 +1,6 @@
 import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import type { AuditRecord, EventNumber, EventRecord, EventsQuery } from "../../query.js";
+import type { AuditRecord, EventNumber, EventRecord, Query } from "../../query.js";
 import type { CommandResult } from "../../result.js";
 import type { Written } from "../../settlement/result.js";
 import type { NumberRange } from "../../state/series.js";
@@ -33,7 +33,7 @@ export class EventNumbers {
   }
 
   /** @param read reads a page without the numbers */
-  async page(query: EventsQuery, read: (query: EventsQuery) => Promise<JournalPage>): Promise<JournalPage> {
+  async page(query: Query<"events">, read: (query: Query<"events">) => Promise<JournalPage>): Promise<JournalPage> {
     const partCursor = PART.exec(query.after)?.slice(1).map(Number) ?? [];
     const [index = 0, ordinal = 0, count = 0] = partCursor;
     const beforeSplitEvent = ordinal === 0 ? `${index - 1}-${ORDINAL_MAX}` : `${index}-${ordinal - 1}`;

@@ -5,7 +5,7 @@ import { type JournalEntry, readJournal } from "../../../raft/state-machine/jour
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
-import type { ChainHead, ExportAnswer, ExportQuery } from "../../query.js";
+import type { ChainHead, Found, Query } from "../../query.js";
 import { decodeCommand, prefixOfCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";
@@ -44,13 +44,13 @@ export class AuditExport {
   }
 
   /** Reads a page. Every page but the last has at least one record. */
-  page(query: ExportQuery, pause = this.#node.pause): Promise<ExportAnswer> {
+  page(query: Query<"export">, pause = this.#node.pause): Promise<Found<"export">> {
     const page = this.#queue.then(() => this.#pageOf(query, pause));
     this.#queue = page.catch(() => undefined);
     return page;
   }
 
-  async #pageOf(query: ExportQuery, pause: Pause): Promise<ExportAnswer> {
+  async #pageOf(query: Query<"export">, pause: Pause): Promise<Found<"export">> {
     const { prefix, after } = query;
     const until = query.until === 0 ? this.#node.appliedIndex() : query.until;
     let first = after === 0 ? this.#beginning(query, until) : after + 1;
@@ -97,7 +97,7 @@ export class AuditExport {
   }
 
   /** Finds the first entry that may be in the requested time range. */
-  #beginning({ from }: ExportQuery, newest: number): number {
+  #beginning({ from }: Query<"export">, newest: number): number {
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
     // If the clock was ever set back, times may not ascend.
     if (from === undefined || clockSetBackAt > 0) return 1;
@@ -106,7 +106,7 @@ export class AuditExport {
 
   async #read(
     rows: readonly StateRow[],
-    { prefix, from = 0, to = Number.POSITIVE_INFINITY, after }: ExportQuery,
+    { prefix, from = 0, to = Number.POSITIVE_INFINITY, after }: Query<"export">,
     pause: Pause,
   ): Promise<{ readonly lines: readonly string[]; readonly isOver: boolean; readonly reached: number }> {
     const lines: string[] = [];

@@ -3,14 +3,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
-import {
-  type AuditFilter,
-  type AuditQuery,
-  type AuditRecord,
-  type EventRecord,
-  type EventsQuery,
-  LATEST,
-} from "../../query.js";
+import { type AuditFilter, type AuditRecord, type EventRecord, LATEST, type Query } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
@@ -80,13 +73,13 @@ export class AuditReader {
   }
 
   /** @throws StorageFailure when the state cannot be read */
-  page(query: AuditQuery | EventsQuery, pause = this.#node.pause): Promise<JournalPage> {
+  page(query: Query<"audit"> | Query<"events">, pause = this.#node.pause): Promise<JournalPage> {
     const page = this.#queue.then(() => this.#read(query, pause));
     this.#queue = page.catch(() => undefined);
     return page;
   }
 
-  async #read(query: AuditQuery | EventsQuery, pause: Pause): Promise<JournalPage> {
+  async #read(query: Query<"audit"> | Query<"events">, pause: Pause): Promise<JournalPage> {
     const { filter, limit } = query;
     const walk = await this.#walkOf(query, pause);
     const { appliedIndex, start } = walk;
@@ -113,7 +106,7 @@ export class AuditReader {
     return { records, next: undefined, reached, appliedIndex };
   }
 
-  async #walkOf(query: AuditQuery | EventsQuery, pause: Pause) {
+  async #walkOf(query: Query<"audit"> | Query<"events">, pause: Pause) {
     const { filter } = query;
     const prefix = query.prefix ?? (filter.kinds?.every(isOfCluster) === true ? CLUSTER : undefined);
     const appliedIndex = this.#node.appliedIndex();

@@ -3,7 +3,7 @@ import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import { mayShareTexts } from "../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../format/parse.js";
-import type { RepeatedNumber } from "../../slot-query.js";
+import type { RepeatedNumber } from "../../query.js";
 import type { NumberRange, Series } from "../../state/series.js";
 import { sizeOf } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";

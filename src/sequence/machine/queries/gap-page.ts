@@ -1,6 +1,6 @@
 import { eachRow } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import type { Gap, GapCursor, GapPosition, GapsAnswer, GapsQuery } from "../../slot-query.js";
+import type { Found, Gap, GapCursor, GapPosition, Query } from "../../query.js";
 import { ANY, isPattern, localName, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import { definitionKey, definitionRange, prefixOfKey } from "../codec/row-keys.js";
@@ -23,7 +23,7 @@ export class GapPage {
   work = 0;
 
   constructor(
-    readonly query: GapsQuery,
+    readonly query: Query<"gaps">,
     readonly steadyTime: number,
   ) {}
 
@@ -32,7 +32,7 @@ export class GapPage {
   }
 
   /** Flush first. */
-  async read(state: StateStore, scan: SequenceScan, pause: Pause): Promise<GapsAnswer> {
+  async read(state: StateStore, scan: SequenceScan, pause: Pause): Promise<Found<"gaps">> {
     return { kind: "gaps", gaps: this.gaps, next: await this.#fill(state, scan, pause) };
   }
 

@@ -2,8 +2,7 @@ import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import { declaresUnused } from "../../definition-checks/profiles.js";
-import type { CounterSearchQuery, FoundNumber, NumberQuery } from "../../query.js";
-import type { Gap, GapPosition, SeriesCount, ValidationAnswer, ValidationQuery } from "../../slot-query.js";
+import type { Found, FoundNumber, Gap, GapPosition, Query, SeriesCount } from "../../query.js";
 import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/slots.js";
 import type { NumberRange, Segment, Series } from "../../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
@@ -84,7 +83,7 @@ export class GapScan {
   }
 
   /** Finds a gap in which the number or counter was skipped. */
-  async skippedWith(query: NumberQuery | CounterSearchQuery, steadyTime: number): Promise<Gap | undefined> {
+  async skippedWith(query: Query<"number"> | Query<"counterSearch">, steadyTime: number): Promise<Gap | undefined> {
     const slots =
       query.kind === "number"
         ? await this.#search.slotsNamed(query, this.#pause)
@@ -139,7 +138,7 @@ export class GapScan {
   }
 
   /** Counts each series' slots by state, and checks that every slot has exactly one. */
-  async validate(query: ValidationQuery, steadyTime: number): Promise<ValidationAnswer> {
+  async validate(query: Query<"validation">, steadyTime: number): Promise<Found<"validation">> {
     const counts: SeriesCount[] = [];
     let isBetweenEpochs = false;
     for await (const series of this.#seriesBehind(query)) {
@@ -154,7 +153,7 @@ export class GapScan {
   }
 
   /** Finds the numbers with a given counter in the series that drew most recently. */
-  async withCounter(query: CounterSearchQuery, steadyTime: number): Promise<readonly FoundNumber[]> {
+  async withCounter(query: Query<"counterSearch">, steadyTime: number): Promise<readonly FoundNumber[]> {
     const { counter } = query;
     const found: FoundNumber[] = [];
     for (const { prefix, period, scopeKey } of await this.#recentSeries(query)) {
@@ -164,7 +163,7 @@ export class GapScan {
     return found;
   }
 
-  async #recentSeries({ prefix, counter }: CounterSearchQuery): Promise<readonly Series[]> {
+  async #recentSeries({ prefix, counter }: Query<"counterSearch">): Promise<readonly Series[]> {
     const recent: Series[] = [];
     for await (const series of this.#seriesBehind({ prefix, after: undefined })) {
       // One lookup finds the numbers of all epochs.
@@ -175,7 +174,7 @@ export class GapScan {
     return recent;
   }
 
-  async *#seriesBehind({ prefix, after }: Pick<ValidationQuery, "prefix" | "after">): AsyncGenerator<Series> {
+  async *#seriesBehind({ prefix, after }: Pick<Query<"validation">, "prefix" | "after">): AsyncGenerator<Series> {
     for await (const item of eachPrefix(this.#state, this.#machine.tables, prefix, this.#pause)) {
       if (after !== undefined && sortKey(item) < sortKey(after.prefix)) continue;
       const from = item === after?.prefix ? after : undefined;

@@ -1,8 +1,7 @@
 import type { StateStore } from "../../../raft/storage/state-store.js";
 import type { Definition } from "../../definition/definition.js";
 import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
-import type { AuditRecord, CounterQuery, FoundNumber, NumberQuery } from "../../query.js";
-import { FOUND_MAX } from "../../query.js";
+import { type AuditRecord, FOUND_MAX, type FoundNumber, type Query } from "../../query.js";
 import { compareMessageIds } from "../../report/records.js";
 import type { SlotState } from "../../state/slot-states.js";
 import { ANY, isOneSequence, selects, tenantOf } from "../../tenants.js";
@@ -43,7 +42,7 @@ export class NumberSearch {
   }
 
   /** @throws StorageFailure when the state cannot be read */
-  find(query: NumberQuery, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
+  find(query: Query<"number">, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
     if (isOneSequence(query.prefix))
       return this.#look(pause, (lives) => this.#find(query, steadyTime, { lives, pause }));
     // Skip the search if the caller has disconnected in the meantime.
@@ -56,7 +55,7 @@ export class NumberSearch {
 
   /** Finds the draws of a slot. @throws StorageFailure when the state cannot be read */
   findSlot(
-    { prefix, drawsMost }: Pick<CounterQuery, "prefix" | "drawsMost">,
+    { prefix, drawsMost }: Pick<Query<"counter">, "prefix" | "drawsMost">,
     slot: NumberSlot,
     steadyTime: number,
     pause: Pause,
@@ -77,7 +76,7 @@ export class NumberSearch {
   }
 
   async #find(
-    { fullNumber, prefix, drawsMost }: NumberQuery,
+    { fullNumber, prefix, drawsMost }: Query<"number">,
     steadyTime: number,
     { lives, pause }: SlotReading,
   ): Promise<readonly FoundNumber[]> {
@@ -94,7 +93,7 @@ export class NumberSearch {
   }
 
   /** The slots that the text can name in the selected sequences, whether or not they were drawn. */
-  async slotsNamed({ fullNumber, prefix: pattern }: NumberQuery, pause: Pause) {
+  async slotsNamed({ fullNumber, prefix: pattern }: Query<"number">, pause: Pause) {
     const text = fullNumber.normalize("NFC");
     const slots: (NumberSlot & { readonly prefix: string })[] = [];
     for (const prefix of (await this.#writers(text, pattern, pause)).slice(0, FOUND_MAX)) {

@@ -5,7 +5,7 @@ import type { Cell } from "../../definition/template/overlap.js";
 import { commonText, mayBegin } from "../../definition/template/overlap.js";
 import { issuedPatterns } from "../../definition-checks/uniqueness.js";
 import { tenantCopy } from "../../definition-checks/validate.js";
-import type { Overlap, OverlapsAnswer, OverlapsQuery, SharedNumbersAnswer, SharedNumbersQuery } from "../../query.js";
+import type { Found, Overlap, Query } from "../../query.js";
 import { ANY, localName, selects, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
@@ -29,7 +29,7 @@ export class OverlapSearch {
   }
 
   /** Checks new definitions against the existing sequences, and each against those before it. */
-  async check({ definitions }: SharedNumbersQuery): Promise<SharedNumbersAnswer> {
+  async check({ definitions }: Query<"sharedNumbers">): Promise<Found<"sharedNumbers">> {
     const { knownNumbers, tables } = this.#machine;
     // Read first: apply compares the definition with every format after this count.
     const formatChanges = tables.formatChanges();
@@ -105,7 +105,7 @@ export class OverlapSearch {
   }
 
   /** Lists the overlaps that no caller has allowed. */
-  async unallowed({ limit, pattern }: OverlapsQuery): Promise<OverlapsAnswer> {
+  async unallowed({ limit, pattern }: Query<"overlaps">): Promise<Found<"overlaps">> {
     const { knownNumbers } = this.#machine;
     if (pattern !== undefined) return this.#unallowed(knownNumbers.of(tenantOf(pattern)), limit, pattern);
     const first = await this.#unallowed(knownNumbers, limit);
@@ -114,7 +114,7 @@ export class OverlapSearch {
     return { ...rest, overlaps: [...first.overlaps, ...rest.overlaps] };
   }
 
-  async #unallowed(known: KnownNumbers, limit: number, pattern?: string): Promise<OverlapsAnswer> {
+  async #unallowed(known: KnownNumbers, limit: number, pattern?: string): Promise<Found<"overlaps">> {
     const numbers = await known.read(this.#pause);
     const overlaps = new Map<string, Overlap>();
     let pairs = 0;

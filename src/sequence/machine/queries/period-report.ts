@@ -3,7 +3,7 @@ import type { StateStore } from "../../../raft/storage/state-store.js";
 import { daysFromCivil } from "../../definition/civil-date.js";
 import { closingIn, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";
-import { documentOf, type PeriodAnswer, type PeriodReportAnswer, type PeriodReportQuery } from "../../query.js";
+import { documentOf, type Found, type Query } from "../../query.js";
 import { type Calendar, RecordDays, toCalendar } from "../../report/calendar.js";
 import { PeriodRecords } from "../../report/period-records.js";
 import type { SeriesName } from "../../report/records.js";
@@ -35,7 +35,7 @@ export class PeriodQueries {
   }
 
   /** Resolves a period's name, and lists the calendars that the sequence has had. */
-  async period({ definition, closings }: Sequence, period: string, pause: Pause): Promise<PeriodAnswer> {
+  async period({ definition, closings }: Sequence, period: string, pause: Pause): Promise<Found<"period">> {
     const { prefix } = definition;
     const changed = this.#calendarChanges(definition);
     const records: ExportedRecord[] = [];
@@ -73,13 +73,13 @@ export class PeriodQueries {
     return Array.from({ length: version }, (_, index) => this.#machine.tables.definitionVersion(prefix, index + 1));
   }
 
-  report(sequence: Sequence, query: PeriodReportQuery, pause: Pause): Promise<PeriodReportAnswer> {
+  report(sequence: Sequence, query: Query<"periodReport">, pause: Pause): Promise<Found<"periodReport">> {
     const report = this.#queue.then(pause).then(() => this.#report(sequence, query, pause));
     this.#queue = report.catch(() => undefined);
     return report;
   }
 
-  async #report(sequence: Sequence, query: PeriodReportQuery, pause: Pause): Promise<PeriodReportAnswer> {
+  async #report(sequence: Sequence, query: Query<"periodReport">, pause: Pause): Promise<Found<"periodReport">> {
     const { prefix, days, calendars, time } = query;
     const dates = new RecordDays(calendars);
     const records = new PeriodRecords(dates, days);

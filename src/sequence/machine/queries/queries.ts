@@ -13,34 +13,15 @@ import { dateProblem, scopeProblem, seriesFloor, validityProblem } from "../../d
 import type { NumberRenderers } from "../../format/render.js";
 import type { Rules } from "../../levels.js";
 import { rulesAt } from "../../levels.js";
-import type {
-  AuditQuery,
-  ChainHead,
-  CheckpointsAnswer,
-  CheckpointsQuery,
-  CorrectionQuery,
-  CounterQuery,
-  CounterSearchQuery,
-  DefinitionsQuery,
-  DryRunQuery,
-  EventsQuery,
-  ExportQuery,
-  FoundNumber,
-  ImportDryRunQuery,
-  NumberAnswer,
-  NumberQuery,
-  Query,
-  QueryAnswer,
-} from "../../query.js";
+import type { Absent, ChainHead, Found, FoundNumber, Query, QueryAnswer, QueryKind } from "../../query.js";
 import { numbersOfDocument } from "../../retries/retry.js";
-import type { GapsAnswer, GapsQuery } from "../../slot-query.js";
 import { lowestFree, NO_REUSE, poolCounts, type ReuseLimits, reuseLimits } from "../../slots/pool.js";
 import type { Sequence } from "../../state/ledger.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
-import { isOneSequence, isPattern, localName, selects, tenantOf } from "../../tenants.js";
+import { isPattern, localName, selects, tenantOf } from "../../tenants.js";
 import { chainHead } from "../audit/chain.js";
 import { EventCursors } from "../audit/event-cursors.js";
 import { EventNumbers } from "../audit/event-numbers.js";
@@ -48,7 +29,6 @@ import { AuditExport } from "../audit/export.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
 import { definitionRange, prefixOfKey } from "../codec/row-keys.js";
 import { decodeDefinition } from "../codec/rows.js";
-import type { Moment } from "../dry-run.js";
 import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
@@ -75,12 +55,17 @@ interface SeriesStatus {
   readonly next: number | undefined;
 }
 
-/** The queries that need an existing sequence. */
-type SequenceQuery = Exclude<
-  Query,
-  | { readonly kind: "definitions" | "dryRun" | "sharedNumbers" | "keyHolders" | "number" | "events" }
-  | { readonly kind: "audit" | "export" | "checkpoints" | "counterSearch" | "overlaps" | "tenants" }
->;
+/** What a query runs with: the arguments of `run`, with the level's rules. */
+interface Reading {
+  readonly now: number;
+  readonly rules: Rules;
+  readonly pause: Pause;
+}
+
+type Handler<Kind extends QueryKind> = (
+  query: Query<Kind>,
+  reading: Reading,
+) => QueryAnswer<Kind> | Promise<QueryAnswer<Kind>>;
 
 /** A placeholder scope, for showing what numbers would look like. */
 const SOME_SCOPE: ScopeValues = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
@@ -127,75 +112,81 @@ export class SequenceQueries {
    * @param pause yields to the node's other work, and throws once the caller has disconnected
    * @throws StorageFailure when the state cannot be read
    */
-  async run(
-    query: Query,
+  async run<Kind extends QueryKind>(
+    query: Query<Kind>,
     now: number,
     level: number = NEWEST_LEVEL,
     pause: Pause = this.#node.pause,
-  ): Promise<QueryAnswer> {
-    const rules = rulesAt(level);
-    if (query.kind === "definitions") return this.#definitions(query, pause);
-    if (query.kind === "tenants") {
+  ): Promise<QueryAnswer<Kind>> {
+    const kind: Kind = query.kind;
+    return this.#handlers[kind](query, { now, rules: rulesAt(level), pause });
+  }
+
+  readonly #handlers: { readonly [Kind in QueryKind]: Handler<Kind> } = {
+    status: this.#ofSequence((sequence, { scope }, { now, rules }) =>
+      this.#status(this.#standing(sequence, scope, now, rules), this.#steadyTime(now)),
+    ),
+    preview: this.#ofSequence((sequence, { kind, scope, count }, { now, rules }) => {
+      const standing = this.#standing(sequence, scope, now, rules);
+      return { kind, fullNumbers: this.#write(standing, count, this.#steadyTime(now)), period: standing.period };
+    }),
+    definition: this.#ofSequence((sequence, { version }) => this.#definition(sequence, version)),
+    definitions: (query, { pause }) => this.#definitions(query, pause),
+    tenants: (query, { pause }) => {
       this.#tables.flush();
       return listTenants(this.#state, query, pause);
-    }
-    if (query.kind === "dryRun") return this.#dryRun(query, now);
-    if (query.kind === "sharedNumbers") return new OverlapSearch(this.#machine, this.#node.pause).check(query);
-    if (query.kind === "overlaps") {
-      // Until an allowance can be recorded, every intended overlap would be listed.
-      if (!rules.overlapRecords) return { kind: "overlaps", overlaps: [], isComplete: true };
-      return new OverlapSearch(this.#machine, this.#node.pause).unallowed(query);
-    }
-    if (query.kind === "keyHolders") return { kind: "keyHolders", holders: this.#tables.keyRing().holders };
-    if (query.kind === "number" || query.kind === "counterSearch")
-      return this.#search(query, this.#steadyTime(now), pause);
-    if (query.kind === "events") return this.#newEvents(query, rules, pause);
-    if (query.kind === "audit") return this.#auditTrail(query, now, pause);
-    if (query.kind === "export") return this.#exported(query, now, pause);
-    if (query.kind === "checkpoints") return this.#checkpoints(query, now, rules);
-    return this.#ofSequence(query, now, rules, pause);
+    },
+    keyHolders: ({ kind }) => ({ kind, holders: this.#tables.keyRing().holders }),
+    document: this.#ofSequence((_, query, { rules }) => ({
+      kind: "document",
+      drawn: numbersOfDocument(this.#tables, query, rules),
+    })),
+    number: async (query, reading) => ({ kind: "number", ...(await this.#search(query, reading)) }),
+    counterSearch: async (query, reading) => ({ kind: "counterSearch", ...(await this.#search(query, reading)) }),
+    counter: this.#ofSequence((sequence, query, reading) => this.#numberAt(sequence, query, reading)),
+    gaps: (query, { now, pause }) =>
+      isPattern(query.prefix) || this.#exists(query.prefix)
+        ? this.#gaps(query, now, pause)
+        : this.#absent(query.prefix, now),
+    validation: (query, { now, pause }) =>
+      query.prefix === undefined || isPattern(query.prefix) || this.#exists(query.prefix)
+        ? this.#survey(pause).validate(query, this.#steadyTime(now))
+        : this.#absent(query.prefix, now),
+    closings: this.#ofSequence(({ closings }, { kind }) => ({ kind, closings })),
+    period: this.#ofSequence((sequence, { period }, { pause }) => this.#periods.period(sequence, period, pause)),
+    periodReport: this.#ofSequence((sequence, query, { pause }) => this.#periods.report(sequence, query, pause)),
+    audit: (query, { now, pause }) => this.#auditTrail(query, now, pause),
+    export: (query, { now, pause }) =>
+      this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : this.#absent(query.prefix, now),
+    checkpoints: (query, { now, rules }) => this.#checkpoints(query, now, rules),
+    events: (query, { rules, pause }) => this.#newEvents(query, rules, pause),
+    dryRun: (query, { now }) => this.#dryRun(query, now),
+    importDryRun: this.#ofSequence((_, query, { now }) => this.#importDryRun(query, now)),
+    otherText: this.#ofSequence(async (sequence, query, { now, pause }) => ({
+      kind: "otherText",
+      found: await this.#texts(pause).otherText(sequence, query, now),
+    })),
+    correction: this.#ofSequence((sequence, query, reading) => this.#correction(sequence, query, reading)),
+    sharedNumbers: (query) => new OverlapSearch(this.#machine, this.#node.pause).check(query),
+    // Until an allowance can be recorded, every intended overlap would be listed.
+    overlaps: (query, { rules }) =>
+      rules.overlapRecords
+        ? new OverlapSearch(this.#machine, this.#node.pause).unallowed(query)
+        : { kind: "overlaps", overlaps: [], isComplete: true },
+  };
+
+  /** Wraps the handler of a query that needs an existing sequence. */
+  #ofSequence<Asked extends Query & { readonly prefix: string }, Answer>(
+    handler: (sequence: Sequence, query: Asked, reading: Reading) => Answer,
+  ): (query: Asked, reading: Reading) => Answer | Absent {
+    return (query, reading) => {
+      const { prefix } = query;
+      const sequence = this.#tables.sequence(prefix) ?? this.#copy(query, prefix, reading.now, reading.rules);
+      return sequence === undefined ? this.#absent(prefix, reading.now) : handler(sequence, query, reading);
+    };
   }
 
-  async #ofSequence(query: SequenceQuery, now: number, rules: Rules, pause: Pause): Promise<QueryAnswer> {
-    if (query.kind === "gaps" && isPattern(query.prefix)) return this.#gaps(query, now, pause);
-    const { prefix } = query;
-    const sequence =
-      prefix === undefined ? undefined : (this.#tables.sequence(prefix) ?? this.#copy(query, prefix, now, rules));
-    if (query.kind === "validation" && (!isOneSequence(prefix) || sequence !== undefined)) {
-      return this.#survey(pause).validate(query, this.#steadyTime(now));
-    }
-    if (sequence === undefined || query.kind === "validation") {
-      return this.#absent(prefix ?? "", now);
-    }
-    switch (query.kind) {
-      case "status":
-        return this.#status(this.#standing(sequence, query.scope, now, rules), this.#steadyTime(now));
-      case "preview":
-        return this.#preview(this.#standing(sequence, query.scope, now, rules), query.count, this.#steadyTime(now));
-      case "importDryRun":
-        return this.#importDryRun(query, now);
-      case "otherText":
-        return { kind: "otherText", found: await this.#texts(pause).otherText(sequence, query, now) };
-      case "correction":
-        return this.#correction(sequence, query, { time: now, steadyTime: this.#steadyTime(now), rules }, pause);
-      case "document":
-        return { kind: "document", drawn: numbersOfDocument(this.#tables, query, rules) };
-      case "definition":
-        return this.#definition(sequence, query.version);
-      case "closings":
-        return { kind: "closings", closings: sequence.closings };
-      case "period":
-        return this.#periods.period(sequence, query.period, pause);
-      case "periodReport":
-        return this.#periods.report(sequence, query, pause);
-      case "gaps":
-        return this.#gaps(query, now, pause);
-      case "counter":
-        return this.#numberAt(sequence, query, { now, rules, pause });
-    }
-  }
-
-  #gaps(query: GapsQuery, now: number, pause: Pause): Promise<GapsAnswer> {
+  #gaps(query: Query<"gaps">, now: number, pause: Pause): Promise<Found<"gaps">> {
     const survey = this.#survey(pause);
     const scan =
       query.unconfirmed === undefined ? survey : new UnconfirmedScan(survey, this.#renderers, this.#node.setBackMs());
@@ -203,17 +194,18 @@ export class SequenceQueries {
     return new GapPage(query, this.#steadyTime(now)).read(this.#state, scan, pause);
   }
 
-  async #search(query: NumberQuery | CounterSearchQuery, steadyTime: number, pause: Pause): Promise<NumberAnswer> {
+  async #search(query: Query<"number" | "counterSearch">, { now, pause }: Reading) {
+    const steadyTime = this.#steadyTime(now);
     const survey = this.#survey(pause);
     const numbers = await (query.kind === "number"
       ? this.#numbers.find(query, steadyTime, pause)
       : survey.withCounter(query, steadyTime));
-    if (query.withReasons !== true) return { kind: "number", numbers };
-    if (numbers.length === 0) return { kind: "number", numbers, skipped: await survey.skippedWith(query, steadyTime) };
+    if (query.withReasons !== true) return { numbers };
+    if (numbers.length === 0) return { numbers, skipped: await survey.skippedWith(query, steadyTime) };
     const history = new SlotHistory(this.#state, this.#machine, pause);
     const explained: FoundNumber[] = [];
     for (const found of numbers) explained.push({ ...found, explanations: await history.explanations(found) });
-    return { kind: "number", numbers: explained };
+    return { numbers: explained };
   }
 
   /** An unsaved copy of the shared definition, for previews and dry runs before a tenant has the sequence. */
@@ -227,14 +219,14 @@ export class SequenceQueries {
     return copy && { ...copy, definition: { ...copy.definition, version: 0 } };
   }
 
-  #definition({ definition }: Sequence, version = definition.version): QueryAnswer {
+  #definition({ definition }: Sequence, version = definition.version): QueryAnswer<"definition"> {
     if (version > definition.version) return { kind: "absent" };
     const wasDeleted = version === 0 && this.#wasUsed(definition.prefix);
     if (version === definition.version) return { kind: "definition", definition, ...(wasDeleted && { wasDeleted }) };
     return { kind: "definition", definition: this.#tables.definitionVersion(definition.prefix, version) };
   }
 
-  #absent(prefix: string, now: number): QueryAnswer {
+  #absent(prefix: string, now: number): Absent {
     const copy = tenantCopy(this.#tables, prefix, now);
     const former = this.#tables.formerSequence(prefix);
     const sharedVersion = this.#tables.sequence(localName(prefix))?.definition.version ?? 0;
@@ -254,17 +246,13 @@ export class SequenceQueries {
 
   async #correction(
     sequence: Sequence,
-    { command }: CorrectionQuery,
-    moment: Required<Moment>,
-    pause: Pause,
-  ): Promise<QueryAnswer> {
+    { command }: Query<"correction">,
+    { now, rules, pause }: Reading,
+  ): Promise<Found<"correction">> {
+    const steadyTime = this.#steadyTime(now);
     this.#tables.flush();
-    const result = dryRunCorrection(this.#state, command, moment);
-    return {
-      kind: "correction",
-      result,
-      ...(await this.#texts(pause).correction(sequence, command, moment.steadyTime)),
-    };
+    const result = dryRunCorrection(this.#state, command, { time: now, steadyTime, rules });
+    return { kind: "correction", result, ...(await this.#texts(pause).correction(sequence, command, steadyTime)) };
   }
 
   #texts(pause: Pause): TextChecks {
@@ -280,35 +268,34 @@ export class SequenceQueries {
 
   async #numberAt(
     { definition }: Sequence,
-    query: CounterQuery,
-    { now, rules, pause }: { readonly now: number; readonly rules: Rules; readonly pause: Pause },
-  ): Promise<QueryAnswer> {
+    query: Query<"counter">,
+    { now, rules, pause }: Reading,
+  ): Promise<Found<"counter">> {
     const { counter, scope } = query;
     const isCurrent = query.period === "" && query.scopeKey === undefined;
     const period = isCurrent ? periodOf(localDate(now, definition.zoneTransitions), definition) : query.period;
     const scopeKey =
       query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, rules));
     const slot = { period, scopeKey, counter };
-    return { kind: "number", numbers: await this.#numbers.findSlot(query, slot, this.#steadyTime(now), pause) };
+    return { kind: "counter", numbers: await this.#numbers.findSlot(query, slot, this.#steadyTime(now), pause) };
   }
 
-  /** Reads a page of the audit trail, even for a deleted sequence. */
-  async #auditTrail(query: AuditQuery, now: number, pause: Pause): Promise<QueryAnswer> {
+  async #auditTrail(query: Query<"audit">, now: number, pause: Pause): Promise<QueryAnswer<"audit">> {
     const { prefix } = query;
     if (prefix !== undefined && !isPattern(prefix) && !this.#wasUsed(prefix)) return this.#absent(prefix, now);
     const { records, next } = await this.#audit.page(query, pause);
     return { kind: "audit", records, next };
   }
 
+  #exists(prefix: string): boolean {
+    return this.#tables.sequence(prefix) !== undefined;
+  }
+
   #wasUsed(prefix: string): boolean {
-    return this.#tables.sequence(prefix) !== undefined || this.#tables.formerSequence(prefix) !== undefined;
+    return this.#exists(prefix) || this.#tables.formerSequence(prefix) !== undefined;
   }
 
-  async #exported(query: ExportQuery, now: number, pause: Pause): Promise<QueryAnswer> {
-    return this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : this.#absent(query.prefix, now);
-  }
-
-  async #checkpoints(query: CheckpointsQuery, now: number, rules: Rules): Promise<QueryAnswer> {
+  async #checkpoints(query: Query<"checkpoints">, now: number, rules: Rules): Promise<QueryAnswer<"checkpoints">> {
     const { prefix, after, limit } = query;
     if (prefix !== undefined) {
       const exists = this.#wasUsed(prefix) || this.#copy(query, prefix, now, rules) !== undefined;
@@ -324,8 +311,8 @@ export class SequenceQueries {
 
   async #withEarlier(
     heads: readonly ChainHead[],
-    more: Pick<CheckpointsAnswer, "next" | "journal">,
-  ): Promise<CheckpointsAnswer> {
+    more: Pick<Found<"checkpoints">, "next" | "journal">,
+  ): Promise<Found<"checkpoints">> {
     const earlier: ChainHead[] = [];
     for (const { prefix } of heads) earlier.push(await this.#export.earlier(prefix));
     return { kind: "checkpoints", heads, earlier, ...more };
@@ -339,11 +326,11 @@ export class SequenceQueries {
     return { prefix: "", record: index, link };
   }
 
-  async #newEvents(asked: EventsQuery, rules: Rules, pause: Pause): Promise<QueryAnswer> {
+  async #newEvents(asked: Query<"events">, rules: Rules, pause: Pause): Promise<QueryAnswer<"events">> {
     const after = this.#cursors.messageIdOf(asked.after, this.#node.appliedIndex());
     if (after === undefined) return { kind: "foreignCursor" };
     const query = { ...asked, after };
-    const read = (part: EventsQuery) => this.#events.page(part, pause);
+    const read = (part: Query<"events">) => this.#events.page(part, pause);
     const page = query.expand === true ? this.#eventNumbers.page(query, read) : read(query);
     const { records, next, reached, appliedIndex } = await page;
     // Older members only accept plain message ids.
@@ -357,7 +344,7 @@ export class SequenceQueries {
     };
   }
 
-  #dryRun({ commands, level }: DryRunQuery, time: number): QueryAnswer {
+  #dryRun({ commands, level }: Query<"dryRun">, time: number): Found<"dryRun"> {
     const rules = rulesAt(level);
     // Frequently changed state only becomes rows when it is flushed.
     this.#tables.flush();
@@ -368,7 +355,7 @@ export class SequenceQueries {
     return { kind: "dryRun", outcomes };
   }
 
-  #importDryRun({ commands, level }: ImportDryRunQuery, time: number): QueryAnswer {
+  #importDryRun({ commands, level }: Query<"importDryRun">, time: number): Found<"importDryRun"> {
     this.#tables.flush();
     return {
       kind: "importDryRun",
@@ -391,7 +378,7 @@ export class SequenceQueries {
     return { sequence, date, period, scope, series, floor, next, limits };
   }
 
-  #status(standing: SeriesStatus, steadyTime: number): QueryAnswer {
+  #status(standing: SeriesStatus, steadyTime: number): Found<"status"> {
     const { sequence, period, series, floor, next } = standing;
     const { definition, ledger } = sequence;
     return {
@@ -406,10 +393,6 @@ export class SequenceQueries {
       lastGenerated: ledger.lastGenerated,
       ...(series === undefined ? { released: 0, reserved: 0 } : poolCounts(this.#tables, series, steadyTime)),
     };
-  }
-
-  #preview(standing: SeriesStatus, count: number, steadyTime: number): QueryAnswer {
-    return { kind: "preview", fullNumbers: this.#write(standing, count, steadyTime), period: standing.period };
   }
 
   /** Formats up to `count` next numbers, in the order of single draws; none if a draw would be rejected. */
@@ -427,7 +410,10 @@ export class SequenceQueries {
     return [...released, ...fresh].map(this.#renderers.renderer(definition, date, scope));
   }
 
-  async #definitions({ after, limit, start, pattern }: DefinitionsQuery, pause: Pause): Promise<QueryAnswer> {
+  async #definitions(
+    { after, limit, start, pattern }: Query<"definitions">,
+    pause: Pause,
+  ): Promise<Found<"definitions">> {
     const rows: StateRow[] = [];
     const range = { ...definitionRange(after, start, pattern), limit: limit + 1 };
     for await (const row of eachRow(this.#state, range, pause)) {

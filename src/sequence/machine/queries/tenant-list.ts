@@ -1,7 +1,7 @@
 import { scanRows } from "../../../raft/state-machine/row-scan.js";
 import type { RowRange } from "../../../raft/state-machine/state-machine.js";
 import type { StateStore } from "../../../raft/storage/state-store.js";
-import type { TenantsAnswer, TenantsQuery } from "../../query.js";
+import type { Found, Query } from "../../query.js";
 import { ANY, selects, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
 import { prefixOfKey, tenantRanges } from "../codec/row-keys.js";
@@ -11,10 +11,10 @@ const ROWS_PER_SLICE = 1000;
 const SLICES_PER_PAGE = 20;
 
 /** No table lists tenants, so this reads the keys of definitions and suspensions. Flush first. */
-export async function listTenants(state: StateStore, query: TenantsQuery, pause: Pause): Promise<TenantsAnswer> {
+export async function listTenants(state: StateStore, query: Query<"tenants">, pause: Pause): Promise<Found<"tenants">> {
   const { limit, patterns } = query;
   const owners = new Set(patterns.map(tenantOf).filter((tenant) => tenant !== ""));
-  const tenants: TenantsAnswer["tenants"] = [];
+  const tenants: Found<"tenants">["tenants"] = [];
   let slices = 0;
   for (const owner of owners.has(ANY) ? [ANY] : [...owners].sort(compareTenants)) {
     for (let after: string | undefined = query.after; after !== undefined; await pause()) {
@@ -30,7 +30,7 @@ export async function listTenants(state: StateStore, query: TenantsQuery, pause:
 }
 
 /** Joins one slice of definitions with one of suspensions, as far as both reach. */
-async function readTenants(state: StateStore, ranges: readonly RowRange[], { patterns, search }: TenantsQuery) {
+async function readTenants(state: StateStore, ranges: readonly RowRange[], { patterns, search }: Query<"tenants">) {
   const slices = await Promise.all(ranges.map((range) => readSlice(state, range)));
   const [definitions, suspensions] = slices.map(({ prefixes }) => prefixes);
   const last: string | undefined = slices.flatMap((slice) => slice.last ?? []).sort(compareTenants)[0];

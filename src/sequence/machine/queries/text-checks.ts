@@ -6,7 +6,7 @@ import { periodEndDays, periodStartDays } from "../../definition/period.js";
 import { dateText } from "../../definition/template/date-tokens.js";
 import { resolveDrawTarget } from "../../draws/select-series.js";
 import { NEWEST_RULES } from "../../levels.js";
-import type { CorrectionAnswer, FoundNumber, OtherText, OtherTextQuery } from "../../query.js";
+import type { Found, FoundNumber, OtherText, Query } from "../../query.js";
 import { drawnAfter, drawnBefore } from "../../report/between.js";
 import { hasSlot, runFrom } from "../../slots/slots.js";
 import type { Sequence } from "../../state/ledger.js";
@@ -47,7 +47,7 @@ export class TextChecks {
   /** An import takes a slot that it knows for the listed number, which is only right if their texts are the same. */
   async otherText(
     sequence: Sequence,
-    { prefix, commands }: OtherTextQuery,
+    { prefix, commands }: Query<"otherText">,
     now: number,
   ): Promise<OtherText | undefined> {
     const { definition, template } = sequence;
@@ -110,7 +110,7 @@ export class TextChecks {
     { definition }: Sequence,
     command: CorrectDate,
     steadyTime: number,
-  ): Promise<Pick<CorrectionAnswer, "textOnDate" | "passed">> {
+  ): Promise<Pick<Found<"correction">, "textOnDate" | "passed">> {
     const { prefix, epoch, counter } = command;
     const date = parseCivilDate(command.documentDate);
     if (date === undefined) return { textOnDate: undefined, passed: [] };

@@ -1,6 +1,6 @@
 /** Every way of reading must agree with the ledger. Sequences and lookups are judged here; gaps and records in the files beside this one. */
 import type { Command } from "../../../../src/sequence/command.js";
-import type { DefinitionsAnswer, FoundNumber, Query, TenantsAnswer } from "../../../../src/sequence/query.js";
+import type { Found, FoundNumber, QueryKind } from "../../../../src/sequence/query.js";
 import { type Books, type Holding, insist, isNewest, isValid, type Sequence, type Series, same } from "./books.js";
 import { addDays, dateAt, dayNumber } from "./calendar.js";
 import { closableDays } from "./commands.js";
@@ -23,7 +23,7 @@ import { planCorrection } from "./settlements.js";
 const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
 
 /** A query without a judge doesn't compile. */
-export const QUERY_JUDGES: Readonly<Record<Query["kind"], QueryJudge>> = {
+export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   definition: judgeDefinition,
   definitions: judgeDefinitions,
   tenants: judgeTenants,
@@ -87,7 +87,7 @@ async function judgeDefinition(books: Books, folio: Folio): Promise<void> {
 async function judgeDefinitions(books: Books, folio: Folio): Promise<void> {
   const listed: string[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: DefinitionsAnswer = await read(folio, { kind: "definitions", after, limit: 2 });
+    const page: Found<"definitions"> = await read(folio, { kind: "definitions", after, limit: 2 });
     listed.push(...page.definitions.map(({ prefix, version }) => `${prefix} ${version}`));
     after = page.next;
   }
@@ -98,7 +98,13 @@ async function judgeDefinitions(books: Books, folio: Folio): Promise<void> {
 async function judgeTenants(books: Books, folio: Folio): Promise<void> {
   const listed: string[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: TenantsAnswer = await read(folio, { kind: "tenants", after, limit: 1, search: "", patterns: ["*:*"] });
+    const page: Found<"tenants"> = await read(folio, {
+      kind: "tenants",
+      after,
+      limit: 1,
+      search: "",
+      patterns: ["*:*"],
+    });
     listed.push(...page.tenants.map(({ tenant, suspended, sequences }) => `${tenant}: ${suspended} ${sequences}`));
     after = page.next;
   }

@@ -1,7 +1,6 @@
 /** How the judges of queries read Folio. */
 import type { Finding } from "../../../../src/admin/import/reconcile.js";
-import type { ExportAnswer, Query, QueryAnswer } from "../../../../src/sequence/query.js";
-import type { Gap, GapCursor, GapsQuery } from "../../../../src/sequence/slot-query.js";
+import type { Found, Gap, GapCursor, Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
 import { type Books, type Call, insist } from "./books.js";
 
 export interface SummaryLine {
@@ -14,7 +13,7 @@ export interface SummaryLine {
 
 /** The product, as far as it is read. Nothing that it returns is trusted. */
 export interface Folio {
-  query(query: Query): Promise<QueryAnswer>;
+  query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryAnswer<Kind>>;
   /** GET /summary */
   summary(prefix: string): Promise<readonly SummaryLine[]>;
   /** The faults and missing numbers that `folio verify` finds in an export, or in its end. */
@@ -27,16 +26,13 @@ export interface Folio {
 
 export type QueryJudge = (books: Books, folio: Folio) => Promise<void>;
 
-type AnswerKind<Kind> = Kind extends "counter" | "counterSearch" ? "number" : Kind;
-
-export async function read<Kind extends Query["kind"]>(folio: Folio, query: Query & { readonly kind: Kind }) {
+export async function read<Kind extends QueryKind>(folio: Folio, query: Query<Kind>): Promise<Found<Kind>> {
   const response = await folio.query(query);
-  const kind = query.kind === "counter" || query.kind === "counterSearch" ? "number" : query.kind;
-  insist(response.kind === kind, `${query.kind} answered ${response.kind}`);
-  return response as Extract<QueryAnswer, { readonly kind: AnswerKind<Kind> }>;
+  insist(response.kind === query.kind, `${query.kind} answered ${response.kind}`);
+  return response as Found<Kind>;
 }
 
-export async function listGaps(folio: Folio, query: Pick<GapsQuery, "prefix" | "states" | "unconfirmed">) {
+export async function listGaps(folio: Folio, query: Pick<Query<"gaps">, "prefix" | "states" | "unconfirmed">) {
   const gaps: Gap[] = [];
   let after: GapCursor | undefined;
   do {
@@ -50,7 +46,7 @@ export async function listGaps(folio: Folio, query: Pick<GapsQuery, "prefix" | "
 export async function exportLines(folio: Folio, prefix: string): Promise<string[]> {
   const lines: string[] = [];
   for (let after: number | undefined = 0; after !== undefined; ) {
-    const page: ExportAnswer = await read(folio, { kind: "export", prefix, after, until: 0 });
+    const page: Found<"export"> = await read(folio, { kind: "export", prefix, after, until: 0 });
     lines.push(...page.lines);
     after = page.next;
   }

@@ -1,6 +1,6 @@
 /** The audit trail, the event feed and the export have one record for each call that changed something (docs/audit.md). */
 import { createHash } from "node:crypto";
-import type { AuditAnswer } from "../../../../src/sequence/query.js";
+import type { Found } from "../../../../src/sequence/query.js";
 import { type Books, type Call, same } from "./books.js";
 import { countersBetween, textsOf } from "./numbers.js";
 import { exportLines, type Folio, read } from "./reader.js";
@@ -26,7 +26,14 @@ export async function judgeAudit(books: Books, folio: Folio): Promise<void> {
     const newestFirst = (books.calls.length + index) % 2 === 0;
     const found: string[] = [];
     for (let after: string | undefined = ""; after !== undefined; ) {
-      const page: AuditAnswer = await read(folio, { kind: "audit", prefix, newestFirst, after, limit: 25, filter: {} });
+      const page: Found<"audit"> = await read(folio, {
+        kind: "audit",
+        prefix,
+        newestFirst,
+        after,
+        limit: 25,
+        filter: {},
+      });
       found.push(
         ...page.records.map((record) => [record.messageId, record.kind, record.time, record.principal].join(" ")),
       );

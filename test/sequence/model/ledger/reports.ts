@@ -1,5 +1,5 @@
 /** Gaps, `validate`, the summary and the period reports must add up, agree with the ledger, and respect every close (docs/audit.md). */
-import type { Gap } from "../../../../src/sequence/slot-query.js";
+import type { Gap } from "../../../../src/sequence/query.js";
 import {
   type Books,
   findSeries,
