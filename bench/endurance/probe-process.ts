@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pino } from "pino";
 import { loadConfig } from "../../src/node/config/config.js";
 import { startNode } from "../../src/node/node.js";
-import { StorageFailure } from "../../src/raft/storage/log-store.js";
+import { StorageFailure } from "../../src/raft/offline.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";
 
 /** A child process that runs one node after another for its parent (probe.ts). */

@@ -5,3 +5,8 @@ export const DAY_MS = 24 * HOUR_MS;
 export function instantText(time: number): string {
   return new Date(time).toISOString();
 }
+
+/** A UTC timestamp for file names. It sorts chronologically and has no colon, which some file systems reject. */
+export function fileStamp(now: Date): string {
+  return now.toISOString().replaceAll(":", "-");
+}

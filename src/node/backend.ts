@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Backend, ClusterView, Consistency, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
+import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
+import type { Consistency } from "../lib/administration.js";
 import { OperatingFailure } from "../lib/errors.js";
-import type { MemberReport } from "../raft/replica/health/report.js";
-import { STOPPING } from "../raft/replica/lifecycle.js";
-import type { Replica } from "../raft/replica/replica.js";
-import { WireWriter } from "../raft/state-machine/protobuf-writer.js";
+import { WireWriter } from "../lib/protobuf-writer.js";
+import { caughtUp, type MemberReport, type Replica, STOPPING } from "../raft/host.js";
 import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
 import { drawForOlderMembers } from "../sequence/compat/keys.js";
 import { rulesAt } from "../sequence/levels.js";
@@ -15,7 +14,7 @@ import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
 import type { Query, QueryKind } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
 import { isOneSequence } from "../sequence/tenants.js";
-import { caughtUp, propose } from "./replica-calls.js";
+import { proposeAtLevel } from "./replica-calls.js";
 
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const LONG_READS_MAX = 64;
@@ -144,7 +143,7 @@ export class NodeBackend implements Backend {
       );
       const limits = { level: levelOf(command), deadlineMs };
       // The replica passes on the sequence machine's result unread.
-      return propose(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
+      return proposeAtLevel(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
     } catch (error) {
       // A writer that was left in the middle of a command would prepend it to the next one.
       this.#writer = new WireWriter();

@@ -1,7 +1,6 @@
 import type { Logger } from "pino";
 import { Gauge, type Registry } from "prom-client";
-import { readLastFailure } from "../raft/state-machine/command-failure.js";
-import type { StateStore } from "../raft/storage/state-store.js";
+import { readLastFailure, type StateStore } from "../raft/machine.js";
 import type { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { messageIdOf } from "../sequence/state/idempotency-record.js";
 

@@ -5,41 +5,28 @@ import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { Backend } from "../api/backend.js";
 import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
+import { systemClock, systemPause, systemTimers } from "../lib/system-clock.js";
 import { HOUR_MS } from "../lib/time.js";
-import type { Replica } from "../raft/replica/replica.js";
-import type { StateStore } from "../raft/storage/state-store.js";
-import { systemClock, systemPause, systemTimers } from "../raft/system-clock.js";
-import { PeerClient } from "../raft/transport/grpc/client.js";
-import type { GrpcTransport } from "../raft/transport/grpc/transport.js";
-import type { PeerAddress } from "../raft/transport/transport.js";
+import { type Replica, ReplicaHost } from "../raft/host.js";
+import type { StateStore } from "../raft/machine.js";
 import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { SEQUENCES_KEPT } from "../sequence/machine/tables/sequence-cache.js";
-import { NodeAdministration, noteMemberChange } from "./administration.js";
 import { NodeBackend } from "./backend.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { logZone, Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
-import type { NodeConfig } from "./config/config.js";
-import { clearDirectory, writeClaim } from "./data-dir/identity.js";
-import { replacedDataVeto } from "./data-dir/known-files.js";
-import { closeStores, directoriesOf, openStores, type Stores } from "./data-dir/stores.js";
 import { reportFailedCommands } from "./failed-commands.js";
-import { joinCluster, joinOptions } from "./join/membership.js";
-import { OwnMembership } from "./join/own-membership.js";
-import { namedPeers, ownPeerAddress, probeNamedPeers } from "./join/peers.js";
-import { requirePorts } from "./join/port-check.js";
-import { type NodeSecurity, openSecurity } from "./join/tls.js";
+import { openSecurity } from "./join/tls.js";
+import { noteMemberChange } from "./member-changes.js";
+import { hostOptions, type NodeOptions, type SecuredOptions } from "./options.js";
 import { PLUGINS } from "./plugins/registry.js";
 import { Archiver } from "./recovery/archive/archiver.js";
 import { openTarget } from "./recovery/archive/target.js";
 import { fillPlaceholders } from "./recovery/placeholders.js";
-import { buildReplica, buildTransport, type NodeOptions, type SecuredOptions } from "./replica.js";
-import { caughtUp } from "./replica-calls.js";
 import { logSecurityWarnings } from "./security-warnings.js";
 import { buildServers, type Servers } from "./servers.js";
 import { startKeySweep } from "./tasks/idempotency-sweep.js";
-import { startScrub } from "./tasks/scrub.js";
 import { compareZones } from "./tasks/time-zone-check.js";
 import { loadRanges, watchDraws, watchYearEnd } from "./tasks/warnings.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
@@ -68,10 +55,8 @@ export interface RunningNode {
 }
 
 interface Parts extends Servers {
-  readonly transport: GrpcTransport;
-  readonly replica: Replica;
+  readonly host: ReplicaHost;
   readonly backend: NodeBackend;
-  readonly membership: OwnMembership;
   /** Undefined without BACKUP_TO. */
   readonly archiver: Archiver | undefined;
   /** Undefined: tracing is off. */
@@ -84,37 +69,21 @@ interface Parts extends Servers {
  * @throws StorageFailure if a store can't be opened or trusted, Error if a port is in use, Interrupted
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
-  const { config, store, logger } = options;
-  const { dataDir, nodeId } = config;
-  const security = await openSecurity(config, logger);
-  const notice = (message: string) => logger.warn(message);
-  const stores = await openStores({ dataDir, nodeId, store, notice }).catch((error: unknown) => {
-    security.close();
-    throw error;
-  });
+  const secured = { ...options, security: await openSecurity(options.config, options.logger) };
+  let host: ReplicaHost | undefined;
   try {
-    // Record this before the store promises anything: from now on, a missing store is a lost one.
-    if (store?.exists === false) await writeClaim(dataDir, { nodeId, storeId: store.id, stage: "opened" });
-    const { recovery } = stores.log;
-    const isJoining = config.join.length > 0 && recovery.empty && recovery.baseConfiguration === undefined;
-    if (isJoining) await requirePorts(config);
-    const contacts = isJoining ? await joinCluster({ ...options, security }, stores.log.storeId) : [];
-    return await startOn(stores, contacts, { ...options, security });
+    host = await ReplicaHost.open(hostOptions(secured));
+    return await startOn(host, secured);
   } catch (error) {
-    security.close();
-    await closeStores(stores);
+    secured.security.close();
+    await host?.close();
     throw error;
   }
 }
 
-async function startOn(
-  stores: Stores,
-  contacts: readonly PeerAddress[],
-  options: SecuredOptions,
-): Promise<RunningNode> {
+async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<RunningNode> {
   const { config, logger, security, fatal } = options;
-  const { log, state } = stores;
-  state.loadFilter();
+  const { state } = host;
   const metrics = createMetrics();
   const sequence = new SequenceMachine(state, sequencesInMemory());
   const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderProblem));
@@ -124,16 +93,13 @@ async function startOn(
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
   const beginning = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
   const archiver = await createArchiver(options, state, sequence);
-  const transport = buildTransport(options, security.peers, log.storeId);
-  const replica = buildReplica(options, {
-    stores,
-    machines: [sequence, ...mounted.flatMap(({ machines }) => machines)],
-    transport,
-    metrics,
-    contacts,
+  const replica = host.mount([sequence, ...mounted.flatMap(({ machines }) => machines)], {
+    metrics: metrics.replica,
+    scrubbed: (bytes) => metrics.storage.scrubbed(bytes),
+    forLog: (message) => fillPlaceholders(message, config),
     sequencesHash: beginning.hash,
     memberChangeStarted: (change) => noteMemberChange(change, inner, logger),
-    bootstrapVeto: () => replacedDataVeto(config.dataDir) || (archiver?.bootstrapVeto() ?? ""),
+    bootstrapVeto: () => archiver?.bootstrapVeto() ?? "",
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({
@@ -150,28 +116,25 @@ async function startOn(
     isDiskFull: fullDiskCheck(config.dataDir),
   });
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchDraws(metrics, inner, logger));
-  registerViews(metrics, options, { backend, transport, sequence });
+  registerViews(metrics, options, { backend, host, sequence });
   reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
-  const administration = createAdministration(config, replica, security);
-  const joining = joinOptions(config, logger, security);
-  const calls = new PeerClient(security.peers);
-  const membership = new OwnMembership({ config, replica, calls, joining, logger, hasJustJoined: contacts.length > 0 });
+  const { administration } = host;
   const keys = createKeys(sequence, replica);
-  const forPlugins = { mounted, stores, replica, numbers: inner };
+  const forPlugins = { mounted, stores: host, replica, numbers: inner };
   const servers = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
-  const parts: Parts = { ...servers, transport, replica, backend: inner, membership, archiver, tracing };
-  await listen(parts, options).catch(async (error: unknown) => {
-    await stopParts(parts, 0);
-    throw error;
-  });
-  logListening(options, log.storeId, servers, keys);
+  const parts: Parts = { ...servers, host, backend: inner, archiver, tracing };
+  archiver?.start(replica);
+  await host
+    .start(() => listen(servers, options))
+    .catch(async (error: unknown) => {
+      await stopParts(parts, 0);
+      throw error;
+    });
+  logListening(options, host.storeId, servers, keys);
   logSecurityWarnings(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
   (isFounder ? founding.run() : Promise.resolve()).then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
-  membership.start();
-  const named = probeNamedPeers(namedPeers(config), { calls, replica });
   const upkeep = startKeySweep(sequence, replica, logger);
-  const scrub = startNodeScrub(options, stores, metrics);
   const stopping = new AbortController();
   const zones = watchSequences(inner, metrics, logger, stopping.signal);
   return {
@@ -180,13 +143,10 @@ async function startOn(
     stop: async (graceMs) => {
       if (config.shutdownDrainMs > 0) await inner.announceStop(config.shutdownDrainMs);
       stopping.abort();
-      named.stop();
       founding.stop();
-      await Promise.all([upkeep.stop(), scrub.stop(), zones]);
-      const hasLeft = await stopParts(parts, graceMs);
+      await Promise.all([host.stopTasks(), upkeep.stop(), zones]);
+      await stopParts(parts, graceMs);
       security.close();
-      await closeStores(stores);
-      if (hasLeft) await clearDirectory(config.dataDir);
     },
   };
 }
@@ -213,21 +173,8 @@ async function createArchiver(
   });
 }
 
-function startNodeScrub({ config, logger, fatal }: SecuredOptions, stores: Stores, { storage }: NodeMetrics) {
-  return startScrub({
-    directories: () => directoriesOf(stores, config.dataDir),
-    intervalMs: config.scrubIntervalHours * HOUR_MS,
-    logger,
-    finished: ({ bytes }) => storage.scrubbed(bytes),
-    fatal,
-  });
-}
-
 /** @throws Error when a port is taken */
-async function listen(parts: Parts, { config, opens }: NodeOptions): Promise<void> {
-  const { replica, archiver, rest, grpc, workers, plugins } = parts;
-  archiver?.start(replica);
-  await replica.start();
+async function listen({ rest, grpc, workers, plugins }: Servers, { config, opens }: NodeOptions): Promise<void> {
   if (workers === undefined) {
     if (opens?.rest !== false) await rest.listenAt(config.host, config.port);
     if (opens?.grpc !== false) await grpc.listen(config.host, config.grpcPort);
@@ -243,13 +190,13 @@ async function listen(parts: Parts, { config, opens }: NodeOptions): Promise<voi
 function registerViews(
   { registry }: NodeMetrics,
   { config, logLines, security }: SecuredOptions,
-  { backend, transport, sequence }: { backend: Backend; transport: GrpcTransport; sequence: SequenceMachine },
+  { backend, host, sequence }: { backend: Backend; host: ReplicaHost; sequence: SequenceMachine },
 ): void {
   registerClusterGauges(registry, () => backend.cluster());
   registerKeyGauges(registry, () => sequence.idempotencyKeys(systemClock.wall()));
   registerCertificateGauge(registry, () => security.certificates());
   registerDiskGauges(registry, config.dataDir);
-  registerTransportCounters(registry, () => transport.stats);
+  registerTransportCounters(registry, () => host.transportStats);
   if (logLines !== undefined) registerLogMetrics(registry, logLines);
 }
 
@@ -314,49 +261,20 @@ function createQueries(state: StateStore, machine: SequenceMachine, replica: Rep
   });
 }
 
-function createAdministration(config: NodeConfig, replica: Replica, security: NodeSecurity): NodeAdministration {
-  return new NodeAdministration({
-    node: {
-      address: ownPeerAddress(config),
-      clusterId: () => replica.view().clusterId,
-      members: () => replica.view().members,
-      changeMembers: (request, done) => replica.changeMembers(request, done),
-      caughtUp: (deadlineMs) => caughtUp(replica, deadlineMs),
-      openSnapshot: (done) => replica.openSnapshot(done),
-    },
-    calls: new PeerClient(security.peers),
-    deadlineMs: config.requestDeadlineMs,
-  });
-}
-
-const POLL_MS = 10;
-
-/** @returns whether the node has left the cluster, so that its directory can be cleared */
-async function stopParts(
-  { transport, replica, backend, rest, grpc, workers, plugins, membership, archiver, tracing }: Parts,
-  graceMs: number,
-): Promise<boolean> {
+async function stopParts(parts: Parts, graceMs: number): Promise<void> {
+  const { host, backend, rest, grpc, workers, plugins, archiver, tracing } = parts;
   const deadline = systemClock.monotonic() + graceMs;
-  const until = async (isDone: () => boolean) => {
-    while (!isDone() && systemClock.monotonic() < deadline)
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-  };
-  membership.stop();
   // Workers keep calling the node until they have disconnected their clients.
   if (workers === undefined) grpc.disconnectClients();
   // Plugins retire while this node can still propose commands.
   const [mayLeave] = await Promise.all([plugins.retire(), workers?.disconnectClients() ?? rest.endKeepAlive()]);
-  replica.drain();
-  // A successor that doesn't take over in time must not use up the grace period of the calls in flight.
-  if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
-  await until(() => backend.callsWaiting === 0);
+  await host.handOver(deadline - systemClock.monotonic(), () => backend.callsWaiting === 0);
   await archiver?.stop();
-  const hasLeft = mayLeave && (await membership.leave());
-  // Fails the calls that outlasted the grace period, so that the servers can close.
-  await replica.stop();
-  const closed = [workers?.close(), rest.close(), plugins.close()];
-  await Promise.all([grpc.drain(), ...closed, transport.stop()]);
-  grpc.close();
-  await tracing?.stop();
-  return hasLeft;
+  const closeServers = async () => {
+    const closed = [workers?.close(), rest.close(), plugins.close()];
+    await Promise.all([grpc.drain(), ...closed]);
+    grpc.close();
+    await tracing?.stop();
+  };
+  await host.stop({ mayLeave, closeServers });
 }

@@ -4,20 +4,21 @@ import type { KnownTokens } from "../api/auth/jwt.js";
 import { RateLimiter } from "../api/auth/rate-limit.js";
 import type { KeyTokens } from "../api/auth/token-issuer.js";
 import { TrustedProxies, UNIX_SOCKET } from "../api/auth/trusted-proxies.js";
-import type { Administration, Backend, SecurityWarning } from "../api/backend.js";
+import type { Backend, SecurityWarning } from "../api/backend.js";
 import type { GrpcServer } from "../api/grpc/server.js";
 import { buildGrpcServer } from "../api/grpc-server.js";
 import type { Tracing } from "../api/observability/spans.js";
 import type { RestApp } from "../api/rest/types.js";
 import { buildRestApp } from "../api/rest-app.js";
-import { systemClock } from "../raft/system-clock.js";
+import type { Administration } from "../lib/administration.js";
+import { systemClock } from "../lib/system-clock.js";
 import type { NodeConfig } from "./config/config.js";
 import { connectionsMax } from "./config/connection-limits.js";
 import { monitorsOf } from "./monitoring-keys.js";
-import type { Host, MountedPlugin, OpenPlugin, PluginPort } from "./plugins/plugin.js";
+import type { SecuredOptions } from "./options.js";
+import type { MountedPlugin, OpenPlugin, PluginHost, PluginPort } from "./plugins/plugin.js";
 import { portOptions } from "./plugins/port-options.js";
 import { PLUGINS } from "./plugins/registry.js";
-import type { SecuredOptions } from "./replica.js";
 import { securityWarnings } from "./security-warnings.js";
 import { CheckpointKey } from "./signing-key.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
@@ -25,7 +26,7 @@ import { registerSafetyGauge } from "./telemetry/metrics/scraped.js";
 import { Admission } from "./workers/admission.js";
 import type { WorkerPool } from "./workers/pool.js";
 
-interface ServerParts extends Pick<Host, "stores" | "replica" | "numbers"> {
+interface ServerParts extends Pick<PluginHost, "stores" | "replica" | "numbers"> {
   readonly backend: Backend;
   readonly administration: Administration;
   readonly metrics: NodeMetrics;
@@ -65,7 +66,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const edge = { ...measured, backend, signer, access, limiter, proxies, version, tls: security.callers, crash: fatal };
   const safety = () => securityWarnings({ config, access, plugins, lastBackup: backend.cluster().lastBackup });
   registerSafetyGauge(metrics.registry, safety);
-  const host: Host = {
+  const host: PluginHost = {
     ...parts,
     config,
     logger,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CheckpointSigner } from "../api/backend.js";
 import { createFile, publishFile, syncDirectory } from "../lib/atomic-file.js";
 import { OperatingFailure } from "../lib/errors.js";
-import { systemRandomness } from "../raft/system-clock.js";
+import { systemRandomness } from "../lib/system-clock.js";
 
 const FILE = "checkpoint-key.pem";
 

@@ -1,4 +1,4 @@
-import type { StateStore } from "../raft/storage/state-store.js";
+import type { Machine, StateStore } from "../raft/machine.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { shopMachines } from "../shop/state-machines.js";
 
@@ -6,4 +6,8 @@ import { shopMachines } from "../shop/state-machines.js";
 export function mountMachines(state: StateStore) {
   const sequence = new SequenceMachine(state);
   return { sequence, ...shopMachines(state, sequence.senderProblem) };
+}
+
+export function allMachines(state: StateStore): readonly Machine[] {
+  return Object.values(mountMachines(state));
 }

@@ -1,8 +1,8 @@
 import type { Tracing } from "../api/observability/spans.js";
-import type { Replica } from "../raft/replica/replica.js";
-import { systemClock } from "../raft/system-clock.js";
+import { systemClock } from "../lib/system-clock.js";
+import type { Replica } from "../raft/host.js";
 import type { SequenceMachine } from "../sequence/machine/sequence-machine.js";
-import type { NodeOptions } from "./replica.js";
+import type { NodeOptions } from "./options.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 
 interface TracedParts {

@@ -1,5 +1,5 @@
-import type { Exposure, Host, OpenPlugin, Plugin, Risk } from "../node/plugins/plugin.js";
-import { systemClock, systemPause } from "../raft/system-clock.js";
+import { systemClock, systemPause } from "../lib/system-clock.js";
+import type { Exposure, OpenPlugin, Plugin, PluginHost, Risk } from "../node/plugins/plugin.js";
 import { stockProtocol, stockService } from "./api/grpc/stock-rpcs.js";
 import { shopRoutes } from "./api/rest-scope.js";
 import { OrdersBackend } from "./backend/orders-backend.js";
@@ -21,7 +21,7 @@ export const shop: Plugin = {
   },
 };
 
-async function open(host: Host, machines: ReturnType<typeof shopMachines>): Promise<OpenPlugin> {
+async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>): Promise<OpenPlugin> {
   const { config, replica, numbers } = host;
   const { state } = host.stores;
   const log = { replica, requestDeadlineMs: config.requestDeadlineMs, prepareDraws: () => numbers.prepareDraws() };

@@ -1,5 +1,5 @@
-import type { SenderCheck } from "../raft/state-machine/state-machine.js";
-import type { StateStore } from "../raft/storage/state-store.js";
+import type { SenderCheck } from "../lib/sender.js";
+import type { StateStore } from "../raft/machine.js";
 import { MESSAGES as NUMBERING_MESSAGES } from "../sequence/messages.js";
 import { InventoryMachine } from "./domain/inventory/machine/inventory-machine.js";
 import { OrdersMachine } from "./domain/orders/machine/orders-machine.js";

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { MemberView } from "../../src/api/backend.js";
 import { NodeBackend } from "../../src/node/backend.js";
-import { propose } from "../../src/node/replica-calls.js";
+import { proposeAtLevel } from "../../src/node/replica-calls.js";
 import { fullDiskCheck } from "../../src/node/telemetry/metrics/disk.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
@@ -103,7 +103,9 @@ t.test(
       const cluster = await new VirtualCluster(size).start();
       cluster.time.until(() => {
         const below = cluster.nodes.flatMap(({ replica }) => replica ?? []).filter(({ level }) => level < NEWEST_LEVEL);
-        const calls = below.map((replica) => propose(replica, command, { level: NEWEST_LEVEL, deadlineMs: 1000 }));
+        const calls = below.map((replica) =>
+          proposeAtLevel(replica, command, { level: NEWEST_LEVEL, deadlineMs: 1000 }),
+        );
         refusals.push(...calls.map((call) => call.catch(({ code, message }) => `${code}: ${message}`)));
         return below.length === 0;
       });

@@ -9,11 +9,12 @@ import { freePorts } from "../../cluster/free-ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { StockServiceClient } from "../../src/generated/stock/stock.js";
 import { loadConfig } from "../../src/node/config/config.js";
-import { MemoryState } from "../../src/node/embedded/memory-node.js";
 import { requirePorts } from "../../src/node/join/port-check.js";
 import { startNode } from "../../src/node/node.js";
 import type { Plugin } from "../../src/node/plugins/plugin.js";
 import { PLUGINS } from "../../src/node/plugins/registry.js";
+import { mountMachines } from "../../src/node/state-machines.js";
+import { MemoryReplica } from "../../src/raft/offline/memory-replica.js";
 import { nodeLogger } from "../support/node-logger.js";
 
 const HOST = "127.0.0.1";
@@ -68,7 +69,7 @@ t.test("the shop plugin adds its routes, RPCs, metrics and pages", async (t) => 
 });
 
 t.test("offline tools that replay the log load every plugin's state machines", async (t) => {
-  const { state, machines } = new MemoryState({ now: Date.now, defer: queueMicrotask });
+  const { state, machines } = new MemoryReplica(mountMachines, { now: Date.now, defer: queueMicrotask });
   const { sequence, ...offline } = machines;
   const mounted = PLUGINS.flatMap((plugin) => plugin.mount(state, sequence.senderProblem).machines);
   t.strictSame(

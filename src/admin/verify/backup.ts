@@ -1,4 +1,4 @@
-import { type BlockLinks, isJournalKey, linksOfBlock } from "../../raft/state-machine/journal.js";
+import { isJournalKey, linksOfBlock } from "../../raft/offline.js";
 import type { SignedCheckpoint } from "./checkpoint.js";
 
 export interface JournalReport {
@@ -66,7 +66,7 @@ export class BackupCheck {
   }
 }
 
-function linksIn(block: Uint8Array): BlockLinks | undefined {
+function linksIn(block: Uint8Array) {
   try {
     return linksOfBlock(block);
   } catch {

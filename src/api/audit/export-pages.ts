@@ -1,5 +1,5 @@
-import type { Days } from "../../sequence/definition/closed-periods.js";
-import { dayText, includesDay } from "../../sequence/definition/closed-periods.js";
+import type { Consistency } from "../../lib/administration.js";
+import { type Days, dayText, includesDay } from "../../sequence/definition/closed-periods.js";
 import { dayStart } from "../../sequence/definition/time-zone.js";
 import type { Found, Query } from "../../sequence/query.js";
 import { RecordDays } from "../../sequence/report/calendar.js";
@@ -8,7 +8,7 @@ import { compareMessageIds, readRanges, seriesId } from "../../sequence/report/r
 import { hasSlot } from "../../sequence/slots/slots.js";
 import type { NumberRange } from "../../sequence/state/series.js";
 import { indexFrom } from "../../sequence/state/slot-ranges.js";
-import type { Backend, Consistency, ProposeOptions } from "../backend.js";
+import type { Backend, ProposeOptions } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { Problem } from "../schema/problem.js";
 import { type ResolvedPeriod, resolvePeriod } from "./resolve-period.js";

@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import type { Logger } from "pino";
 import { Type } from "typebox";
+import type { Administration, Consistency } from "../../lib/administration.js";
 import { instantText } from "../../lib/time.js";
-import type { Administration, Consistency } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";

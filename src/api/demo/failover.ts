@@ -1,6 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Administration, Backend, MemberView } from "../backend.js";
+import type { Administration } from "../../lib/administration.js";
+import type { Backend, MemberView } from "../backend.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
 

@@ -1,6 +1,7 @@
+import type { Administration } from "../../lib/administration.js";
 import type { Command, CommandResult } from "../../sequence/command.js";
 import { snakeCase } from "../../sequence/text.js";
-import type { Administration, Backend, CheckpointSigner, ProposeOptions, SecurityWarning } from "../backend.js";
+import type { Backend, CheckpointSigner, ProposeOptions, SecurityWarning } from "../backend.js";
 import { type Caller, requestProvenance } from "../schema/caller.js";
 import { NumberFormatter } from "./number-formatter.js";
 import { expectResult, type ResultKind } from "./results.js";

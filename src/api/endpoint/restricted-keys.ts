@@ -1,9 +1,10 @@
+import type { Consistency } from "../../lib/administration.js";
 import { CLUSTER_KINDS } from "../../sequence/audit-trail.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { Query } from "../../sequence/query.js";
 import { intersect, isPattern, selects, sortKey, tenantOf } from "../../sequence/tenants.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
-import type { Backend, Consistency } from "../backend.js";
+import type { Backend } from "../backend.js";
 import { Problem } from "../schema/problem.js";
 
 interface RestrictedCaller {

@@ -1,8 +1,9 @@
+import type { Consistency } from "../../lib/administration.js";
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { Found, Query, QueryAnswer, QueryKind } from "../../sequence/query.js";
 import type { CommandResult, Refused } from "../../sequence/result.js";
-import type { Backend, Consistency, ProposeOptions } from "../backend.js";
+import type { Backend, ProposeOptions } from "../backend.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];

@@ -1,7 +1,8 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
+import type { Consistency } from "../../lib/administration.js";
 import { type Found, LATEST, type Query } from "../../sequence/query.js";
-import type { Backend, Consistency } from "../backend.js";
+import type { Backend } from "../backend.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */

@@ -1,10 +1,11 @@
+import type { Consistency } from "../../lib/administration.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Command, Draw, Reset } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { Query, QueryKind } from "../../sequence/query.js";
 import type { CommandResult, Drawn } from "../../sequence/result.js";
 import { tenantOf } from "../../sequence/tenants.js";
-import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../backend.js";
+import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../backend.js";
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
 

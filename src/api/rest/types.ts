@@ -9,6 +9,7 @@ import type {
   RawServerDefault,
 } from "fastify";
 import type { Registry } from "prom-client";
+import type { Administration } from "../../lib/administration.js";
 import type { InvariantViolation } from "../../lib/assert.js";
 import type { Lookup } from "../../lib/net/listen-all.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
@@ -19,7 +20,7 @@ import type { RateLimiter } from "../auth/rate-limit.js";
 import type { Role } from "../auth/roles.js";
 import type { KeyTokens } from "../auth/token-issuer.js";
 import type { TrustedProxies } from "../auth/trusted-proxies.js";
-import type { Administration, Backend, CheckpointSigner, SecurityWarning } from "../backend.js";
+import type { Backend, CheckpointSigner, SecurityWarning } from "../backend.js";
 import type { RequestLogOptions } from "../observability/request-log.js";
 import type { CallSpan } from "../observability/spans.js";
 import type { Problem } from "../schema/problem.js";

@@ -11,7 +11,7 @@ import { CheckpointFault, readCheckpoints, type SignedCheckpoint } from "../../a
 import { ExportCheck, type ExportReport, type Fault } from "../../admin/verify/export.js";
 import { isReport, ReportCheck, type SavedReport } from "../../admin/verify/report.js";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
-import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/storage/snapshot/file.js";
+import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/offline.js";
 import { asCommandFailure, explainFileError } from "../base/file-errors.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";

@@ -3,9 +3,8 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../node/recovery/errors.js";
-import { StorageFailure } from "../../raft/storage/log-store.js";
-import { SnapshotDamaged } from "../../raft/storage/snapshot/header.js";
+import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
+import { SnapshotDamaged, StorageFailure } from "../../raft/offline.js";
 
 /** Turns an error from reading a user's file into a failure that names the file. */
 export function explainFileError(path: string, error: unknown): unknown {

@@ -1,4 +1,4 @@
-import { readdir, stat, statfs } from "node:fs/promises";
+import { stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
 import { auditPage, findTenants, get, pages, type Reader } from "../../admin/audit-reader.js";
 import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
@@ -7,13 +7,8 @@ import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import type { AuditEntry } from "../../admin/responses.js";
-import { FolderFailure } from "../../lib/atomic-file.js";
-import { readClaim } from "../../node/data-dir/identity.js";
-import { onMirror } from "../../node/data-dir/mirror.js";
-import { checkStores } from "../../node/data-dir/stores.js";
-import { ChoiceNeeded, RecoveryRefused } from "../../node/recovery/errors.js";
-import { findOwner, requireStores, requireUnused } from "../../node/recovery/folders.js";
-import { StorageFailure } from "../../raft/storage/log-store.js";
+import { ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { findStartupError } from "../../raft/data-dir/local-folders.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
@@ -186,41 +181,13 @@ async function checkSpace(about: string): Promise<readonly Finding[]> {
 
 async function checkFiles(about: string): Promise<readonly Finding[]> {
   try {
-    await requireStores(about);
-    // A running node has already read its files, and keeps checking them.
-    if (await isInUse(about)) return [];
+    const problem = await findStartupError(about);
+    if (problem === undefined) return [];
+    return [{ about, problem, remedy: 'see "A node does not start" in docs/troubleshooting.md' }];
   } catch (error) {
     if (!(error instanceof ChoiceNeeded)) throw error;
     return [
       { about, problem: error.message, remedy: "check --data-dir, or replace the node's data: folio repair --rejoin" },
     ];
-  }
-  const startupError = await onMirror(about, async (mirror) =>
-    (await findStartupError(mirror))?.replaceAll(mirror, about),
-  );
-  // A node that started meanwhile may have changed the files during the check.
-  if (startupError === undefined || (await isInUse(about))) return [];
-  return [{ about, problem: startupError, remedy: 'see "A node does not start" in docs/troubleshooting.md' }];
-}
-
-/** The error that a node would fail to start with, found on a mirror of its folder. */
-async function findStartupError(mirror: string): Promise<string | undefined> {
-  try {
-    const nodeId = (await readClaim(mirror))?.nodeId ?? (await findOwner(mirror, await readdir(mirror))) ?? 1;
-    await checkStores({ dataDir: mirror, nodeId, notice: () => undefined });
-    return undefined;
-  } catch (error) {
-    if (error instanceof StorageFailure || error instanceof FolderFailure) return error.message;
-    throw error;
-  }
-}
-
-async function isInUse(dataDir: string): Promise<boolean> {
-  try {
-    await requireUnused(dataDir);
-    return false;
-  } catch (error) {
-    if (error instanceof RecoveryRefused) return true;
-    throw error;
   }
 }

@@ -2,9 +2,9 @@ import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { makeFolders } from "../../lib/atomic-file.js";
+import { fileStamp } from "../../lib/time.js";
 import { ownProcessors, workerCountFor } from "../../node/config/worker-count.js";
-import { fileStamp } from "../../node/data-dir/markers.js";
-import { majority } from "../../raft/core/quorum.js";
+import { majority } from "../../raft/host.js";
 import { initialMemberIds, type Members } from "./control.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import {

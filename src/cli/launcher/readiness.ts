@@ -1,9 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { trustedFetch } from "../../client/rest/fetch.js";
-import { askLeader } from "../../node/join/leader-client.js";
-import { majority } from "../../raft/core/quorum.js";
-import { PeerClient } from "../../raft/transport/grpc/client.js";
-import { loadPeerSecurity } from "../../raft/transport/grpc/tls.js";
+import { askCluster, majority } from "../../raft/host.js";
 import { LaunchError } from "./errors.js";
 import { describeExit, type NodeRun } from "./node-process.js";
 
@@ -75,15 +72,7 @@ export interface OtherMembers {
  * @throws LaunchError with the reason
  */
 export async function removeMember(id: number, others: OtherMembers, deadlineMs: number): Promise<readonly number[]> {
-  const calls = new PeerClient(await loadPeerSecurity(others.tlsDir));
-  const result = await askLeader(
-    { kind: "remove", nodeId: id },
-    {
-      ask: (address, wanted, attemptMs) => calls.changeMembers(address, wanted, attemptMs),
-      addresses: others.addresses,
-      deadlineMs,
-    },
-  );
+  const result = await askCluster({ kind: "remove", nodeId: id }, { ...others, deadlineMs });
   if (result.kind === "done") return result.reply.configuration?.members.map((member) => member.id) ?? [];
   const why = result.kind === "refused" ? result.reply.reason : result.why;
   // The reason becomes part of another sentence.

@@ -1,5 +1,4 @@
 import { spawn } from "node:child_process";
-import { readdirSync } from "node:fs";
 import type { Writable } from "node:stream";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import closeWithGrace from "close-with-grace";
@@ -15,15 +14,15 @@ import { ConfigError, quoted } from "../../node/config/parsers.js";
 import { withSecretFiles } from "../../node/config/secret-files.js";
 import { founderWarnings } from "../../node/config/single-node-check.js";
 import { workerCount } from "../../node/config/worker-count.js";
-import { ownNames } from "../../node/data-dir/known-files.js";
-import { Interrupted } from "../../node/join/join.js";
 import { claimNodeIdentity } from "../../node/join/membership.js";
 import { type RunningNode, startNode } from "../../node/node.js";
+import type { NodeOptions } from "../../node/options.js";
 import { isFolderHanging } from "../../node/recovery/archive/target.js";
-import type { NodeOptions } from "../../node/replica.js";
 import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../node/telemetry/logger.js";
 import { WORKER_MARKER } from "../../node/workers/messages.js";
-import { StorageFailure } from "../../raft/storage/log-store.js";
+import { hasData } from "../../raft/data-dir/local-folders.js";
+import { Interrupted } from "../../raft/host.js";
+import { StorageFailure } from "../../raft/offline.js";
 import { stopSignals } from "../base/signals.js";
 import { buildProgram, runProgram } from "../program.js";
 import { collectLessOften } from "./heap-growth.js";
@@ -385,13 +384,4 @@ export function findDataDir(meant: string, written = meant): string {
 function commonSpellings(meant: string): readonly string[] {
   const quotedOnes = [meant, `"${meant}"`, `'${meant}'`];
   return [...quotedOnes.flatMap((text) => [text, `${text}\r`, `${text} `]), ` ${meant}`];
-}
-
-function hasData(folder: string): boolean {
-  try {
-    return ownNames(readdirSync(folder)).length > 0;
-  } catch {
-    // Missing or unreadable: opening it reports that.
-    return false;
-  }
 }

@@ -4,7 +4,7 @@ import { restName } from "../../api/schema/setting-names.js";
 import { configureCommand } from "../../api/sequences/configure.js";
 import { overlapMessage } from "../../api/sequences/overlap-check.js";
 import { ZoneCache } from "../../api/sequences/zone-transitions.js";
-import { systemPause } from "../../raft/system-clock.js";
+import { systemPause } from "../../lib/system-clock.js";
 import type { Configure } from "../../sequence/command.js";
 import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
 import { NEWEST_RULES } from "../../sequence/levels.js";

@@ -3,13 +3,13 @@ import { isLoopback } from "../../lib/net/loopback.js";
 import { CertificateWatcher, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
 import { CertificateError } from "../../lib/tls/certificates.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
-import { type PeerSecurity, PLAIN_PEERS, SecurePeers } from "../../raft/transport/grpc/tls.js";
+import type { MemberOptions } from "../../raft/host.js";
 import type { Config } from "../config/config.js";
 import { ConfigError } from "../config/parsers.js";
 
 /** The node's TLS settings for peers and clients. */
 export interface NodeSecurity {
-  readonly peers: PeerSecurity;
+  readonly peers: MemberOptions["tls"];
   /** undefined: clients connect without TLS. */
   readonly callers: CallerSecurity | undefined;
   /** The certificates in use. */
@@ -27,10 +27,7 @@ export async function openSecurity(config: SecurityConfig, logger: Logger): Prom
   const peerWatcher = await watch("PEER_TLS_DIR", { folder: peerTlsDir, notice, nodeId: config.nodeId });
   const callerWatcher = tlsDir === peerTlsDir ? peerWatcher : await watch("TLS_DIR", { folder: tlsDir, notice });
   return {
-    peers:
-      peerWatcher === undefined
-        ? PLAIN_PEERS
-        : new SecurePeers({ certificates: peerWatcher, isChangingOver: tlsOptional }),
+    peers: peerWatcher && { certificates: peerWatcher, isChangingOver: tlsOptional },
     callers: callerWatcher === undefined ? undefined : { certificates: callerWatcher, allowsPlain: tlsOptional },
     certificates: () => [
       ...(peerWatcher === undefined ? [] : [{ to: "peers" as const, expiresAt: peerWatcher.current.expiresAt }]),

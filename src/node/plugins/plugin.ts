@@ -5,12 +5,11 @@ import type { SecurityWarning } from "../../api/backend.js";
 import type { PluginProtocol } from "../../api/grpc/service-definitions.js";
 import type { PluginService } from "../../api/grpc-server.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
-import type { Replica } from "../../raft/replica/replica.js";
-import type { Machine, SenderCheck } from "../../raft/state-machine/state-machine.js";
-import type { StateStore } from "../../raft/storage/state-store.js";
+import type { SenderCheck } from "../../lib/sender.js";
+import type { Replica, ReplicaHost } from "../../raft/host.js";
+import type { Machine, StateStore } from "../../raft/machine.js";
 import type { NodeBackend } from "../backend.js";
 import type { Config } from "../config/config.js";
-import type { Stores } from "../data-dir/stores.js";
 import type { PortOptions } from "./port-options.js";
 
 /**
@@ -30,14 +29,14 @@ export interface Plugin {
 
 export interface MountedPlugin {
   readonly machines: readonly Machine[];
-  open(host: Host): Promise<OpenPlugin>;
+  open(host: PluginHost): Promise<OpenPlugin>;
 }
 
 /** The parts of a node that its plugins may use. */
-export interface Host {
+export interface PluginHost {
   readonly config: Config;
   readonly logger: Logger;
-  readonly stores: Stores;
+  readonly stores: Pick<ReplicaHost, "state" | "directories">;
   readonly replica: Replica;
   readonly numbers: Pick<NodeBackend, "query" | "prepareDraws">;
   readonly access: ApiKeys;

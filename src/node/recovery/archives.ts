@@ -1,3 +1,4 @@
+import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
 import {
@@ -11,7 +12,6 @@ import {
   successorsOf,
 } from "./archive/histories.js";
 import { type ArchivedCluster, describeFailure, findNestedArchives, restorableRanges } from "./archive/layout.js";
-import { ArchiveFailure, ChoiceNeeded } from "./errors.js";
 import type { RecoveryPorts } from "./ports.js";
 import { openArchive } from "./source.js";
 

@@ -1,7 +1,7 @@
 import { shellWord } from "../../lib/shell-word.js";
-import type { PeerAddress } from "../../raft/transport/transport.js";
+import type { NodeFolder } from "../../raft/offline.js";
 import { isUrl } from "../config/parsers.js";
-import type { NodeFolder, RecoveryPorts } from "./ports.js";
+import type { RecoveryPorts } from "./ports.js";
 import type { RecoveryReport } from "./rebuild/force-new-cluster.js";
 import type { SkippedSeries } from "./rebuild/safety-distance.js";
 
@@ -35,7 +35,7 @@ interface Start extends StartingNode {
   /** The archive that was restored. */
   readonly source?: string | undefined;
   /** The old cluster's voters. PEERS lists them, so that the node notices if they are still running. */
-  readonly others?: readonly PeerAddress[];
+  readonly others?: readonly { readonly id: number; readonly address: string }[];
 }
 
 type Report = Omit<RecoveryReport, "before">;

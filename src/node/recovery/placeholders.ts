@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { shellWord } from "../../lib/shell-word.js";
+import { DATA_DIR } from "../../raft/offline.js";
 import type { ArchiveLocation } from "../config/parsers.js";
-import { DATA_DIR } from "../data-dir/known-files.js";
 
 // A waiting node's messages appear in responses that need no key, so they name no folder. Its log fills them in.
 

@@ -1,7 +1,6 @@
-import type { Clock } from "../../raft/replica/ports.js";
-import type { PlanKeeper } from "../data-dir/recovery-plan.js";
+import type { Clock } from "../../lib/clock.js";
+import type { DataFolders } from "../../raft/offline.js";
 import type { ArchiveTarget } from "./archive/layout.js";
-import type { Stores } from "./rebuild/stores.js";
 
 /** The machine that a command runs on. local-ports.ts is the real one. */
 export interface RecoveryPorts {
@@ -29,39 +28,4 @@ export interface Files {
   read(path: string, purpose: string): AsyncIterable<Uint8Array>;
   /** @throws ChoiceNeeded unless the folder has the backups of exactly one cluster */
   newestBackup(folder: string): Promise<string>;
-}
-
-export interface NodeFolder {
-  readonly dataDir: string;
-  readonly nodeId: number;
-}
-
-/** The data folders of stopped nodes. Each function closes the stores that it opens. */
-export interface DataFolders {
-  /** @throws RecoveryRefused if a node is running there */
-  requireUnused(dataDir: string): Promise<void>;
-  /** @throws RecoveryRefused unless it is empty, or holds only the leftovers of an interrupted restore */
-  requireFillable(dataDir: string): Promise<void>;
-  /** Where the last restore moved the folder's data; undefined if none did. */
-  replacedDataIn(dataDir: string): string | undefined;
-  /** Opens a disposable copy. @returns undefined if the folder has no stores @throws StorageFailure */
-  inspect<Result>(
-    dataDir: string,
-    run: (stores: Stores, nodeId: number) => Promise<Result>,
-  ): Promise<Result | undefined>;
-  /** Creates stores, which only stay if `run` succeeds. */
-  fill<Result>(folder: NodeFolder, run: (stores: Stores) => Promise<Result>): Promise<Result>;
-  /** Like `fill`, but then moves the old data of this folder and the others aside. */
-  replace<Result>(
-    folder: NodeFolder,
-    others: readonly string[],
-    run: (stores: Stores) => Promise<Result>,
-  ): Promise<{ readonly result: Result; readonly moved: readonly string[] }>;
-  /** Creates stores that are deleted afterwards. */
-  inScratch<Result>(run: (stores: Stores) => Promise<Result>): Promise<Result>;
-  /** Opens a survivor's stores, also after an interrupted recovery. */
-  openToRecover<Result>(
-    folder: NodeFolder,
-    run: (stores: Stores, keeper: PlanKeeper) => Promise<Result>,
-  ): Promise<Result>;
 }

@@ -1,10 +1,9 @@
 import { instantText } from "../../lib/time.js";
-import { savedSuspicion } from "../../raft/replica/health/state-check.js";
-import type { RecoveryPlan } from "../data-dir/recovery-plan.js";
+import { type NodeFolder, type RecoveryPlan, requireMember, type Survey, survey } from "../../raft/offline.js";
+import { allMachines } from "../state-machines.js";
 import { describeNewCluster, type NewClusterReport } from "./new-cluster.js";
-import type { NodeFolder, RecoveryPorts } from "./ports.js";
-import { clustersIn, recoverNewCluster, requireMember } from "./rebuild/force-new-cluster.js";
-import { possibleLoss, type Survey, survey } from "./rebuild/inspect.js";
+import type { RecoveryPorts } from "./ports.js";
+import { recoverNewCluster } from "./rebuild/force-new-cluster.js";
 import { readFromBackupTo } from "./source.js";
 
 /** The options of `folio recover --new-cluster`. */
@@ -40,16 +39,16 @@ export function recover(
   const { dataDir, nodeId, safetyDistance } = order;
   return ports.folders.openToRecover({ dataDir, nodeId }, async (stores, keeper) => {
     const { interrupted } = keeper;
-    const known = survey(stores, nodeId);
+    const known = survey(stores, nodeId, allMachines);
     // Check this first, so that the operator doesn't confirm a recovery that can't work.
     const { address: own } = requireMember(known);
     await confirm({
       facts: describeSurvey(known),
-      losses: possibleLoss(known, savedSuspicion(stores.state)),
+      losses: possibleLoss(known),
       resumption: interrupted && describeResumption(interrupted, safetyDistance),
     });
     const point = { time: interrupted?.knownUntil ?? known.newestTime, index: known.logEnd.index };
-    const later = await readFromBackupTo(ports, { state: stores.state, clusterIds: clustersIn(stores), point });
+    const later = await readFromBackupTo(ports, { state: stores.state, clusterIds: known.clusterIds, point });
     const { address = own } = order;
     const { holdsLevel, clock } = ports;
     const cluster = { nodeId, address, clusterId: ports.newClusterId(), safetyDistance, now: clock.wall(), holdsLevel };
@@ -78,4 +77,49 @@ function describeResumption(interrupted: RecoveryPlan, safetyDistance: number): 
     `resuming an interrupted run: numbers drawn since ${instantText(interrupted.knownUntil)} may be missing from this node's data, and every series ` +
     `skips ${slots} numbers, the larger of that run's safety distance (${interrupted.safetyDistance}) and this run's (${safetyDistance})`
   );
+}
+
+/** Describes what may be lost if this node continues alone. */
+export function possibleLoss(known: Survey): readonly string[] {
+  const { configuration, logEnd, applied, suspicion, newestTime: time } = known;
+  const others = configuration.members.filter(({ id }) => id !== known.nodeId);
+  const losses: string[] = [];
+  if (suspicion !== undefined) {
+    const [what, then] =
+      suspicion === "out"
+        ? [
+            "This node's state differs from the majority's",
+            `rejects requests until you run \`folio members trust ${known.nodeId}\``,
+          ]
+        : ["This node's state is in doubt", "serves from that state"];
+    losses.push(
+      `${what}, so it may issue duplicate numbers. Prefer another survivor or a backup, even if its log is shorter. ` +
+        `If you continue, use a safety distance. The node then ${then}.`,
+    );
+  }
+  const when = time === 0 ? "" : ` (${new Date(time).toISOString()})`;
+  if (others.length > 0) {
+    losses.push(
+      `Anything that the other nodes committed after entry ${logEnd.index}${when} is lost. ` +
+        "Numbers issued since then will be issued again, unless a safety distance skips them. " +
+        "API keys revoked since then work again: check `folio keys`.",
+    );
+  }
+  if (logEnd.index > applied.index) {
+    losses.push(
+      `Entries ${applied.index + 1} to ${logEnd.index} are in this node's log but may not have committed. They ` +
+        "now count as committed, so requests that failed or had an unknown outcome may take effect.",
+    );
+  }
+  if (known.kind === "learner") {
+    losses.push("This node was a learner, so it may be far behind the voters. Prefer a surviving voter.");
+  }
+  const names = others.map(({ id, address }) => `${id} (${address})`).join(", ");
+  if (names !== "") {
+    losses.push(
+      `Members ${names} are permanently removed, and the new cluster ignores their messages. Don't start them on ` +
+        "their old directories while clients can reach them. Rejoin them with empty directories.",
+    );
+  }
+  return losses;
 }

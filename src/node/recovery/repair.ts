@@ -1,36 +1,5 @@
-import { OperatingFailure } from "../../lib/errors.js";
 import { shellWord } from "../../lib/shell-word.js";
-import { CertificateError } from "../../lib/tls/certificates.js";
-import type { Configuration, Member } from "../../raft/core/types.js";
-import { namesIn } from "../../raft/storage/leveldb/disk.js";
-import { PeerClient } from "../../raft/transport/grpc/client.js";
-import { loadPeerSecurity } from "../../raft/transport/grpc/tls.js";
-import { type Description, PeerCallFailure, type PeerCalls } from "../../raft/transport/transport.js";
-import { readClaim } from "../data-dir/identity.js";
-import { SET_ASIDE } from "../data-dir/known-files.js";
-import { askLeader } from "../join/leader-client.js";
-import { ChoiceNeeded, RecoveryRefused } from "./errors.js";
-import { findOwner, requireFolder, requireUnused, setAside } from "./folders.js";
-
-export interface LostMember {
-  readonly nodeId: number;
-  readonly dataDir: string;
-  /** Peer addresses of other members. */
-  readonly join: readonly string[];
-}
-
-/** The lost node's membership, as far as the cluster and its folder still show it. */
-interface FormerMember {
-  /** undefined if it was already removed. */
-  readonly member: Member | undefined;
-  /** The cluster had assigned its id (NODE_ID=auto). */
-  readonly isAssigned: boolean;
-}
-
-const WITHOUT_MAJORITY =
-  "if a majority of voters is lost, recover from a surviving node (folio recover --new-cluster) or a backup (folio restore)";
-
-const DESCRIBE_MS = 3000;
+import { type FormerMember, type LostMember, removeLostMember } from "../../raft/host.js";
 
 /** The options of `folio repair --rejoin`. */
 export interface RepairOrder extends LostMember {
@@ -53,121 +22,11 @@ export interface RepairReport {
 export async function repair(
   order: RepairOrder,
 ): Promise<{ readonly report: RepairReport; readonly nextSteps: string }> {
-  const { dataDir, nodeId, join, peerTlsDir, deadline } = order;
-  // A typo in the path must not look like a lost disk.
-  await requireFolder(dataDir);
-  await requireUnused(dataDir);
-  const calls = new PeerClient(await loadPeerSecurity(peerTlsDir).catch(asUsage));
-  const former = await requireLost(order, calls);
-  // Remove the member first: until that succeeds, its data may be the best copy left.
-  await removeMember(nodeId, { calls, join }, deadline);
-  const aside = await setAside(dataDir, new Date());
+  const { nodeId, peerTlsDir, deadline } = order;
+  const { former, aside } = await removeLostMember({ ...order, tlsDir: peerTlsDir, deadlineMs: deadline });
   const seat = former.member === undefined ? "free already" : "freed";
   const report = { node_id: nodeId, seat, kind: former.member?.kind ?? null, set_aside: aside ?? null } as const;
   return { report, nextSteps: rejoinSteps(order, former) };
-}
-
-function asUsage(error: unknown): never {
-  if (!(error instanceof CertificateError)) throw error;
-  throw new ChoiceNeeded(`--peer-tls-dir: ${error.message}`);
-}
-
-/**
- * Guards against a typo in --node-id, which would remove a healthy node. Rejects a folder that belongs to another node,
- * a node that still responds with the store that the cluster knows, and an id that is not a member, unless the folder
- * is that node's.
- * @throws RecoveryRefused
- */
-export async function requireLost(
-  { nodeId, dataDir, join: addresses }: LostMember,
-  calls: PeerCalls,
-): Promise<FormerMember> {
-  const entries = await namesIn(dataDir);
-  // A damaged claim file is one of the reasons for a repair.
-  const claim = await readClaim(dataDir).catch(() => undefined);
-  const owner = claim?.nodeId ?? (await findOwner(dataDir, entries));
-  // A leaving node writes a claim file whatever its id.
-  const isAssigned = claim !== undefined && claim.stage !== "leaving";
-  if (owner !== undefined && owner !== nodeId) {
-    throw conflict(`${dataDir} belongs to node ${owner}, not to node ${nodeId}: check --data-dir and --node-id`);
-  }
-  const configurations = await configurationsAt(addresses, calls);
-  const known = configurations.flatMap(({ members }) => members.filter(({ id }) => id === nodeId));
-  if (known.length === 0) {
-    // An earlier run already removed the node, and the folder was its own.
-    if (owner === nodeId || entries.some((name) => name.startsWith(SET_ASIDE)))
-      return { member: undefined, isAssigned };
-    const ids = new Set(configurations.flatMap(({ members }) => members.map(({ id }) => id)));
-    throw conflict(`node ${nodeId} is not a member; members are ${[...ids].sort((a, b) => a - b).join(", ")}`);
-  }
-  for (const member of known) await requireDown(member, calls);
-  // A node that is behind may not have heard of a promotion yet.
-  return { member: known.find(({ kind }) => kind === "voter") ?? known[0], isAssigned };
-}
-
-function conflict(sentence: string): RecoveryRefused {
-  return new RecoveryRefused(`nothing was changed: ${sentence}`);
-}
-
-async function requireDown({ id, storeId, address }: Member, calls: PeerCalls): Promise<void> {
-  const found = await describe(address, calls);
-  if (found instanceof PeerCallFailure || found.nodeId !== id || found.storeId !== storeId) return;
-  throw conflict(`node ${id} is running at ${address} with its original data, so it doesn't need repair`);
-}
-
-/** The configurations of the nodes that respond and belong to a cluster. */
-async function configurationsAt(addresses: readonly string[], calls: PeerCalls): Promise<readonly Configuration[]> {
-  const found = await Promise.all(addresses.map((address) => describe(address, calls)));
-  const reported = found.flatMap((response) =>
-    response instanceof PeerCallFailure || response.configuration === undefined ? [] : [response.configuration],
-  );
-  if (reported.length > 0) return reported;
-  const why = found.map((response) =>
-    response instanceof PeerCallFailure ? response.message : "the node is not in a cluster",
-  );
-  throw new OperatingFailure(
-    "NOT_EXECUTED",
-    `nothing was changed: no cluster member could be reached (${why.join("; ")}); ${WITHOUT_MAJORITY}`,
-  );
-}
-
-async function describe(address: string, calls: PeerCalls): Promise<Description | PeerCallFailure> {
-  try {
-    return await calls.describe(address, DESCRIBE_MS);
-  } catch (error) {
-    if (error instanceof PeerCallFailure) return error;
-    throw error;
-  }
-}
-
-interface Cluster {
-  readonly calls: PeerCalls;
-  readonly join: readonly string[];
-}
-
-async function removeMember(nodeId: number, { calls, join }: Cluster, deadlineMs: number): Promise<void> {
-  const ask: Parameters<typeof askLeader>[1]["ask"] = (address, request, ms) =>
-    calls.changeMembers(address, request, ms);
-  const answer = await askLeader({ kind: "remove", nodeId }, { ask, addresses: join, deadlineMs });
-  switch (answer.kind) {
-    case "done":
-      return;
-    case "refused": {
-      const members = answer.reply.configuration?.members;
-      if (members?.every(({ id }) => id !== nodeId) === true) return;
-      throw new RecoveryRefused(`the cluster rejected the removal: ${answer.reply.reason}`);
-    }
-    case "unheard":
-      throw new OperatingFailure(
-        "NOT_EXECUTED",
-        `nothing was changed: no leader was found (${answer.why}); ${WITHOUT_MAJORITY}`,
-      );
-    case "unknown":
-      throw new OperatingFailure(
-        "OUTCOME_UNKNOWN",
-        `the node may or may not have been removed; run the command again: ${answer.why}`,
-      );
-  }
 }
 
 /** Explains how to start a repaired node so that it gets its former role back. */
@@ -192,7 +51,7 @@ Start the node (with ${asBefore}); ${describeRole(member?.kind)}${assigned}:
     : `${steps}\n${manualRejoinSteps(nodeId, member?.address ?? "HOST:PEER_PORT")}`;
 }
 
-function describeRole(kind: Member["kind"] | undefined): string {
+function describeRole(kind: "voter" | "learner" | undefined): string {
   switch (kind) {
     case "voter":
       return "it becomes a voter automatically";

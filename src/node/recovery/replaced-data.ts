@@ -1,10 +1,8 @@
 import { InvariantViolation } from "../../lib/assert.js";
-import { StorageFailure } from "../../raft/storage/log-store.js";
+import { addressIn, StorageFailure } from "../../raft/offline.js";
 import type { RecoveryPorts } from "./ports.js";
-import { newestConfiguration } from "./rebuild/inspect.js";
 import { type ReplacedData, type RestorePoint, readReaches, readSkipping } from "./rebuild/issued.js";
 import { OfflineNode } from "./rebuild/offline-node.js";
-import { endOf } from "./rebuild/stores.js";
 
 // What a restore reads from the nodes' data that it replaces.
 
@@ -38,7 +36,7 @@ async function readNode(
   try {
     const found = await folders.inspect(dataDir, async (stores, nodeId) => {
       // Entries that hadn't committed count too: skipping their numbers does no harm.
-      const node = new OfflineNode(stores, { nodeId, nonce: "", end: endOf(stores.log.recovery) });
+      const node = new OfflineNode(stores, { nodeId, nonce: "" });
       await node.applyLog();
       await node.checkpoint();
       const reaches = await readReaches(stores.state);
@@ -64,10 +62,7 @@ export async function readIdentity(
 ): Promise<{ readonly nodeId?: number; readonly address?: string | undefined }> {
   if (!(await files.isFolder(dataDir))) return {};
   const read = (folder: string) =>
-    folders.inspect(folder, async ({ log }, nodeId) => {
-      const own = newestConfiguration(log.recovery)?.members.find(({ id }) => id === nodeId);
-      return { nodeId, address: own?.address };
-    });
+    folders.inspect(folder, async (stores, nodeId) => ({ nodeId, address: addressIn(stores, nodeId) }));
   try {
     const own = await read(dataDir);
     const earlier = own?.address === undefined ? folders.replacedDataIn(dataDir) : undefined;

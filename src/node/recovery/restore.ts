@@ -1,11 +1,11 @@
+import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { instantText } from "../../lib/time.js";
-import { ChoiceNeeded } from "./errors.js";
+import type { Stores } from "../../raft/offline.js";
 import { describeNewCluster, type NewClusterReport, type StartingNode } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";
 import type { RestorePoint } from "./rebuild/issued.js";
 import { noProposal, type RestoredCluster, type RestoreReport, restoreStores } from "./rebuild/restore-stores.js";
 import type { SourceOptions } from "./rebuild/sources.js";
-import type { Stores } from "./rebuild/stores.js";
 import { readIdentity, readReplaced } from "./replaced-data.js";
 import { describeBackup, openSource, type Source } from "./source.js";
 

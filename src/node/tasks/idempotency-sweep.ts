@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
-import type { LogIndex } from "../../raft/core/types.js";
-import type { Replica } from "../../raft/replica/replica.js";
+import type { Replica } from "../../raft/host.js";
+import type { LogIndex } from "../../raft/offline.js";
 import type { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 
 const INTERVAL_MS = 1000;

@@ -6,7 +6,7 @@ import type { Logger } from "pino";
 import type { RequestMetrics } from "../../api/observability/request-metrics.js";
 import { Batcher } from "../../lib/batcher.js";
 import { ListenFailure } from "../../lib/errors.js";
-import { Interrupted } from "../join/join.js";
+import { Interrupted } from "../../raft/host.js";
 import type { Admission } from "./admission.js";
 import { type DrawResponse, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
 

@@ -1,6 +1,6 @@
+import type { Timers } from "../../lib/clock.js";
 import type { ReplicatedState } from "../state-machine/replicated-state.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "./options.js";
-import type { Timers } from "./ports.js";
 import type { Gate } from "./requests/gate.js";
 import { RepeatingTimer } from "./timers.js";
 

@@ -1,9 +1,10 @@
+import type { Clock, Randomness, Timers } from "../../lib/clock.js";
 import type { NodeId } from "../core/types.js";
 import type { Machine } from "../state-machine/state-machine.js";
 import type { LogStore, StorageFailure } from "../storage/log-store.js";
 import type { StateStore } from "../storage/state-store.js";
 import type { PeerAddress, Transport } from "../transport/transport.js";
-import type { Clock, Randomness, ReplicaObserver, StartedMemberChange, Timers } from "./ports.js";
+import type { ReplicaObserver, StartedMemberChange } from "./ports.js";
 
 export interface ReplicaOptions {
   readonly nodeId: NodeId;

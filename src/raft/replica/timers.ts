@@ -1,6 +1,7 @@
+import type { Clock, Timer, Timers } from "../../lib/clock.js";
 import type { RaftCore } from "../core/raft.js";
 import type { Term } from "../core/types.js";
-import type { Clock, ReplicaObserver, Timer, Timers } from "./ports.js";
+import type { ReplicaObserver } from "./ports.js";
 
 interface RepeatingTimerOptions {
   readonly timers: Timers;

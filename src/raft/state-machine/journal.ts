@@ -1,9 +1,10 @@
 import { hash } from "node:crypto";
 import { Batch, Group, JournalBlock } from "../../generated/folio/log/v1/log.js";
 import { invariant } from "../../lib/assert.js";
+import { WireWriter } from "../../lib/protobuf-writer.js";
 import type { LogIndex } from "../core/types.js";
 import type { StateStore } from "../storage/state-store.js";
-import { WireWriter } from "./protobuf-writer.js";
+import { eachRow, scanRows } from "./row-scan.js";
 
 /**
  * The journal is both the audit trail and the event stream. It is append-only, with one block per log entry that
@@ -62,6 +63,23 @@ export function readJournal(state: StateStore, index: LogIndex): JournalEntry | 
   return entry;
 }
 
+/** The newest block up to an entry; undefined if there is none. */
+export async function lastJournalEntry(state: StateStore, upTo?: LogIndex): Promise<JournalEntry | undefined> {
+  const lt = journalKey(upTo === undefined ? Number.MAX_SAFE_INTEGER : upTo + 1);
+  const [row] = await scanRows(state, { gte: journalKey(0), lt, limit: 1, reverse: true });
+  return row && decodeJournalEntry(row.value);
+}
+
+/** Yields the blocks from an entry on, in pages as `eachRow` does. */
+export async function* eachJournalEntry(
+  state: StateStore,
+  { first, limit }: { readonly first: LogIndex; readonly limit: number },
+  pause: () => Promise<void>,
+): AsyncGenerator<JournalEntry> {
+  const range = { gte: journalKey(first), lt: journalKey(Number.MAX_SAFE_INTEGER), limit };
+  for await (const { value } of eachRow(state, range, pause)) yield decodeJournalEntry(value);
+}
+
 export function decodeJournalEntry(bytes: Uint8Array): JournalEntry {
   const block = JournalBlock.decode(bytes);
   const commands: JournaledCommand[] = [];
@@ -79,7 +97,7 @@ export function decodeJournalEntry(bytes: Uint8Array): JournalEntry {
 }
 
 /** A block's hash and that of its predecessor, in hex. */
-export interface BlockLinks {
+interface BlockLinks {
   readonly index: LogIndex;
   /** "" for the first block. */
   readonly previous: string;
@@ -97,7 +115,7 @@ export function linksOfBlock(bytes: Uint8Array): BlockLinks {
 }
 
 /** The hash of an entry's block, which covers all earlier blocks; undefined if the entry left none. */
-export function journalLink(state: StateStore, index: LogIndex): string | undefined {
+export function journalLink(state: Pick<StateStore, "get">, index: LogIndex): string | undefined {
   const bytes = state.get(journalKey(index));
   return bytes && hash("sha256", bytes, "hex");
 }

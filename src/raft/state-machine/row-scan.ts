@@ -1,4 +1,5 @@
 import type { StateRange, StateRow, StateStore } from "../storage/state-store.js";
+import type { RowRange } from "./state-machine.js";
 
 /** Reads a page of rows as of this moment. Rejects with StorageFailure. */
 export function scanRows(state: StateStore, range: StateRange): Promise<StateRow[]> {
@@ -10,19 +11,21 @@ export function scanRows(state: StateStore, range: StateRange): Promise<StateRow
   });
 }
 
-/** Yields all rows of a range, a page at a time, and pauses between pages. */
+const ROWS_PER_PAGE = 1000;
+
+/** Yields all rows of a range. It reads `limit` rows at a time, and awaits `pause` after each page. */
 export async function* eachRow(
   state: StateStore,
-  { gte, lt, limit }: StateRange,
-  pause: () => Promise<void>,
+  { gte, lt, limit = ROWS_PER_PAGE }: RowRange & { readonly limit?: number },
+  pause?: () => Promise<void>,
 ): AsyncGenerator<StateRow> {
   for (let from = gte; ; ) {
     const rows = await scanRows(state, { gte: from, lt, limit });
     yield* rows;
-    await pause();
+    await pause?.();
     const last = rows.at(-1);
     if (last === undefined || rows.length < limit) return;
-    // "!" is the lowest character that can follow a key.
-    from = `${last.key}!`;
+    // A space is the lowest character that can follow a key.
+    from = `${last.key} `;
   }
 }

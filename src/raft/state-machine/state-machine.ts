@@ -45,20 +45,6 @@ export interface PrepareResult {
   readonly output: string;
 }
 
-/** The identity that a command is authorized by. */
-export interface Sender {
-  readonly principal: string;
-  readonly keyId?: string | undefined;
-}
-
-/**
- * Explains why a sender is not authorized; undefined if it is. The node that accepted the command may not have known of
- * a revocation yet. Like everything in apply, it must be deterministic.
- * @param steadyTime the entry's steady time
- * @returns the explanation as it is stored at this level (src/lib/messages.ts)
- */
-export type SenderCheck = (sender: Sender, steadyTime: number, level: number) => string | undefined;
-
 /** A range of row keys, from `gte` inclusive to `lt` exclusive. */
 export interface RowRange {
   readonly gte: string;

@@ -1,8 +1,7 @@
-import type { StateStore } from "../../raft/storage/state-store.js";
+import type { StateStore } from "../../raft/machine.js";
 import type { CommandContext } from "../apply-context.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
-import type { CorrectDate, DateCorrected } from "../commands/correct-date.js";
-import { CORRECT_DATE } from "../commands/correct-date.js";
+import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
 import { IMPORT, type TakenOver, type TakeOver } from "../commands/import.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun } from "../query.js";

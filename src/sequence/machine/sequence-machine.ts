@@ -1,15 +1,15 @@
 import { invariant } from "../../lib/assert.js";
-import type { CommandFailure } from "../../raft/state-machine/command-failure.js";
-import { WireWriter } from "../../raft/state-machine/protobuf-writer.js";
+import { WireWriter } from "../../lib/protobuf-writer.js";
+import type { SenderCheck } from "../../lib/sender.js";
 import type {
   Applied,
   CommandContext,
+  CommandFailure,
   CommandPlace,
   Machine,
   PrepareResult,
-  SenderCheck,
-} from "../../raft/state-machine/state-machine.js";
-import type { StateStore } from "../../raft/storage/state-store.js";
+  StateStore,
+} from "../../raft/machine.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
 import { isSkipping, totalDistance } from "../commands/restore.js";

@@ -1,8 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
 import { provenance } from "../../api/schema/caller.js";
-import type { Replica } from "../../raft/replica/replica.js";
-import type { CommandPart } from "../../raft/state-machine/state-machine.js";
+import type { CommandPart, Replica } from "../../raft/host.js";
 import type { Command, Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";

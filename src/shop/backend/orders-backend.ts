@@ -1,10 +1,8 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
 import { invariant } from "../../lib/assert.js";
-import { caughtUp, propose } from "../../node/replica-calls.js";
-import type { Replica } from "../../raft/replica/replica.js";
-import type { CommandPart } from "../../raft/state-machine/state-machine.js";
-import type { TransactionResults } from "../../raft/state-machine/transaction.js";
+import { proposeAtLevel } from "../../node/replica-calls.js";
+import { type CommandPart, caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import type { CommandResult } from "../../sequence/command.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from "../api/orders/backend.js";
@@ -288,7 +286,7 @@ export class OrdersBackend implements OrdersPort {
     const { replica, requestDeadlineMs } = this.#options;
     invariant(first !== undefined, "a command has a part");
     const command = joined.length === 0 ? first : { ...first, joined };
-    return propose(replica, command, { level: levelFor([needs]), deadlineMs: requestDeadlineMs });
+    return proposeAtLevel(replica, command, { level: levelFor([needs]), deadlineMs: requestDeadlineMs });
   }
 
   async user(id: number): Promise<User | undefined> {

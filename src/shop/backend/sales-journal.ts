@@ -1,9 +1,8 @@
 import { Sale } from "../../generated/folio/inventory/v1/inventory.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import { indexKey } from "../../raft/state-machine/journal.js";
-import type { DiskOperation } from "../../raft/storage/disk.js";
-import { LevelDisk } from "../../raft/storage/leveldb/disk.js";
-import { systemRandomness } from "../../raft/system-clock.js";
+import { systemRandomness } from "../../lib/system-clock.js";
+import { type DiskOperation, LevelDisk } from "../../raft/host.js";
+import { indexKey } from "../../raft/machine.js";
 import type { KnownSales } from "../domain/inventory/share-sale.js";
 
 const ID = "id";

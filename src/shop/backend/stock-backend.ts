@@ -1,7 +1,5 @@
-import { caughtUp, propose } from "../../node/replica-calls.js";
-import type { Replica } from "../../raft/replica/replica.js";
-import type { ProposedCommand } from "../../raft/replica/requests/proposals.js";
-import type { TransactionResults } from "../../raft/state-machine/transaction.js";
+import { proposeAtLevel } from "../../node/replica-calls.js";
+import { caughtUp, type ProposedCommand, type Replica, type TransactionResults } from "../../raft/host.js";
 import type { Draw } from "../../sequence/command.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
@@ -139,7 +137,7 @@ export class StockBackend implements StockPort {
   }
 
   #propose(command: ProposedCommand, deadlineMs: number, level = levelFor(["stock"])): Promise<unknown> {
-    return propose(this.#options.replica, command, { level, deadlineMs });
+    return proposeAtLevel(this.#options.replica, command, { level, deadlineMs });
   }
 
   async product(productId: string): Promise<Product | undefined> {

@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
+import type { Clock } from "../../lib/clock.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import type { Clock } from "../../raft/replica/ports.js";
 import type { SaleAuthor, StorePort, StoreStatus, StoreUpdate } from "../api/store/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import {

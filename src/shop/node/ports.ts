@@ -1,8 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { directoriesOf } from "../../node/data-dir/stores.js";
-import type { Host, OpenPlugin, PluginPort } from "../../node/plugins/plugin.js";
-import { systemClock } from "../../raft/system-clock.js";
+import { systemClock } from "../../lib/system-clock.js";
+import type { OpenPlugin, PluginHost, PluginPort } from "../../node/plugins/plugin.js";
 import { StockAccess } from "../api/inventory/access.js";
 import { buildStockApp } from "../api/inventory/app.js";
 import { KEY_RETENTION_MS } from "../api/inventory/backend.js";
@@ -27,7 +26,10 @@ const SERVICES = [
 ] as const;
 
 /** Builds the configured ports for users, orders and audit logs. */
-export async function servicePorts({ config, portOptions }: Host, orders: OrdersPort): Promise<readonly PluginPort[]> {
+export async function servicePorts(
+  { config, portOptions }: PluginHost,
+  orders: OrdersPort,
+): Promise<readonly PluginPort[]> {
   const ports: PluginPort[] = [];
   for (const [name, service] of SERVICES) {
     const settings = config.orders[name];
@@ -64,7 +66,7 @@ async function tokensOf({ login }: OrdersConfig): Promise<LoginTokens | undefine
 const SALES = "store-sales";
 
 /** Builds the older inventory system's central port and its metrics port, if they are configured. */
-export async function inventoryPorts(host: Host, stock: StockBackend): Promise<readonly PluginPort[]> {
+export async function inventoryPorts(host: PluginHost, stock: StockBackend): Promise<readonly PluginPort[]> {
   const metrics = new StockMetrics(host.metrics);
   const { stock: settings, rateLimitEnabled } = host.config;
   if (settings === undefined) return [];
@@ -77,12 +79,12 @@ export async function inventoryPorts(host: Host, stock: StockBackend): Promise<r
 }
 
 /** Opens this node's store, if it is one. @throws StorageFailure if its sales journal can't be read */
-export async function openStore(host: Host, stock: StockBackend): Promise<Pick<OpenPlugin, "ports" | "work">> {
+export async function openStore(host: PluginHost, stock: StockBackend): Promise<Pick<OpenPlugin, "ports" | "work">> {
   const { config, replica, stores, logger } = host;
   if (config.store === undefined) return { ports: [] };
   const { id: storeId, port, pagePort } = config.store;
   const journal = await SalesJournal.open(join(config.dataDir, SALES));
-  const storedBytes = () => bytesIn(directoriesOf(stores, config.dataDir));
+  const storedBytes = () => bytesIn(stores.directories);
   const store = new StoreBackend({ storeId, journal, stock, replica, storedBytes, clock: systemClock, logger });
   const app = await buildStoreApp({ ...optionsOf(host, "store"), store, hasPage: false });
   const ports = [{ name: "storePort", port, app }];
@@ -93,7 +95,7 @@ export async function openStore(host: Host, stock: StockBackend): Promise<Pick<O
   return { ports, work: store };
 }
 
-function optionsOf({ config, access, portOptions }: Host, name: string) {
+function optionsOf({ config, access, portOptions }: PluginHost, name: string) {
   const keys = { clients: config.apiKeys, admins: config.adminApiKeys };
   const { rejectsUnknownFields } = config;
   return { ...portOptions(name), rejectsUnknownFields, access: new StockAccess(keys, () => access.isClosed) };

@@ -1,4 +1,5 @@
-import type { Backend, ClusterView, Consistency, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
+import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
+import type { Consistency } from "../../../src/lib/administration.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import type { Found, Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";

@@ -1,8 +1,9 @@
 import { mkdirSync } from "node:fs";
 import t from "tap";
-import { writeClaim } from "../../../src/node/data-dir/identity.js";
-import { type LostMember, rejoinSteps, requireLost } from "../../../src/node/recovery/repair.js";
+import { rejoinSteps } from "../../../src/node/recovery/repair.js";
 import type { Member } from "../../../src/raft/core/types.js";
+import { writeClaim } from "../../../src/raft/data-dir/identity.js";
+import { type LostMember, requireLost } from "../../../src/raft/host/lost-member.js";
 import { type Description, PeerCallFailure, type PeerCalls } from "../../../src/raft/transport/transport.js";
 import { folio } from "../harness/command-line.js";
 

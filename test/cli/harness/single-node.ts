@@ -3,9 +3,10 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { loadConfig } from "../../../src/node/config/config.js";
-import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
-import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
+import { allMachines } from "../../../src/node/state-machines.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { survey } from "../../../src/raft/offline/survey.js";
 import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateView } from "../../../src/raft/storage/state-store.js";
@@ -89,7 +90,7 @@ export async function leave(dataDir: string, draws: Readonly<Record<string, numb
 export async function backUp(dataDir: string, file: string): Promise<void> {
   const stores = await openStores({ dataDir, nodeId: 1, notice: () => undefined });
   try {
-    const { configuration, applied, term } = survey(stores, 1);
+    const { configuration, applied, term } = survey(stores, 1, allMachines);
     const encoder = new SnapshotEncoder();
     const header = encoder.header({
       clusterId: configuration.clusterId,

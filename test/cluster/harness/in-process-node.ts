@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../src/cli/launcher/node-process.js";
 import { loadConfig, nodeEnvironment } from "../../../src/node/config/config.js";
-import { Interrupted } from "../../../src/node/join/join.js";
 import { claimNodeIdentity } from "../../../src/node/join/membership.js";
 import { startNode } from "../../../src/node/node.js";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
+import { Interrupted } from "../../../src/raft/host/join.js";
 
 /** The shutdown grace period of `folio node`. */
 const GRACE_MS = 10_000;

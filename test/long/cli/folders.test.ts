@@ -11,7 +11,7 @@ import {
   requireStores,
   requireUnused,
   setAside,
-} from "../../../src/node/recovery/folders.js";
+} from "../../../src/raft/data-dir/folders.js";
 import { backUp, leave } from "../../cli/harness/single-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { once } from "../../cluster/harness/wait.js";

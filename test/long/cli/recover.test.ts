@@ -1,9 +1,10 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
-import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
-import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
+import { allMachines } from "../../../src/node/state-machines.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { writeLog } from "../../../src/raft/offline/stores.js";
+import { survey } from "../../../src/raft/offline/survey.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { draw, leave, soloNode } from "../../cli/harness/single-node.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
@@ -124,7 +125,7 @@ t.test(
 /** The last entry of its log is a configuration without it. */
 async function loseMembership(dataDir: string): Promise<void> {
   const stores = await openStores({ dataDir, nodeId: 1, notice: () => undefined });
-  const { configuration, logEnd, term } = survey(stores, 1);
+  const { configuration, logEnd, term } = survey(stores, 1, allMachines);
   const members = [2, 3].map(
     (id) => ({ id, kind: "voter", storeId: `store ${id}`, address: `10.0.0.${id}:7070` }) as const,
   );

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
-import { checkpoint } from "../../../src/node/recovery/rebuild/stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { checkpoint } from "../../../src/raft/offline/stores.js";
 import { scanRows } from "../../../src/raft/state-machine/row-scan.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { readClaim, writeClaim } from "../../../src/node/data-dir/identity.js";
+import { readClaim, writeClaim } from "../../../src/raft/data-dir/identity.js";
 import { idOf, learnersOf, nextAt, scale } from "../../cluster/harness/learners.js";
 import { exitOf, until } from "../../cluster/harness/wait.js";
 

@@ -6,7 +6,7 @@ import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { serves } from "../../../src/cli/launcher/readiness.js";
 import { issueCertificates } from "../../../src/lib/tls/issue-certificates.js";
-import { readClaim } from "../../../src/node/data-dir/identity.js";
+import { readClaim } from "../../../src/raft/data-dir/identity.js";
 import { damageLog } from "../../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
 import { exitOf, fetch, until } from "../../cluster/harness/wait.js";

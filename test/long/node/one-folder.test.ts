@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
-import { fillStores } from "../../../src/node/recovery/fill-stores.js";
+import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
 import { once } from "../../cluster/harness/wait.js";
 import { FILLED_TERM, type Order, type Report } from "../../node/recovery/folder-process.js";
 

@@ -2,13 +2,14 @@ import { cp, mkdir, mkdtemp, readdir, rm, truncate, writeFile } from "node:fs/pr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { planKeeperIn } from "../../../src/node/data-dir/markers.js";
-import { openStores as openNodeStores, openToRecover } from "../../../src/node/data-dir/stores.js";
-import { fillStores } from "../../../src/node/recovery/fill-stores.js";
 import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
-import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
 import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
-import { checkpoint, writeLog } from "../../../src/node/recovery/rebuild/stores.js";
+import { allMachines } from "../../../src/node/state-machines.js";
+import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
+import { planKeeperIn } from "../../../src/raft/data-dir/markers.js";
+import { openStores as openNodeStores, openToRecover } from "../../../src/raft/data-dir/stores.js";
+import { checkpoint, writeLog } from "../../../src/raft/offline/stores.js";
+import { survey } from "../../../src/raft/offline/survey.js";
 import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.js";
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
 import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
@@ -97,7 +98,7 @@ t.test("on LevelDB, numbering continues through a restore, a second loss and a r
   await close(fresh);
 
   const started = await openStores(target);
-  t.match(survey(started, 1), { configuration: { clusterId: "facade" }, applied: end, logEnd: end });
+  t.match(survey(started, 1, allMachines), { configuration: { clusterId: "facade" }, applied: end, logEnd: end });
   const core = await leadAlone(started);
   t.equal(core.applicableIndex, end.index + 1);
   await close(started);
@@ -236,7 +237,7 @@ t.test("a partly restored data directory is rejected, and the interrupted restor
   const end = await again.end;
   t.match(again.notices, [/replacing the partial data that an interrupted `folio restore` left/]);
   const stores = await openStores(interrupted);
-  t.match(survey(stores, 1), { applied: end, logEnd: end });
+  t.match(survey(stores, 1, allMachines), { applied: end, logEnd: end });
   await close(stores);
   t.same((await readdir(interrupted)).sort(), ["log", "state-1"]);
 });
@@ -275,7 +276,7 @@ t.test(
     const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
     await fillStores(place, (fresh) => restoreStores(fresh, inOrder(parts), CLUSTER));
     const stores = await openToRecover(place);
-    const knownUntil = survey(stores, 1).newestTime;
+    const knownUntil = survey(stores, 1, allMachines).newestTime;
     const { log, state } = stores;
     const full = new StorageFailure("WRITE_FAILED", "no space left on device");
     const failing: OpenStores = {

@@ -1,6 +1,7 @@
 import t from "tap";
-import { possibleLoss, survey } from "../../../src/node/recovery/rebuild/inspect.js";
-import { savedSuspicion } from "../../../src/raft/replica/health/state-check.js";
+import { possibleLoss } from "../../../src/node/recovery/recover.js";
+import { allMachines } from "../../../src/node/state-machines.js";
+import { survey } from "../../../src/raft/offline/survey.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import { aFollower, clusterOf, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
@@ -335,7 +336,7 @@ t.test("`folio recover` warns if the surviving node's state has diverged or is u
     const log = openMemoryLogStore({ disk: logDisk, nodeId, randomId: () => "", defer: setImmediate });
     const generation = log.recovery.stateGeneration;
     const state = openMemoryStateStore({ disk: stateDisks, generation, nodeId, storeId, defer: setImmediate });
-    return possibleLoss(survey({ log, state }, nodeId), savedSuspicion(state)).join("\n");
+    return possibleLoss(survey({ log, state }, nodeId, allMachines)).join("\n");
   };
   const tied = await tie();
   t.match(await lossOf(tied.wrong), /state is in doubt/);

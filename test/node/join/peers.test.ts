@@ -1,6 +1,6 @@
 import t from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
-import { ownPeerAddress } from "../../../src/node/join/peers.js";
+import { ownPeerAddress } from "../../../src/node/join/membership.js";
 
 t.test("a node advertises its PEERS address, even behind a mapped port", (t) => {
   const own = (env: NodeJS.ProcessEnv) => ownPeerAddress(loadConfig(env));

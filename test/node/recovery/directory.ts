@@ -1,7 +1,7 @@
-import type { PlanKeeper, RecoveryPlan } from "../../../src/node/data-dir/recovery-plan.js";
-import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import { RaftCore } from "../../../src/raft/core/raft.js";
 import type { Configuration, Entry } from "../../../src/raft/core/types.js";
+import type { PlanKeeper, RecoveryPlan } from "../../../src/raft/offline/data-folders.js";
+import { writeLog } from "../../../src/raft/offline/stores.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";

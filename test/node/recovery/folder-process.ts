@@ -1,6 +1,6 @@
-import { closeStores, openStores } from "../../../src/node/data-dir/stores.js";
-import { fillStores } from "../../../src/node/recovery/fill-stores.js";
-import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
+import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { writeLog } from "../../../src/raft/offline/stores.js";
 
 /** Tells another process to fill new stores in a folder, as a restore does, or to open them, as a node does. */
 export interface Order {

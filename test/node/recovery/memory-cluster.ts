@@ -1,5 +1,5 @@
 import { type Archive, markLineage } from "../../../src/node/recovery/archive/histories.js";
-import { markUpTo, nameFull, readCatalog } from "../../../src/node/recovery/archive/layout.js";
+import { nameFull, readCatalog } from "../../../src/node/recovery/archive/layout.js";
 import { recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
 import {
   type LaterHistory,
@@ -11,9 +11,11 @@ import {
 import { readLater } from "../../../src/node/recovery/rebuild/later-history.js";
 import { OfflineNode } from "../../../src/node/recovery/rebuild/offline-node.js";
 import { loadState, restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
-import { rowsOf, writeLog } from "../../../src/node/recovery/rebuild/stores.js";
 import type { Configuration, Position } from "../../../src/raft/core/types.js";
+import { markUpTo } from "../../../src/raft/offline/entries.js";
+import { writeLog } from "../../../src/raft/offline/stores.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { eachRow } from "../../../src/raft/state-machine/row-scan.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow } from "../../../src/raft/storage/state-store.js";
@@ -52,7 +54,7 @@ export class Cluster {
     const directory = new Directory();
     await leave(directory, { founding: configurationOf(id), entries: [], applied: 0 });
     const cluster = new Cluster(id, directory.open(), { index: 0, term: 0 });
-    await cluster.#node.lead(configurationOf(id), 1);
+    await cluster.#node.lead({ clusterId: id, address: configurationOf(id).members[0]?.address ?? "", term: 1 });
     await cluster.#node.raiseLevel();
     return cluster;
   }
@@ -70,7 +72,7 @@ export class Cluster {
   async backUp(): Promise<Backup> {
     await this.#node.checkpoint();
     const rows: StateRow[] = [];
-    for await (const page of rowsOf(this.#stores.state, { gte: "", lt: "\x7f" })) rows.push(...page);
+    for await (const row of eachRow(this.#stores.state, { gte: "", lt: "\x7f" })) rows.push(row);
     return { cluster: this, position: this.#node.end, time: this.#node.time, rows };
   }
 }

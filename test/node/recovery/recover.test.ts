@@ -1,11 +1,13 @@
 import { createHash } from "node:crypto";
 import t from "tap";
 import { JournalBlock } from "../../../src/generated/folio/log/v1/log.js";
-import { RecoveryRefused } from "../../../src/node/recovery/errors.js";
+import { RecoveryRefused } from "../../../src/lib/recovery-errors.js";
 import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
-import { possibleLoss, survey } from "../../../src/node/recovery/rebuild/inspect.js";
-import { writeLog } from "../../../src/node/recovery/rebuild/stores.js";
+import { possibleLoss } from "../../../src/node/recovery/recover.js";
+import { allMachines } from "../../../src/node/state-machines.js";
 import { type Configuration, NO_HISTORY } from "../../../src/raft/core/types.js";
+import { writeLog } from "../../../src/raft/offline/stores.js";
+import { survey } from "../../../src/raft/offline/survey.js";
 import { journalKey, readJournal } from "../../../src/raft/state-machine/journal.js";
 import { LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { batch, configure, draw } from "../../sequence/world.js";
@@ -77,7 +79,7 @@ function checkChain({ state }: OpenStores, last: number): number {
 
 t.test("recovery reports the surviving node's data before changing anything", async (t) => {
   const { directory, log, stores } = await survivor();
-  const known = survey(stores, 1);
+  const known = survey(stores, 1, allMachines);
   t.match(known, {
     nodeId: 1,
     storeId: directory.storeId,
@@ -121,7 +123,7 @@ t.test(
     await close(stores);
 
     const next = directory.open();
-    t.match(survey(next, 1), { configuration, kind: "voter", term: 5, applied: { index: 11, term: 5 } });
+    t.match(survey(next, 1, allMachines), { configuration, kind: "voter", term: 5, applied: { index: 11, term: 5 } });
     const { replicated, machine } = replicatedOf(next);
     t.same(replicated.configuration, configuration, "the new configuration is committed");
     t.equal(replicated.isSessionOpen(2), false, "a lost node's session is closed");
@@ -156,7 +158,7 @@ t.test(
       ]);
       directory.crash(work % 2 === 0 ? "lost" : "durable");
       const again = directory.open();
-      const { configuration } = survey(again, 1);
+      const { configuration } = survey(again, 1, allMachines);
       t.ok(["c0ffee", "facade"].includes(configuration.clusterId), `after ${work}`);
       seen.add(`${outcome} ${configuration.clusterId}`);
       const isMarked = directory.plan !== undefined;
@@ -211,7 +213,7 @@ t.test(
 
 t.test("a learner can be recovered too, with a warning that it may be behind", async (t) => {
   const { directory, stores } = await survivor({ kind: "learner" });
-  t.match(possibleLoss(survey(stores, 1)).join("\n"), /was a learner/);
+  t.match(possibleLoss(survey(stores, 1, allMachines)).join("\n"), /was a learner/);
   t.match(await recoverNewCluster(stores, CLUSTER, directory.planKeeper()), {
     configuration: { members: [{ id: 1, kind: "voter" }] },
   });
@@ -220,7 +222,7 @@ t.test("a learner can be recovered too, with a warning that it may be behind", a
 
 t.test("recovery is rejected without changes if there is nothing to recover", async (t) => {
   const empty = new Directory().open();
-  t.throws(() => survey(empty, 1), RecoveryRefused);
+  t.throws(() => survey(empty, 1, allMachines), RecoveryRefused);
   await close(empty);
 
   const { directory, stores } = await survivor();
@@ -232,7 +234,7 @@ t.test("recovery is rejected without changes if there is nothing to recover", as
   await t.rejects(recoverNewCluster(stores, tooFar, directory.planKeeper()), /Correct the clock first/);
   await close(stores);
   const same = directory.open();
-  t.match(survey(same, 1), { term: 4, logEnd: { index: 7 }, applied: { index: 4 } });
+  t.match(survey(same, 1, allMachines), { term: 4, logEnd: { index: 7 }, applied: { index: 4 } });
   await close(same);
 
   const founding = new Directory();
@@ -249,7 +251,7 @@ t.test("recovery doesn't trust a log that is missing entries that were already a
   });
   await close(stores);
   const short = directory.open();
-  t.throws(() => survey(short, 1), /entries are lost on this node/);
+  t.throws(() => survey(short, 1, allMachines), /entries are lost on this node/);
   await t.rejects(recoverNewCluster(short, CLUSTER, directory.planKeeper()), RecoveryRefused);
   await close(short);
 });
@@ -263,7 +265,7 @@ t.test(
     await close(stores);
     directory.stateDisks.remove(0);
     const old = directory.open();
-    t.throws(() => survey(old, 1), {
+    t.throws(() => survey(old, 1, allMachines), {
       name: "RecoveryRefused",
       message:
         /log starts after entry 6, but the state has only applied entry 0: .*Recover another node, or restore a backup/,

@@ -1,4 +1,4 @@
-import { RecoveryRefused } from "../../../src/node/recovery/errors.js";
+import { RecoveryRefused } from "../../../src/lib/recovery-errors.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import type { Drawn } from "../../../src/sequence/result.js";
 import {

@@ -1,11 +1,12 @@
 import t from "tap";
-import { RecoveryRefused } from "../../../src/node/recovery/errors.js";
+import { RecoveryRefused } from "../../../src/lib/recovery-errors.js";
 import type { NewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
-import { survey } from "../../../src/node/recovery/rebuild/inspect.js";
 import { readReaches } from "../../../src/node/recovery/rebuild/issued.js";
 import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
 import type { SkippedSeries } from "../../../src/node/recovery/rebuild/safety-distance.js";
+import { allMachines } from "../../../src/node/state-machines.js";
 import type { Entry } from "../../../src/raft/core/types.js";
+import { survey } from "../../../src/raft/offline/survey.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/header.js";
@@ -169,7 +170,7 @@ t.test("a restored cluster continues from its backup, with one member and no old
 
   const next = directory.open();
   t.equal(next.state.generation, 1);
-  t.match(survey(next, 1), {
+  t.match(survey(next, 1, allMachines), {
     configuration,
     kind: "voter",
     logBase: { index: 6, term: 1 },
@@ -520,7 +521,7 @@ t.test("a damaged or truncated backup leaves the directory empty", async (t) => 
       await close(stores);
       const after = directory.open();
       t.ok(after.log.recovery.empty);
-      t.throws(() => survey(after, 1), /never belonged to a cluster/);
+      t.throws(() => survey(after, 1, allMachines), /never belonged to a cluster/);
       await close(after);
     }
   }
@@ -537,7 +538,7 @@ t.test("a restore into a non-empty directory is rejected", async (t) => {
   await close(stores);
   const again = directory.open();
   await t.rejects(restoreStores(again, partsOf(bytes), CLUSTER), /is not empty/);
-  t.match(survey(again, 1), { configuration: { clusterId: "facade" } });
+  t.match(survey(again, 1, allMachines), { configuration: { clusterId: "facade" } });
   await close(again);
 });
 
@@ -587,7 +588,7 @@ t.test("a restore killed at any point leaves an empty directory or a complete cl
       );
     } else {
       seen.add(`${outcome} restored`);
-      t.match(survey(after, 1), { configuration: { clusterId: "facade" }, kind: "voter" });
+      t.match(survey(after, 1, allMachines), { configuration: { clusterId: "facade" }, kind: "voter" });
       await leadAlone(after);
     }
     await close(after);

@@ -2,9 +2,9 @@ import { Writable } from "node:stream";
 import { Registry } from "prom-client";
 import t from "tap";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
-import { ReplicaMetrics } from "../../../src/node/telemetry/metrics/replica.js";
-import { ReplicaTelemetry } from "../../../src/node/telemetry/metrics/replica-observer.js";
+import { replicaMetrics } from "../../../src/node/telemetry/metrics/replica.js";
 import type { Transition } from "../../../src/raft/core/types.js";
+import { LoggingObserver } from "../../../src/raft/host/logging-observer.js";
 
 function collecting(level: string) {
   const lines: Record<string, unknown>[] = [];
@@ -30,7 +30,7 @@ t.test(
   async (t) => {
     const { lines, logger } = collecting("info");
     const registry = new Registry();
-    const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
+    const telemetry = new LoggingObserver(replicaMetrics(registry), logger);
     const told: readonly (readonly [Transition, string])[] = [
       [
         { kind: "roleChanged", role: "leader", term: 2, why: "a quorum voted" },
@@ -59,7 +59,7 @@ t.test(
 
 t.test("notices are logged with their log level and details", async (t) => {
   const { lines, logger } = collecting("info");
-  const telemetry = new ReplicaTelemetry(new ReplicaMetrics(new Registry()), logger);
+  const telemetry = new LoggingObserver(replicaMetrics(new Registry()), logger);
   telemetry.notice("warn", "a peer is gone", { peer: 2 });
   telemetry.notice("error", "the disk is full");
   t.match(lines, [
@@ -71,7 +71,7 @@ t.test("notices are logged with their log level and details", async (t) => {
 t.test("per-entry events are counted but not logged", async (t) => {
   const { lines, logger } = collecting("debug");
   const registry = new Registry();
-  const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
+  const telemetry = new LoggingObserver(replicaMetrics(registry), logger);
   telemetry.entryPacked({ index: 1, commands: 1, bytes: 1 });
   telemetry.logWritten({ entries: 1, bytes: 1, durationMs: 1 });
   telemetry.entryApplied({ index: 1, commands: 1 });
@@ -83,7 +83,7 @@ t.test("per-entry events are counted but not logged", async (t) => {
 t.test("state divergence logs an error and increments a pre-registered counter", async (t) => {
   const { lines, logger } = collecting("info");
   const registry = new Registry();
-  const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
+  const telemetry = new LoggingObserver(replicaMetrics(registry), logger);
   t.match(await registry.metrics(), /raft_state_divergence_total\{what="rows"\} 0/);
   telemetry.stateDiverged({ peer: 2, index: 131_072, what: "rows" });
   t.match(lines, [{ level: "error", msg: /^ALARM: this node's state differs from node 2's at entry 131072 \(rows\)/ }]);
@@ -93,7 +93,7 @@ t.test("state divergence logs an error and increments a pre-registered counter",
 t.test("snapshots are logged with their peer and outcome, and log compactions are counted", async (t) => {
   const { lines, logger } = collecting("info");
   const registry = new Registry();
-  const telemetry = new ReplicaTelemetry(new ReplicaMetrics(registry), logger);
+  const telemetry = new LoggingObserver(replicaMetrics(registry), logger);
   const moved = { index: 9, bytes: 1000, durationMs: 5 };
   telemetry.snapshotTransferred({ ...moved, direction: "sent", peer: 2, failure: undefined });
   telemetry.snapshotTransferred({ ...moved, direction: "fetched", peer: 1, failure: "the connection broke" });

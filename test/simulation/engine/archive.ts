@@ -4,7 +4,6 @@ import {
   ArchiveDamaged,
   type ArchiveTarget,
   listSegments,
-  markUpTo,
   readCatalog,
   readSegment,
 } from "../../../src/node/recovery/archive/layout.js";
@@ -12,6 +11,7 @@ import { DigestMismatch } from "../../../src/node/recovery/rebuild/apply-archive
 import { ArchiveBroken, loadArchived } from "../../../src/node/recovery/rebuild/archived-log.js";
 import { WHOLE_HISTORY } from "../../../src/node/recovery/rebuild/cut.js";
 import { loadState } from "../../../src/node/recovery/rebuild/restore-stores.js";
+import { markUpTo } from "../../../src/raft/offline/entries.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
 import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";

@@ -1,4 +1,4 @@
-import type { Clock, Timer, Timers } from "../../../src/raft/replica/ports.js";
+import type { Clock, Timer, Timers } from "../../../src/lib/clock.js";
 import type { EventOwner, EventQueue, SimulatedEvent } from "./event-queue.js";
 
 /** A timer never fires early, whatever its clock's rate does to the last digit. */

@@ -2,7 +2,7 @@ import type { FaultKind } from "./fault-kind.js";
 
 /**
  * A removed node that is still running is added again with its data, unless it knows that it was replaced
- * (src/node/administration.ts refuses that).
+ * (src/raft/host/administration.ts refuses that).
  */
 export const READMIT: FaultKind = {
   name: "readmit",

@@ -1,32 +1,20 @@
 import type { ArchiveView } from "../../../api/backend.js";
 import { invariant } from "../../../lib/assert.js";
-import type { LogIndex } from "../../../raft/core/types.js";
-import { FORKED } from "../../../raft/replica/health/rollback-alarm.js";
-import type { Clock, ReplicaObserver, Timer, Timers } from "../../../raft/replica/ports.js";
-import type { Replica } from "../../../raft/replica/replica.js";
-import type { Closure } from "../../../raft/replica/requests/gate.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { Clock, Timer, Timers } from "../../../lib/clock.js";
+import type { Closure, Replica } from "../../../raft/host.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
 import { ARCHIVE } from "../placeholders.js";
 import { AppliedTimes } from "./applied-times.js";
 import { Backoff } from "./backoff.js";
 import { type History, markLineage, type RestoreRecord } from "./histories.js";
 import { FULL_BACKUP_GONE } from "./inspector.js";
-import {
-  type ArchivedCluster,
-  type Catalog,
-  describeFailure,
-  hasEnd,
-  type JournalMark,
-  markAt,
-  markUpTo,
-  prune,
-  readCatalog,
-} from "./layout.js";
+import { type ArchivedCluster, type Catalog, describeFailure, hasEnd, prune, readCatalog } from "./layout.js";
 import { ARCHIVE_LIMITS, type ArchiveLimits } from "./limits.js";
 import type { Store } from "./store.js";
 import { WatchedStore } from "./watched-store.js";
 import { bootstrapVeto, judge, type Verdict } from "./witness.js";
-import { Writer } from "./writer.js";
+import { Writer, type WriterOptions } from "./writer.js";
 
 /** This many failures in a row are an outage, not a flaky store. */
 const OUTAGE_FAILURES = 3;
@@ -42,7 +30,7 @@ export interface ArchiverOptions {
   readonly restore: () => RestoreRecord | undefined;
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after">;
-  readonly notice: ReplicaObserver["notice"];
+  readonly notice: WriterOptions["notice"];
   readonly limits?: Partial<ArchiveLimits>;
 }
 
@@ -349,7 +337,7 @@ export class Archiver {
     replica.alarm.testify({
       name: this.#options.target.name,
       finding: isOvertaken ? "overtaken" : agrees ? "agrees" : "none",
-      end: verdict?.kind === "forked" ? FORKED : (this.#own?.end.index ?? 0),
+      end: verdict?.kind === "forked" ? "forked" : (this.#own?.end.index ?? 0),
       readAt: this.#seen?.at ?? Number.NEGATIVE_INFINITY,
     });
     return closure;

@@ -1,12 +1,10 @@
-import type { LogIndex } from "../../../raft/core/types.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type JournalMark, type LogIndex, markAt } from "../../../raft/offline.js";
 import type { HistoryEnd, Restore } from "../../../sequence/state/state.js";
 import {
   type ArchivedCluster,
   type ArchiveTarget,
   type Catalog,
-  type JournalMark,
-  markAt,
   markContinued,
   markCovered,
   markRetired,

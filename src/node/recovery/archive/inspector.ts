@@ -1,14 +1,12 @@
-import type { LogIndex } from "../../../raft/core/types.js";
-import type { Replica } from "../../../raft/replica/replica.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { Replica } from "../../../raft/host.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,
   type ArchiveTarget,
   describeFailure,
   type FullBackup,
-  markAt,
-  markUpTo,
   readSegment,
   type Segment,
   segmentsByFolder,

@@ -1,9 +1,6 @@
-import { createHash, hash } from "node:crypto";
-import { JournalBlock } from "../../../generated/folio/log/v1/log.js";
-import type { Entry, LogIndex } from "../../../raft/core/types.js";
-import { indexKey, journalKey } from "../../../raft/state-machine/journal.js";
-import { checkRecord, decodeEntry, encodeRecord } from "../../../raft/storage/log/record.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { createHash } from "node:crypto";
+import { indexKey } from "../../../raft/machine.js";
+import { decodeEntries, type Entry, encodeEntries, type JournalMark, type LogIndex } from "../../../raft/offline.js";
 import type { HistoryEnd } from "../../../sequence/state/state.js";
 
 // The names and formats of the archive's objects: README.md in this folder.
@@ -38,17 +35,6 @@ export class ArchiveDamaged extends Error {
 /** The store's retention rules don't allow deleting an object yet. */
 export class ObjectLocked extends Error {
   override readonly name = "ObjectLocked";
-}
-
-/** Identifies a block of the journal, and with it the whole history up to there. */
-export interface JournalMark {
-  readonly index: LogIndex;
-  /** The block's time, in ms since the epoch. */
-  readonly time: number;
-  /** The start of the block's hash, which covers every earlier command and its result. */
-  readonly journalHash: string;
-  /** The start of the hash of the block's log entry alone. */
-  readonly entryHash: string;
 }
 
 /** A copy of the whole state, in the format of `folio backup`. */
@@ -103,24 +89,6 @@ const COVERS = /^covers-([0-9a-f]{32})-(\d{1,16})-([0-9a-f]{16})$/;
 const RETIRED = "retired-";
 const BACKUP_FILE = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
 const DAY_MS = 86_400_000;
-
-/** The mark of the block at exactly this index; undefined if that entry left none. */
-export function markAt(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
-  const bytes = state.get(journalKey(index));
-  if (bytes === undefined) return undefined;
-  const { time, payload } = JournalBlock.decode(bytes);
-  const journalHash = hash("sha256", bytes, "hex").slice(0, 32);
-  return { index, time, journalHash, entryHash: hash("sha256", payload, "hex").slice(0, 16) };
-}
-
-/** The mark of the newest block up to `index`. Only elections and membership changes leave no block. */
-export function markUpTo(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
-  for (let at = index; at > 0; at--) {
-    const mark = markAt(state, at);
-    if (mark !== undefined) return mark;
-  }
-  return undefined;
-}
 
 function formatMark({ index, time, journalHash, entryHash }: JournalMark): string {
   return `${indexKey(index)}-${time}-${journalHash}-${entryHash}`;
@@ -384,7 +352,6 @@ export async function prune(
 }
 
 const TITLE = Buffer.from("folio log 1\n");
-const LENGTH_BYTES = 4;
 const CHECKSUM_BYTES = 32;
 /** A segment holds a few megabytes, or one larger entry. */
 const SEGMENT_BYTES_MAX = 64 * 1_048_576;
@@ -394,16 +361,9 @@ function checksum(key: string, body: Uint8Array): Buffer {
   return createHash("sha256").update(key).update(body).digest();
 }
 
-/** A title line, each entry as a log record prefixed with its length, and a SHA-256. */
+/** A title line, the entries, and a SHA-256. */
 export function encodeSegment(key: string, entries: readonly Entry[]): Buffer {
-  const parts: Buffer[] = [TITLE];
-  for (const entry of entries) {
-    const record = encodeRecord(entry, 0);
-    const length = Buffer.allocUnsafe(LENGTH_BYTES);
-    length.writeUInt32BE(record.length);
-    parts.push(length, record);
-  }
-  const bytes = Buffer.concat([...parts, Buffer.alloc(CHECKSUM_BYTES)]);
+  const bytes = Buffer.concat([TITLE, ...encodeEntries(entries), Buffer.alloc(CHECKSUM_BYTES)]);
   checksum(key, bytes.subarray(0, -CHECKSUM_BYTES)).copy(bytes, bytes.length - CHECKSUM_BYTES);
   return bytes;
 }
@@ -426,14 +386,7 @@ export async function readSegment(target: ArchiveTarget, { key, first, mark }: S
   if (!body.subarray(0, TITLE.length).equals(TITLE)) {
     throw new ArchiveDamaged(`${location} has a format that this version of Folio can't read`);
   }
-  const entries: Entry[] = [];
-  for (let at = TITLE.length; at < body.length; ) {
-    const end = at + LENGTH_BYTES + body.readUInt32BE(at);
-    entries.push(
-      decodeEntry(checkRecord(body.subarray(at + LENGTH_BYTES, end), first + entries.length, location), location),
-    );
-    at = end;
-  }
+  const entries = decodeEntries(body.subarray(TITLE.length), first, location);
   if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${location} doesn't end at entry ${mark.index}`);
   return entries;
 }

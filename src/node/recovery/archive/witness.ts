@@ -1,4 +1,4 @@
-import { DATA_DIR } from "../../data-dir/known-files.js";
+import { DATA_DIR, type JournalMark } from "../../../raft/offline.js";
 import { ARCHIVE } from "../placeholders.js";
 import {
   currentClusters,
@@ -9,7 +9,7 @@ import {
   hasRecorded,
   replaces,
 } from "./histories.js";
-import type { ArchivedCluster, Catalog, JournalMark } from "./layout.js";
+import type { ArchivedCluster, Catalog } from "./layout.js";
 
 // Compares a node's history with the archive's. These functions are pure; archiver.ts acts on their verdicts.
 // A node can't know whether it is production or a test, so no message tells it to give up another history.

@@ -1,11 +1,8 @@
 import { invariant } from "../../../lib/assert.js";
-import type { Entry, LogIndex } from "../../../raft/core/types.js";
-import type { Clock, ReplicaObserver } from "../../../raft/replica/ports.js";
-import type { Replica } from "../../../raft/replica/replica.js";
-import { snapshotFile } from "../../../raft/storage/snapshot/file.js";
-import { SnapshotDecoder } from "../../../raft/storage/snapshot/stream.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
-import { chunksOf, type SnapshotResponse } from "../../../raft/transport/transport.js";
+import type { Clock } from "../../../lib/clock.js";
+import type { Replica } from "../../../raft/host.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { Backup, type Entry, type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
 import { Backoff } from "./backoff.js";
 import { FullBackupLost, Inspector } from "./inspector.js";
 import {
@@ -15,9 +12,6 @@ import {
   describeFailure,
   encodeSegment,
   type FullBackup,
-  type JournalMark,
-  markAt,
-  markUpTo,
   nameFull,
   nameSegment,
 } from "./layout.js";
@@ -28,12 +22,12 @@ const ENTRIES_PER_READ = 16;
 /** Far more than the clocks of two leaders differ. */
 const CLOCKS_APART_MAX_MS = 600_000;
 
-interface WriterOptions {
+export interface WriterOptions {
   readonly nodeId: number;
   readonly target: Store;
   readonly state: Pick<StateStore, "get">;
   readonly clock: Clock;
-  readonly notice: ReplicaObserver["notice"];
+  readonly notice: (level: "info" | "warn" | "error", message: string, details?: Record<string, unknown>) => void;
   readonly limits: ArchiveLimits;
   readonly replica: Pick<Replica, "clusterId" | "appliedIndex" | "core" | "appliedEntries" | "openSnapshot">;
   readonly term: number;
@@ -252,30 +246,22 @@ export class Writer {
   async #writeFull(): Promise<void> {
     const { replica, state, target, nodeId, mayWrite, notice } = this.#options;
     if (markUpTo(state, replica.appliedIndex) === undefined) return;
-    const response = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
-    if ("refusal" in response) throw new Error(`cannot write a full backup: ${response.refusal}`);
+    const backup = await Backup.open(replica);
+    if (typeof backup === "string") throw new Error(`cannot write a full backup: ${backup}`);
     try {
-      const chunks = chunksOf(response.source);
-      const { value: first } = await chunks.next();
-      const part = first === undefined ? undefined : new SnapshotDecoder().take(first);
-      invariant(first !== undefined && part?.kind === "header", "a snapshot must begin with its header");
-      const { clusterId, position, time: takenAt } = part.header;
+      const { clusterId, position, time: takenAt } = await backup.readHeader();
       const mark = markUpTo(state, position.index);
       invariant(mark !== undefined, "the journal must not shrink");
       const full = nameFull(clusterId, nodeId, { index: position.index, takenAt, mark });
       // Segments continue from here while the backup is written, which may take minutes.
       this.#run ??= { base: full.index, last: full.index };
       const logBytes = this.#logBytes;
-      let bytes = 0;
       const whole = async function* () {
-        yield first;
-        for await (const chunk of chunks) {
-          bytes += chunk.length;
-          yield chunk;
-        }
+        yield* backup.file();
         if (!mayWrite()) throw new Error("cannot write a full backup: this node's state is in doubt");
       };
-      await target.write(full.key, snapshotFile(whole()));
+      await target.write(full.key, whole());
+      const { bytes } = backup;
       this.full = full;
       this.#lastKey ??= full.key;
       this.#fullBytes = bytes;
@@ -284,7 +270,7 @@ export class Writer {
       notice("info", `Wrote a full backup to ${target.name}.`, { index: full.index, bytes });
     } finally {
       this.isSuspect = true;
-      response.source.close();
+      backup.close();
     }
   }
 

@@ -1,12 +1,6 @@
-import { Batch } from "../../../generated/folio/log/v1/log.js";
-import type { Entry } from "../../../raft/core/types.js";
-import { journalLink } from "../../../raft/state-machine/journal.js";
-import { type OwnOutcomes, ReplicatedState } from "../../../raft/state-machine/replicated-state.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
-import { mountMachines } from "../../state-machines.js";
+import { journalLink, type StateStore } from "../../../raft/machine.js";
+import { commandsOf, type Entry, type Replay } from "../../../raft/offline.js";
 import { type Cut, isPast, type Point } from "./cut.js";
-import { CHECKPOINT_BYTES } from "./offline-node.js";
-import { checkpoint } from "./stores.js";
 
 /** Consecutive entries of an archive. */
 export interface ArchivedEntries {
@@ -31,45 +25,37 @@ export class DigestMismatch extends Error {
   }
 }
 
-const NO_SESSION: OwnOutcomes = { session: -1, nonce: "", registered: () => undefined, settled: () => undefined };
-
 /** Applies an archive's entries, checks each digest, and checkpoints the state. @throws DigestMismatch */
 export async function applyArchived(
   state: StateStore,
-  replicated: ReplicatedState,
+  replay: Replay,
   log: AsyncIterable<ArchivedEntries>,
 ): Promise<void> {
-  const save = () => {
-    replicated.flush();
-    return checkpoint(state);
-  };
   for await (const archived of log) {
     const { entries, expected, cut } = archived;
-    const intact = pointOf(replicated);
+    const intact = pointOf(replay);
     const wanted = cut === undefined ? entries : entriesUpTo(cut, entries);
-    if ((cut !== undefined && wanted.length === 0) || !passesTrial(state, replicated, archived)) continue;
-    for (const entry of wanted) {
-      replicated.apply(entry, NO_SESSION);
-      if (state.overlayBytes >= CHECKPOINT_BYTES) await save();
-    }
+    if ((cut !== undefined && wanted.length === 0) || !passesTrial(replay, archived)) continue;
+    await replay.apply(wanted);
     if (cut === undefined && !hasBlock(state, expected)) throw new DigestMismatch(expected, intact);
   }
-  await save();
+  await replay.checkpoint();
 }
 
-function pointOf({ applied, time }: ReplicatedState): Point {
+function pointOf({ replicated: { applied, time } }: Replay): Point {
   return { index: applied.index, time };
 }
 
 function entriesUpTo(cut: Cut, entries: readonly Entry[]): readonly Entry[] {
-  const after = entries.findIndex(
-    ({ index, body }) => body.kind === "command" && isPast(cut, { index, time: Batch.decode(body.payload).time }),
-  );
+  const after = entries.findIndex((entry) => {
+    const batch = commandsOf(entry);
+    return batch !== undefined && isPast(cut, { index: entry.index, time: batch.time });
+  });
   const wanted = after === -1 ? entries : entries.slice(0, after);
   return wanted.slice(0, wanted.findLastIndex(({ body }) => body.kind === "command") + 1);
 }
 
-function hasBlock(state: StateStore, { index, journalHash }: ArchivedEntries["expected"]): boolean {
+function hasBlock(state: Pick<StateStore, "get">, { index, journalHash }: ArchivedEntries["expected"]): boolean {
   return journalLink(state, index)?.startsWith(journalHash) === true;
 }
 
@@ -77,38 +63,13 @@ function hasBlock(state: StateStore, { index, journalHash }: ArchivedEntries["ex
  * Tries entries that may not fit, without changing the state. A digest covers a whole segment, so the part before a cut
  * can only be checked in this way.
  */
-function passesTrial(state: StateStore, replicated: ReplicatedState, archived: ArchivedEntries): boolean {
+function passesTrial(replay: Replay, archived: ArchivedEntries): boolean {
   const { entries, expected, cut, onMisfit } = archived;
-  const leadsToBlock = () => {
-    replicated.flush();
-    const draft = draftOf(state);
-    const trial = new ReplicatedState(draft, Object.values(mountMachines(draft)));
-    for (const entry of entries) trial.apply(entry, NO_SESSION);
-    return hasBlock(draft, expected);
-  };
+  const leadsToBlock = () => hasBlock(replay.draft(entries), expected);
   // Only another copy's entries can be from an earlier term, and apply asserts that none is.
-  const isInOrder = entries.every(({ term }) => term >= replicated.applied.term);
+  const isInOrder = entries.every(({ term }) => term >= replay.replicated.applied.term);
   if (isInOrder && ((onMisfit === undefined && cut === undefined) || leadsToBlock())) return true;
-  if (onMisfit === undefined) throw new DigestMismatch(expected, pointOf(replicated));
+  if (onMisfit === undefined) throw new DigestMismatch(expected, pointOf(replay));
   onMisfit();
   return false;
-}
-
-/** The part of a store that apply uses, with changes that stay in memory. */
-function draftOf(state: StateStore): StateStore {
-  let changes = new Map<string, Uint8Array | undefined>();
-  let saved = new Map(changes);
-  const draft: Pick<StateStore, "get" | "put" | "delete" | "savepoint" | "rollBack" | "requireLevels"> = {
-    get: (key) => (changes.has(key) ? changes.get(key) : state.get(key)),
-    put: (key, value) => changes.set(key, value),
-    delete: (key) => changes.set(key, undefined),
-    savepoint: () => {
-      saved = new Map(changes);
-    },
-    rollBack: () => {
-      changes = new Map(saved);
-    },
-    requireLevels: () => undefined,
-  };
-  return draft as StateStore;
 }

@@ -1,6 +1,4 @@
-import type { Entry, LogIndex } from "../../../raft/core/types.js";
-import { readSnapshotFile } from "../../../raft/storage/snapshot/file.js";
-import { SnapshotDamaged } from "../../../raft/storage/snapshot/header.js";
+import { type Entry, type LogIndex, readSnapshotFile, SnapshotDamaged } from "../../../raft/offline.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,

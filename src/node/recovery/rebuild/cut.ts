@@ -1,5 +1,4 @@
-import { Batch, Group } from "../../../generated/folio/log/v1/log.js";
-import type { Entry, LogIndex } from "../../../raft/core/types.js";
+import { commandsOf, type Entry, type LogIndex } from "../../../raft/offline.js";
 import { decodeCommand } from "../../../sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../sequence/machine/sequence-machine.js";
 import {
@@ -169,11 +168,11 @@ async function readEntries(target: ArchiveTarget, object: Segment | FullBackup, 
   }
 }
 
-function stampOf({ index, body }: Entry): Stamp[] {
-  if (body.kind !== "command") return [];
-  const { time, groups } = Batch.decode(body.payload);
-  const setsBack = groups
-    .flatMap((group) => Group.decode(group).commands)
-    .some(({ machine, payload }) => machine === SEQUENCE_MACHINE_ID && decodeCommand(payload).kind === "setClockBack");
-  return [{ index, time, setsBack }];
+function stampOf(entry: Entry): Stamp[] {
+  const batch = commandsOf(entry);
+  if (batch === undefined) return [];
+  const setsBack = batch.commands.some(
+    ({ machine, payload }) => machine === SEQUENCE_MACHINE_ID && decodeCommand(payload).kind === "setClockBack",
+  );
+  return [{ index: entry.index, time: batch.time, setsBack }];
 }

@@ -1,29 +1,27 @@
 import {
   type Configuration,
-  type LogCut,
-  type Member,
-  NO_HISTORY,
-  type NodeId,
+  markUpTo,
+  type PlanKeeper,
   type Position,
-} from "../../../raft/core/types.js";
-import { readHeader } from "../../../raft/state-machine/header.js";
+  type RecoveryPlan,
+  requireMember,
+  type Stores,
+  type Survey,
+  survey,
+} from "../../../raft/offline.js";
 import type { Provenance } from "../../../sequence/command.js";
 import { rulesAt } from "../../../sequence/levels.js";
 import { EventCursors } from "../../../sequence/machine/audit/event-cursors.js";
-import { continued, type PlanKeeper, type RecoveryPlan } from "../../data-dir/recovery-plan.js";
+import { allMachines } from "../../state-machines.js";
 import { endAt } from "../archive/histories.js";
-import { markUpTo } from "../archive/layout.js";
-import { RecoveryRefused } from "../errors.js";
-import { type Survey, survey } from "./inspect.js";
 import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
 import { type SkippedSeries, skipAhead } from "./safety-distance.js";
-import { endOf, type Stores } from "./stores.js";
 
 /** The identity of a new cluster and its only member. */
 export interface NewCluster {
-  readonly nodeId: NodeId;
+  readonly nodeId: number;
   /** host:port of its peer listener. */
   readonly address: string;
   /** Fresh: 32 random hexadecimal digits. */
@@ -56,25 +54,6 @@ export interface RecoveryReport {
 }
 
 /**
- * @returns the node's own entry in the configuration
- * @throws RecoveryRefused if it is not a member, or nothing was ever committed
- */
-export function requireMember({ nodeId, storeId, configuration }: Survey): Member {
-  const own = configuration.members.find((member) => member.id === nodeId && member.storeId === storeId);
-  if (own === undefined) {
-    const ids = configuration.members.map(({ id }) => id).join(", ");
-    throw new RecoveryRefused(
-      `Node ${nodeId} with this directory is not a member of the cluster: it was removed, or ` +
-        `its id now belongs to another data directory. Recover a member (${ids}), or restore a backup.`,
-    );
-  }
-  if (configuration.clusterId === "") {
-    throw new RecoveryRefused("The cluster never committed anything: start a new cluster instead.");
-  }
-  return own;
-}
-
-/**
  * Makes a surviving node the only member of a new cluster, after the others are permanently lost. Everything in its log
  * counts as committed, so show the operator `survey` and `possibleLoss` first.
  *
@@ -89,7 +68,7 @@ export async function recoverNewCluster(
   cluster: NewCluster,
   keeper: PlanKeeper,
 ): Promise<RecoveryReport> {
-  const before = survey(stores, cluster.nodeId);
+  const before = survey(stores, cluster.nodeId, allMachines);
   requireMember(before);
   const { safetyDistance } = cluster;
   const plan = continued({ knownUntil: before.newestTime, safetyDistance }, keeper.interrupted);
@@ -99,10 +78,10 @@ export async function recoverNewCluster(
   await keeper.keep(plan);
   const after = await continueAlone(stores, cluster, {
     ...plan,
-    end: endOf(stores.log.recovery),
+    end: before.logEnd,
     term: before.term + 1,
     from: before.configuration.clusterId,
-    predecessors: [...clustersIn(stores), ...(cluster.later?.clusters ?? [])],
+    predecessors: [...before.clusterIds, ...(cluster.later?.clusters ?? [])],
     by: "recover",
     revokesKeys: false,
     reason,
@@ -111,10 +90,16 @@ export async function recoverNewCluster(
   return { before, ...after };
 }
 
-/** Every cluster that the log names, oldest first. After an interrupted run, the newest is one that never started. */
-export function clustersIn({ log: { recovery } }: Stores): readonly string[] {
-  const configurations = [recovery.baseConfiguration, ...recovery.configurations.map((entry) => entry.configuration)];
-  return [...new Set(configurations.flatMap((configuration) => configuration?.clusterId || []))];
+/**
+ * Merges a plan with an interrupted one, taking the earlier time and the larger distance: nothing shows how far the
+ * interrupted run got, and an explained gap does no harm.
+ */
+function continued(plan: RecoveryPlan, interrupted: RecoveryPlan | undefined): RecoveryPlan {
+  if (interrupted === undefined) return plan;
+  return {
+    knownUntil: Math.min(plan.knownUntil, interrupted.knownUntil),
+    safetyDistance: Math.max(plan.safetyDistance, interrupted.safetyDistance),
+  };
 }
 
 /** The state of the stores, and the reason to record in the audit trail. */
@@ -123,8 +108,8 @@ interface Beginning extends RecoveryPlan {
   readonly end: Position;
   /** Higher than any term in the log or its hard state. */
   readonly term: number;
-  /** The new base of the log, after a restore. */
-  readonly base?: LogCut;
+  /** After a restore: the loaded state's configuration. The log then starts at `end`. */
+  readonly base?: Configuration;
   /** The id of the cluster that the data is from. */
   readonly from: string;
   /** The ids of the clusters that the new one continues. */
@@ -147,17 +132,10 @@ export async function continueAlone(
   const { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys } = beginning;
   const { replaced = [], isArchived = false } = beginning;
   const { nodeId, address, clusterId, now, later } = cluster;
-  const { log, state } = stores;
-  const old = readHeader(state).configuration;
-  // Keeps `createdAt`: a cluster that started empty stops when an older one calls.
-  const createdAt = old?.history?.createdAt;
-  const configuration: Configuration = {
-    clusterId,
-    members: [{ id: nodeId, kind: "voter", storeId: log.storeId, address }],
-    ...(createdAt !== undefined && { history: { ...NO_HISTORY, createdAt } }),
-  };
+  const { state } = stores;
   const node = new OfflineNode(stores, { nodeId, nonce: `${by} ${clusterId}`, end });
-  await node.lead(configuration, term, base);
+  const old = node.configuration;
+  const configuration = await node.lead({ clusterId, address, term, base });
   if (cluster.holdsLevel !== true) await node.raiseLevel();
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
@@ -171,7 +149,7 @@ export async function continueAlone(
   const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
   const ends = [...ownEnds, ...(later?.ends ?? [])];
   // A held level can't record ends, and its nodes wait for every history that isn't a predecessor.
-  const isUnrecorded = cluster.holdsLevel === true && !rulesAt(readHeader(state).level).restoreRecordsEnds;
+  const isUnrecorded = cluster.holdsLevel === true && !rulesAt(node.level).restoreRecordsEnds;
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),

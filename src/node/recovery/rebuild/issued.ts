@@ -1,6 +1,5 @@
-import { readHeader } from "../../../raft/state-machine/header.js";
-import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type JournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
+import { markAt, readHeader } from "../../../raft/offline.js";
 import type { Command } from "../../../sequence/command.js";
 import { isSkipping } from "../../../sequence/commands/restore.js";
 import type { NumberFormat } from "../../../sequence/definition/definition-template.js";
@@ -12,9 +11,7 @@ import { SequenceMachine } from "../../../sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../../sequence/state/series-identity.js";
 import type { HistoryEnd, Restore } from "../../../sequence/state/state.js";
 import { type History, hasApplied } from "../archive/histories.js";
-import { markAt } from "../archive/layout.js";
 import type { SeriesName } from "./known-series.js";
-import { rowsOf } from "./stores.js";
 
 // What a state says about the numbers that were issued, for a restore that must not repeat them.
 
@@ -83,8 +80,9 @@ export async function readSkipping(state: StateStore): Promise<Skipping | undefi
   const restore = new SequenceMachine(state).tables.restore();
   if (!isSkipping(restore)) return undefined;
   const restoredIndexes = new Map<string, number>();
-  for await (const rows of rowsOf(state, ALL_SERIES)) {
-    for (const series of rows.map(seriesOfRow)) restoredIndexes.set(seriesId(series), series.restoredIndex);
+  for await (const row of eachRow(state, ALL_SERIES)) {
+    const series = seriesOfRow(row);
+    restoredIndexes.set(seriesId(series), series.restoredIndex);
   }
   return { clusterId: readHeader(state).configuration?.clusterId, skips: restore.skips, restoredIndexes };
 }
@@ -113,11 +111,10 @@ export async function readReaches(
     const hasDrawn = isDraw || before?.hasDrawn === true;
     reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
   };
-  for await (const rows of rowsOf(state, ALL_SERIES)) {
-    for (const series of rows.map(seriesOfRow)) {
-      const last = Math.max(series.guard, series.listEnd?.counter ?? series.guard);
-      if (last >= 0) note(series, last, false);
-    }
+  for await (const row of eachRow(state, ALL_SERIES)) {
+    const series = seriesOfRow(row);
+    const last = Math.max(series.guard, series.listEnd?.counter ?? series.guard);
+    if (last >= 0) note(series, last, false);
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
     if (journal === undefined || isRestored(state, entry, journal.after)) break;

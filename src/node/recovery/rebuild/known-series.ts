@@ -1,4 +1,5 @@
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { RecoveryRefused } from "../../../lib/recovery-errors.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { civilFromDays, daysFromCivil } from "../../../sequence/definition/civil-date.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
 import { dayOfPeriod, periodOf } from "../../../sequence/definition/period.js";
@@ -6,8 +7,6 @@ import { localDate } from "../../../sequence/definition/time-zone.js";
 import { definitionRange, seriesRange } from "../../../sequence/machine/codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../../../sequence/machine/codec/rows.js";
 import { scopeValuesOf } from "../../../sequence/state/series-identity.js";
-import { RecoveryRefused } from "../errors.js";
-import { rowsOf } from "./stores.js";
 
 /** Identifies one counter of a sequence, as its row key does. */
 export interface SeriesName {
@@ -42,9 +41,7 @@ const DAYS_MAX = 4000;
 
 /** Yields all current definitions, ordered by prefix. */
 export async function* definitionsOf(state: StateStore): AsyncGenerator<Definition> {
-  for await (const rows of rowsOf(state, definitionRange(""))) {
-    for (const { value } of rows) yield decodeDefinition(value);
-  }
+  for await (const { value } of eachRow(state, definitionRange(""))) yield decodeDefinition(value);
 }
 
 /**
@@ -62,15 +59,13 @@ export async function candidateSeries(
   const candidates: CandidateSeries[] = [];
   const scopeKeys = new Set<string>(scope === "global" ? [""] : []);
   const known = new Set<string>();
-  for await (const rows of rowsOf(state, seriesRange(prefix))) {
-    for (const row of rows) {
-      const { period, scopeKey } = seriesOfRow(row);
-      const isReachable = reaches(definition, period, scopeKey);
-      candidates.push({ prefix, period, scopeKey, isKnown: true, isReachable });
-      if (!isReachable) continue;
-      scopeKeys.add(scopeKey);
-      known.add(nameOf(period, scopeKey));
-    }
+  for await (const row of eachRow(state, seriesRange(prefix))) {
+    const { period, scopeKey } = seriesOfRow(row);
+    const isReachable = reaches(definition, period, scopeKey);
+    candidates.push({ prefix, period, scopeKey, isKnown: true, isReachable });
+    if (!isReachable) continue;
+    scopeKeys.add(scopeKey);
+    known.add(nameOf(period, scopeKey));
   }
   for (const { period, scopeKey } of others) {
     if (known.has(nameOf(period, scopeKey)) || !reaches(definition, period, scopeKey)) continue;

@@ -1,6 +1,6 @@
 import { InvariantViolation } from "../../../lib/assert.js";
-import { StorageFailure } from "../../../raft/storage/log-store.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type JournalMark, StorageFailure } from "../../../raft/offline.js";
 import type { HistoryEnd } from "../../../sequence/state/state.js";
 import {
   type Archive,
@@ -19,7 +19,6 @@ import {
   type ArchivedCluster,
   type ArchiveTarget,
   describeFailure,
-  type JournalMark,
   listSegments,
 } from "../archive/layout.js";
 import type { ArchivedEntries } from "./apply-archived.js";

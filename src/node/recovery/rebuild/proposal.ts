@@ -1,4 +1,4 @@
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
 import { templateOf } from "../../../sequence/definition/definition-template.js";
 import { byPrefix, type Reach } from "./issued.js";

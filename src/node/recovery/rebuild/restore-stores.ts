@@ -1,12 +1,7 @@
-import type { Position } from "../../../raft/core/types.js";
-import { NEWEST_LEVEL } from "../../../raft/state-machine/feature-levels.js";
-import { readHeader } from "../../../raft/state-machine/header.js";
-import { ReplicatedState } from "../../../raft/state-machine/replicated-state.js";
-import type { SnapshotHeader } from "../../../raft/storage/snapshot/header.js";
-import type { SnapshotPart } from "../../../raft/storage/snapshot/stream.js";
-import type { StateBuilder, StateRow, StateStore } from "../../../raft/storage/state-store.js";
-import { mountMachines } from "../../state-machines.js";
-import { ChoiceNeeded, RecoveryRefused } from "../errors.js";
+import { ChoiceNeeded, RecoveryRefused } from "../../../lib/recovery-errors.js";
+import { type StateStore, scanRows } from "../../../raft/machine.js";
+import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../../raft/offline.js";
+import { allMachines, mountMachines } from "../../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
 import {
@@ -21,7 +16,6 @@ import {
 } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { type Proposal, propose } from "./proposal.js";
-import { rowsOf, type Stores } from "./stores.js";
 
 export interface RestoreReport extends Omit<RecoveryReport, "before"> {
   readonly backup: SnapshotHeader;
@@ -133,7 +127,7 @@ export async function restoreStores(
       predecessors: [header.clusterId, ...(later?.clusters ?? [])],
       end: position,
       term: Math.max(position.term, header.currentTerm) + 1,
-      base: { position, configuration, keepsTail: false, stateGeneration: state.generation },
+      base: configuration,
       by: "restore",
       replaced,
       isArchived: cluster.log !== undefined,
@@ -228,74 +222,12 @@ function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, 
  * @throws RecoveryRefused, SnapshotDamaged, DigestMismatch and errors of the source; StorageFailure if the store fails
  */
 export async function loadState(state: StateStore, { parts, log }: RestoreSource) {
-  const builder = await beginBuild(state);
-  const { header, ...size } = await build(builder, parts).catch(async (error: unknown) => {
-    await new Promise<void>((resolve) => builder.abandon(resolve));
-    throw error;
-  });
-  state.adopt(builder);
-  const replicated = new ReplicatedState(state, Object.values(mountMachines(state)));
-  requireAt(replicated.applied, header);
-  if (log !== undefined) await applyArchived(state, replicated, log);
-  const { applied: position, time, configuration = header.configuration } = replicated;
+  const { header, replay, ...size } = await loadBackup(state, parts, allMachines);
+  if (log !== undefined) await applyArchived(state, replay, log);
+  const { applied: position, time, configuration = header.configuration } = replay.replicated;
   return { header, position, configuration, time, ...size };
 }
 
 async function isEmpty(state: StateStore): Promise<boolean> {
-  for await (const _ of rowsOf(state, { gte: "", lt: AFTER_ALL_KEYS })) return false;
-  return true;
-}
-
-function beginBuild(state: StateStore): Promise<StateBuilder> {
-  return new Promise((resolve, reject) => {
-    state.build(state.generation + 1, (failure, builder) => {
-      if (builder === undefined) reject(failure);
-      else resolve(builder);
-    });
-  });
-}
-
-/** Reads the whole backup into the builder. */
-async function build(
-  builder: StateBuilder,
-  parts: AsyncIterable<SnapshotPart>,
-): Promise<{ header: SnapshotHeader; rows: number; bytes: number }> {
-  let header: SnapshotHeader | undefined;
-  for await (const part of parts) {
-    if (part.kind === "header") {
-      header = part.header;
-      if (header.level > NEWEST_LEVEL) {
-        throw new RecoveryRefused(
-          `The backup needs feature level ${header.level}, but this version of Folio only supports levels up to ${NEWEST_LEVEL}: use the version that wrote it.`,
-        );
-      }
-      if (header.configuration.clusterId === "") {
-        throw new RecoveryRefused(
-          "The backup is from a cluster that never committed anything: start a new cluster instead.",
-        );
-      }
-    } else if (part.kind === "rows") await add(builder, part.rows);
-    else if (header !== undefined) {
-      await new Promise<void>((resolve, reject) => {
-        builder.finish((failure) => (failure === undefined ? resolve() : reject(failure)));
-      });
-      return { header, rows: part.rows, bytes: part.bytes };
-    }
-  }
-  throw new RecoveryRefused("The backup is incomplete: its header or final chunk is missing.");
-}
-
-function add(builder: StateBuilder, rows: readonly StateRow[]): Promise<void> {
-  return new Promise((resolve, reject) => {
-    builder.add(rows, (failure) => (failure === undefined ? resolve() : reject(failure)));
-  });
-}
-
-/** Checks that the rows belong to the entry that the header names. */
-function requireAt(applied: Position, { position }: SnapshotHeader): void {
-  if (applied.index === position.index && applied.term === position.term) return;
-  throw new RecoveryRefused(
-    `The backup's header refers to entry ${position.index} of term ${position.term}, but ` +
-      `its rows are at entry ${applied.index} of term ${applied.term}.`,
-  );
+  return (await scanRows(state, { gte: "", lt: AFTER_ALL_KEYS, limit: 1 })).length === 0;
 }

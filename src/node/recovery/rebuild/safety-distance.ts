@@ -1,5 +1,5 @@
 import { invariant } from "../../../lib/assert.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
 import type { Provenance, Reset } from "../../../sequence/command.js";
 import { skipBeforeDraw } from "../../../sequence/commands/restore.js";
 import type { Definition } from "../../../sequence/definition/definition.js";

@@ -1,8 +1,8 @@
+import { ChoiceNeeded } from "../../../lib/recovery-errors.js";
 import { shellWord } from "../../../lib/shell-word.js";
 import { instantText } from "../../../lib/time.js";
 import { type Archive, currentClusters, describeCluster, findCluster, firstTime } from "../archive/histories.js";
 import type { ArchivedCluster } from "../archive/layout.js";
-import { ChoiceNeeded } from "../errors.js";
 import { DigestMismatch } from "./apply-archived.js";
 import { ArchiveBroken } from "./archived-log.js";
 import { type Cut, cutAfterEntry, findPasses, type Pass, type Point, WHOLE_HISTORY } from "./cut.js";

@@ -3,8 +3,9 @@ import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import { DrawMetrics } from "../../../api/observability/draw-metrics.js";
 import { DrawOrigins } from "../../../api/observability/draw-origins.js";
 import { RequestMetrics } from "../../../api/observability/request-metrics.js";
+import type { ReplicaEvents } from "../../../raft/host.js";
 import { RangeMetrics } from "./ranges.js";
-import { ReplicaMetrics } from "./replica.js";
+import { replicaMetrics } from "./replica.js";
 
 /** All metrics of one node. Each has its own registry, so that two nodes can share a process. */
 export interface NodeMetrics {
@@ -13,7 +14,7 @@ export interface NodeMetrics {
   readonly origins: DrawOrigins;
   readonly ranges: RangeMetrics;
   readonly requests: RequestMetrics;
-  readonly replica: ReplicaMetrics;
+  readonly replica: ReplicaEvents;
   readonly storage: StorageMetrics;
 }
 
@@ -31,7 +32,7 @@ export function createMetrics(): NodeMetrics {
     origins: new DrawOrigins(registry),
     ranges: new RangeMetrics(registry),
     requests: new RequestMetrics(registry),
-    replica: new ReplicaMetrics(registry),
+    replica: replicaMetrics(registry),
     storage: new StorageMetrics(registry),
   };
 }

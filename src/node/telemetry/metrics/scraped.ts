@@ -2,7 +2,7 @@
 
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { SecurityWarning } from "../../../api/backend.js";
-import type { TransportStats } from "../../../raft/transport/transport.js";
+import type { TransportStats } from "../../../raft/host.js";
 
 /** The warnings that mean unprotected access over the network. */
 const WATCHED: readonly SecurityWarning["about"][] = ["draws", "peers"];

@@ -1,10 +1,11 @@
+import type { Clock } from "../../../lib/clock.js";
 import { DAY_MS } from "../../../lib/time.js";
 import { majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import type { PeerStatuses } from "../membership/peers.js";
 import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver } from "../ports.js";
+import type { ReplicaObserver } from "../ports.js";
 import type { Gate } from "../requests/gate.js";
 
 /** A delayed message makes its sender's clock look late, but not by this much. */

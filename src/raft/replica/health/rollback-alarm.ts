@@ -18,7 +18,7 @@ const MOUNT =
   "that node's advice. If you deleted those entries on purpose, stop all nodes and then start them again.";
 
 /** Beyond every entry: a witness that has forked may end with the cluster's own entries when others read it. */
-export const FORKED = Number.MAX_SAFE_INTEGER;
+const FORKED = Number.MAX_SAFE_INTEGER;
 
 /** How a node's log compares with its witness: a record of the cluster's log that doesn't share the fate of its disks. */
 export interface Testimony {
@@ -91,7 +91,8 @@ export class RollbackAlarm {
   }
 
   /** Takes the latest comparison with this node's witness. A node without one never calls this. */
-  testify(testimony: Testimony): void {
+  testify({ end, ...found }: Omit<Testimony, "end"> & { readonly end: LogIndex | "forked" }): void {
+    const testimony = { ...found, end: end === "forked" ? FORKED : end };
     const before = this.report.finding;
     this.#testimony = testimony;
     this.#wasOvertaken ||= testimony.finding === "overtaken";

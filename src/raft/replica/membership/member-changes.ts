@@ -1,4 +1,5 @@
 import { invariant, unreachable } from "../../../lib/assert.js";
+import type { Clock } from "../../../lib/clock.js";
 import { isVoter, majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import {
@@ -15,7 +16,7 @@ import {
 import { FIRST_LEVEL, logSupports } from "../../state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Hello } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions } from "../options.js";
-import type { Clock, StartedMemberChange } from "../ports.js";
+import type { StartedMemberChange } from "../ports.js";
 import type { ClusterLevel } from "./cluster-level.js";
 import { OLDER_CLUSTERS_MAX } from "./foreign-clusters.js";
 import type { PeerStatuses } from "./peers.js";

@@ -1,6 +1,7 @@
 // When the leader builds its next entry. An entry costs as much CPU time as a dozen draws, whatever its size.
+
+import type { Timer, Timers } from "../../../lib/clock.js";
 import type { LogIndex } from "../../core/types.js";
-import type { Timer, Timers } from "../ports.js";
 
 /** The event loop turns to wait for callers' next requests. By then their sockets have been read. */
 const TURNS_MAX = 5;

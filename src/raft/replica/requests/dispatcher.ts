@@ -1,13 +1,14 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Batch, Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
 import { invariant } from "../../../lib/assert.js";
+import type { Clock, Timers } from "../../../lib/clock.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId, Position } from "../../core/types.js";
 import { type OwnOutcomes, SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { Forward, ForwardRejected, Transport } from "../../transport/transport.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver, Timers } from "../ports.js";
+import type { ReplicaObserver } from "../ports.js";
 import { BatchWindow, Pacer } from "./batching.js";
 import type { Gate } from "./gate.js";
 import type { Proposals } from "./proposals.js";

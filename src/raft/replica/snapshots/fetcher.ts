@@ -1,3 +1,4 @@
+import type { Clock } from "../../../lib/clock.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
@@ -10,7 +11,6 @@ import type { ReplicaContext } from "../lifecycle.js";
 import { isDisplaced } from "../membership/identities.js";
 import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
-import type { Clock } from "../ports.js";
 import { ChunkJoiner } from "./pieces.js";
 
 /** A snapshot is no longer needed once the leader hasn't asked for it for this many heartbeats. */

@@ -1,4 +1,5 @@
 import { invariant } from "../../../lib/assert.js";
+import type { Clock } from "../../../lib/clock.js";
 import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
@@ -11,7 +12,6 @@ import type { SnapshotResponse, SnapshotSource } from "../../transport/transport
 import type { ReplicaContext } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
 import { DEFAULTS, LIMITS } from "../options.js";
-import type { Clock } from "../ports.js";
 import type { Applier } from "../storage/applier.js";
 import { ByteRateLimiter } from "../timers.js";
 import { splitChunk } from "./pieces.js";

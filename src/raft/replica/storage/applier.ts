@@ -1,9 +1,10 @@
 import { invariant } from "../../../lib/assert.js";
+import type { Clock } from "../../../lib/clock.js";
 import type { Configuration, LogIndex, Position } from "../../core/types.js";
 import type { OwnOutcomes, ReplicatedState } from "../../state-machine/replicated-state.js";
 import type { StateStore } from "../../storage/state-store.js";
 import { LIMITS } from "../options.js";
-import type { Clock, ReplicaObserver } from "../ports.js";
+import type { ReplicaObserver } from "../ports.js";
 import type { EntryCache } from "./log.js";
 
 /** The state store's last durable checkpoint. */

@@ -35,6 +35,16 @@ const MIN_VERSION = "TLSv1.3";
 /** The server name to request when the peer's id isn't known yet. */
 const ANY_NODE = "node.folio";
 
+export interface PeerTls {
+  readonly certificates: CertificateSource;
+  /** Also dial and accept nodes without TLS. */
+  readonly isChangingOver: boolean;
+}
+
+export function peerSecurity(tls: PeerTls | undefined): PeerSecurity {
+  return tls === undefined ? PLAIN_PEERS : new SecurePeers(tls);
+}
+
 /** Mutual TLS: each side presents a certificate from the cluster's authority that names its node id. */
 export class SecurePeers implements PeerSecurity {
   readonly #certificates: CertificateSource;
@@ -43,8 +53,7 @@ export class SecurePeers implements PeerSecurity {
   readonly #plain = new Set<string>();
   #context: SecureContext;
 
-  /** @param options.isChangingOver also dial and accept nodes without TLS */
-  constructor(options: { readonly certificates: CertificateSource; readonly isChangingOver: boolean }) {
+  constructor(options: PeerTls) {
     this.#certificates = options.certificates;
     this.#isChangingOver = options.isChangingOver;
     this.#context = createContext(options.certificates.current);

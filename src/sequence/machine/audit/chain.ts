@@ -1,11 +1,8 @@
 import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { StoredAuditHead, StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.js";
+import { WireWriter } from "../../../lib/protobuf-writer.js";
 import { instantText } from "../../../lib/time.js";
-import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
-import { scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { CommandContext } from "../../../raft/state-machine/state-machine.js";
-import { Table } from "../../../raft/state-machine/table.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type CommandContext, type StateStore, scanRows, Table } from "../../../raft/machine.js";
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
 import { dayText } from "../../definition/closed-periods.js";
 import { rulesAt } from "../../levels.js";

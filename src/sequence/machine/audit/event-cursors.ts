@@ -1,6 +1,4 @@
-import { decodeJournalEntry, journalKey, journalLink, readJournal } from "../../../raft/state-machine/journal.js";
-import { scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { journalLink, lastJournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 
 /** A message id of an event or of a part, usually followed by a mark of the journal up to there. */
@@ -43,10 +41,8 @@ export class EventCursors {
 
   /** The cursor of the last event up to an entry; undefined if there is none. */
   async lastUpTo(index: number): Promise<string | undefined> {
-    const range = { gte: journalKey(0), lt: journalKey(index + 1), limit: 1, reverse: true };
-    const [row] = await scanRows(this.#state, range);
-    if (row === undefined) return undefined;
-    const entry = decodeJournalEntry(row.value);
+    const entry = await lastJournalEntry(this.#state, index);
+    if (entry === undefined) return undefined;
     return this.write(messageIdOf({ index: entry.index, ordinal: Math.max(0, entry.commands.length - 1) }));
   }
 

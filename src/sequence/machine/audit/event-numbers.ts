@@ -1,5 +1,4 @@
-import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type JournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
 import type { AuditRecord, EventNumber, EventRecord, Query } from "../../query.js";
 import type { CommandResult } from "../../result.js";
 import type { Written } from "../../settlement/result.js";

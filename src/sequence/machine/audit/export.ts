@@ -1,9 +1,7 @@
 import { StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
 import { instantText } from "../../../lib/time.js";
-import { type JournalEntry, readJournal } from "../../../raft/state-machine/journal.js";
-import { scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import { type JournalEntry, readJournal, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
 import type { ChainHead, Found, Query } from "../../query.js";
 import { decodeCommand, prefixOfCommand } from "../codec/commands.js";

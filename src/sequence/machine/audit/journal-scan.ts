@@ -1,6 +1,4 @@
-import { readJournal } from "../../../raft/state-machine/journal.js";
-import { scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { readJournal, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { AuditFilter } from "../../query.js";
 import { isPattern } from "../../tenants.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";

@@ -1,7 +1,6 @@
 import { invariant } from "../../../lib/assert.js";
 import { DAY_MS } from "../../../lib/time.js";
-import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import { rulesAt } from "../../levels.js";
 import { NumbersByDate } from "../../report/numbers-by-date.js";
 import { type ExportedRecord, monthText, readDay, readRanges } from "../../report/records.js";

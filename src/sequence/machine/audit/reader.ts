@@ -1,5 +1,4 @@
-import { type JournalEntry, type JournaledCommand, readJournal } from "../../../raft/state-machine/journal.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type JournalEntry, type JournaledCommand, readJournal, type StateStore } from "../../../raft/machine.js";
 import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";

@@ -1,5 +1,5 @@
 import { invariant } from "../../../lib/assert.js";
-import type { JournaledCommand } from "../../../raft/state-machine/journal.js";
+import type { JournaledCommand } from "../../../raft/machine.js";
 import type { CommandPlace } from "../../apply-context.js";
 import type { AuditEntry } from "../../audit-line.js";
 import { type AuditKind, type AuditRecord, isOfCluster } from "../../audit-trail.js";

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { indexKey } from "../../../raft/state-machine/journal.js";
-import type { RowRange } from "../../../raft/state-machine/state-machine.js";
+import { indexKey, type RowRange } from "../../../raft/machine.js";
 import type { KeyScope } from "../../state/idempotency-record.js";
 import type { NumberRange, Series } from "../../state/series.js";
 import type { ChangePosition } from "../../state/slot-mark.js";

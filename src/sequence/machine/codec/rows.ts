@@ -12,7 +12,7 @@ import {
   StoredSeries,
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
-import type { StateRow } from "../../../raft/storage/state-store.js";
+import type { StateRow } from "../../../raft/machine.js";
 import type { Closing } from "../../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition, hasKnownWords } from "../../definition/definition.js";
 import type { NumberFormat } from "../../definition/definition-template.js";
@@ -23,8 +23,7 @@ import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { IdempotencyRecord, KeyUsage, LaneTurn } from "../../state/idempotency-record.js";
 import { type FormUse, type Ledger, NO_CLOSINGS, NO_PAST_FORMS, sharedFloor } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
-import type { DayCount, Series } from "../../state/series.js";
-import { NO_DAYS } from "../../state/series.js";
+import { type DayCount, NO_DAYS, type Series } from "../../state/series.js";
 import { MARKED_STATES } from "../../state/slot-states.js";
 import { seriesKey } from "./row-keys.js";
 

@@ -1,6 +1,5 @@
 import { StoredFills, Segment as StoredSegment } from "../../../generated/folio/sequence/v1/sequence.js";
-import { eachRow } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { mayShareTexts } from "../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../format/parse.js";
 import type { RepeatedNumber } from "../../query.js";

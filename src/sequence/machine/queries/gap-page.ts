@@ -1,5 +1,4 @@
-import { eachRow } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
 import type { Found, Gap, GapCursor, GapPosition, Query } from "../../query.js";
 import { ANY, isPattern, localName, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";

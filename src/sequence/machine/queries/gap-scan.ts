@@ -1,5 +1,4 @@
-import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import { declaresUnused } from "../../definition-checks/profiles.js";
 import type { Found, FoundNumber, Gap, GapPosition, Query, SeriesCount } from "../../query.js";

@@ -1,4 +1,4 @@
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
 import type { Definition } from "../../definition/definition.js";
 import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
 import { type AuditRecord, FOUND_MAX, type FoundNumber, type Query } from "../../query.js";

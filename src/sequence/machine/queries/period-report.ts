@@ -1,13 +1,12 @@
 import { instantText } from "../../../lib/time.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
 import { daysFromCivil } from "../../definition/civil-date.js";
 import { closingIn, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";
 import { documentOf, type Found, type Query } from "../../query.js";
 import { type Calendar, RecordDays, toCalendar } from "../../report/calendar.js";
 import { PeriodRecords } from "../../report/period-records.js";
-import type { SeriesName } from "../../report/records.js";
-import { type ExportedRecord, monthText, readDay, seriesId } from "../../report/records.js";
+import { type ExportedRecord, monthText, readDay, type SeriesName, seriesId } from "../../report/records.js";
 import { type ReportLookups, writeReport } from "../../report/report.js";
 import type { Sequence } from "../../state/ledger.js";
 import { newSeries, type Series } from "../../state/series.js";

@@ -1,7 +1,11 @@
-import { NEWEST_LEVEL } from "../../../raft/state-machine/feature-levels.js";
-import { journalKey, linksOfBlock } from "../../../raft/state-machine/journal.js";
-import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import {
+  eachRow,
+  journalLink,
+  lastJournalEntry,
+  NEWEST_LEVEL,
+  type StateRow,
+  type StateStore,
+} from "../../../raft/machine.js";
 import { skipBeforeDraw } from "../../commands/restore.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
 import { isHardClosed } from "../../definition/closed-periods.js";
@@ -319,11 +323,9 @@ export class SequenceQueries {
   }
 
   async #journalHead(): Promise<ChainHead | undefined> {
-    const range = { gte: journalKey(0), lt: journalKey(Number.MAX_SAFE_INTEGER), limit: 1, reverse: true };
-    const [row] = await scanRows(this.#state, range);
-    if (row === undefined) return undefined;
-    const { index, link } = linksOfBlock(row.value);
-    return { prefix: "", record: index, link };
+    const { index = 0 } = (await lastJournalEntry(this.#state)) ?? {};
+    const link = journalLink(this.#state, index);
+    return link === undefined ? undefined : { prefix: "", record: index, link };
   }
 
   async #newEvents(asked: Query<"events">, rules: Rules, pause: Pause): Promise<QueryAnswer<"events">> {

@@ -1,5 +1,4 @@
-import { type JournalEntry, type JournaledCommand, readJournal } from "../../../raft/state-machine/journal.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type JournalEntry, type JournaledCommand, readJournal, type StateStore } from "../../../raft/machine.js";
 import type { CommandPlace } from "../../apply-context.js";
 import type { CommandResult } from "../../command.js";
 import type { CivilDate } from "../../definition/civil-date.js";

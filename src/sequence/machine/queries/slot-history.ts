@@ -1,6 +1,5 @@
 import { StoredAuditLink, StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
-import { eachRow, scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { StateRange, StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateRange, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import { type CivilDate, parseCivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";

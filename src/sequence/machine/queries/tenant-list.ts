@@ -1,6 +1,4 @@
-import { scanRows } from "../../../raft/state-machine/row-scan.js";
-import type { RowRange } from "../../../raft/state-machine/state-machine.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { type RowRange, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { Found, Query } from "../../query.js";
 import { ANY, selects, tenantOf, withTenant } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";

@@ -1,7 +1,6 @@
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { StateStore } from "../../../raft/machine.js";
 import type { CorrectDate } from "../../commands/correct-date.js";
-import type { CivilDate } from "../../definition/civil-date.js";
-import { civilFromDays, daysFromCivil, parseCivilDate } from "../../definition/civil-date.js";
+import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../../definition/civil-date.js";
 import { periodEndDays, periodStartDays } from "../../definition/period.js";
 import { dateText } from "../../definition/template/date-tokens.js";
 import { resolveDrawTarget } from "../../draws/select-series.js";
@@ -13,14 +12,12 @@ import type { Sequence } from "../../state/ledger.js";
 import { normalizedScope } from "../../state/normalize.js";
 import type { Series } from "../../state/series.js";
 import { seriesFields } from "../../state/series-identity.js";
-import type { SlotRange } from "../../state/slot-ranges.js";
-import { replaceSlots, within } from "../../state/slot-ranges.js";
+import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { allRuns } from "./duplicates.js";
 import type { NumberSearch } from "./number-search.js";
-import type { SlotUse } from "./slot-history.js";
-import { SlotHistory } from "./slot-history.js";
+import { SlotHistory, type SlotUse } from "./slot-history.js";
 
 /** Numbers that are listed or issued together, with what their texts depend on. */
 type Texts = Pick<SlotUse, "definition" | "date" | "scope">;

@@ -1,5 +1,4 @@
-import { eachRow } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
 import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";

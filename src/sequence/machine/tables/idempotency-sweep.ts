@@ -1,5 +1,5 @@
 import { invariant } from "../../../lib/assert.js";
-import type { StateRow, StateStore } from "../../../raft/storage/state-store.js";
+import type { StateRow, StateStore } from "../../../raft/machine.js";
 import { keyedDrawRange } from "../codec/row-keys.js";
 import { decodeIdempotencyRecord } from "../codec/rows.js";
 

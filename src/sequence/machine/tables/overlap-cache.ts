@@ -1,5 +1,4 @@
-import { eachRow } from "../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { type NumberFormat, numberHead } from "../../definition/definition-template.js";
 import { isSameFormat, NumbersInUse } from "../../definition/overlap-index.js";
 import type { DefinitionListener } from "../../state/state.js";

@@ -1,4 +1,4 @@
-import { Table } from "../../../raft/state-machine/table.js";
+import { Table } from "../../../raft/machine.js";
 import type { Definition, ZoneTransition } from "../../definition/definition.js";
 import { templateOf } from "../../definition/definition-template.js";
 import type { Template } from "../../definition/template/template.js";

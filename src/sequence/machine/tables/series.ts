@@ -4,9 +4,8 @@ import {
   StoredSkippedDays,
   StoredSlotIndex,
 } from "../../../generated/folio/sequence/v1/sequence.js";
-import type { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
-import { storedUnderKey, Table } from "../../../raft/state-machine/table.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import type { WireWriter } from "../../../lib/protobuf-writer.js";
+import { type StateStore, storedUnderKey, Table } from "../../../raft/machine.js";
 import type { Sequence } from "../../state/ledger.js";
 import type { Segment, Series } from "../../state/series.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";

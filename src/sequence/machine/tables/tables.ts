@@ -13,12 +13,10 @@ import {
   StoredSlotIndex,
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
-import { WireWriter } from "../../../raft/state-machine/protobuf-writer.js";
-import { storedUnderKey, Table } from "../../../raft/state-machine/table.js";
-import type { StateStore } from "../../../raft/storage/state-store.js";
+import { WireWriter } from "../../../lib/protobuf-writer.js";
+import { type StateStore, storedUnderKey, Table } from "../../../raft/machine.js";
 import type { Definition } from "../../definition/definition.js";
-import type { NumberFormat } from "../../definition/definition-template.js";
-import { templateOf } from "../../definition/definition-template.js";
+import { type NumberFormat, templateOf } from "../../definition/definition-template.js";
 import type { Template } from "../../definition/template/template.js";
 import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";

@@ -1,10 +1,11 @@
 import { setImmediate as drainMicrotasks } from "node:timers/promises";
 import { JournalBlock } from "../../../../src/generated/folio/log/v1/log.js";
 import { type ArchivedReplica, Archiver } from "../../../../src/node/recovery/archive/archiver.js";
-import { listSegments, markAt, readCatalog, restorableRanges } from "../../../../src/node/recovery/archive/layout.js";
+import { listSegments, readCatalog, restorableRanges } from "../../../../src/node/recovery/archive/layout.js";
 import type { ArchiveLimits } from "../../../../src/node/recovery/archive/limits.js";
 import type { Store } from "../../../../src/node/recovery/archive/store.js";
 import type { Entry } from "../../../../src/raft/core/types.js";
+import { markAt } from "../../../../src/raft/offline/entries.js";
 import type { Closure } from "../../../../src/raft/replica/requests/gate.js";
 import { journalKey } from "../../../../src/raft/state-machine/journal.js";
 import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js";

@@ -1,4 +1,4 @@
-import { markAt } from "../../../../src/node/recovery/archive/layout.js";
+import { markAt } from "../../../../src/raft/offline/entries.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import {
   areRelated,

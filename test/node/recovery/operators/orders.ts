@@ -1,11 +1,11 @@
+import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../../../src/lib/recovery-errors.js";
 import { startAfresh } from "../../../../src/node/recovery/archives.js";
-import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../../../src/node/recovery/errors.js";
 import type { NewClusterReport, StartCommands } from "../../../../src/node/recovery/new-cluster.js";
 import { OfflineNode } from "../../../../src/node/recovery/rebuild/offline-node.js";
 import type { SourceOptions } from "../../../../src/node/recovery/rebuild/sources.js";
-import { endOf, type Stores } from "../../../../src/node/recovery/rebuild/stores.js";
 import { recover } from "../../../../src/node/recovery/recover.js";
 import { previewRestore, restore } from "../../../../src/node/recovery/restore.js";
+import type { Stores } from "../../../../src/raft/offline/stores.js";
 import type { Directory } from "../directory.js";
 import type { Block, Restored } from "./blocks.js";
 import { addressOf, Disks, type Site } from "./cluster.js";
@@ -128,7 +128,7 @@ async function chooseFolders(site: Site, shell: Shell, old: Disks | undefined) {
 /** The newest block that a node's log leads to. */
 async function tipOf({ oracle }: Site, directory: Directory): Promise<Block | undefined> {
   const stores = open(directory.copy());
-  const node = new OfflineNode(stores, { nodeId: directory.nodeId, nonce: "", end: endOf(stores.log.recovery) });
+  const node = new OfflineNode(stores, { nodeId: directory.nodeId, nonce: "" });
   await node.applyLog();
   return oracle.find(stores.state, node.end.index);
 }

@@ -1,6 +1,7 @@
-import { ChoiceNeeded } from "../../../../src/node/recovery/errors.js";
-import type { DataFolders, Files, RecoveryPorts } from "../../../../src/node/recovery/ports.js";
-import type { Stores } from "../../../../src/node/recovery/rebuild/stores.js";
+import { ChoiceNeeded } from "../../../../src/lib/recovery-errors.js";
+import type { Files, RecoveryPorts } from "../../../../src/node/recovery/ports.js";
+import type { DataFolders } from "../../../../src/raft/offline/data-folders.js";
+import type { Stores } from "../../../../src/raft/offline/stores.js";
 import { snapshotFile } from "../../../../src/raft/storage/snapshot/file.js";
 import { Directory } from "../directory.js";
 import type { Site } from "./cluster.js";

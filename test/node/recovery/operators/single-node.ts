@@ -1,10 +1,10 @@
 import type { ArchivedReplica } from "../../../../src/node/recovery/archive/archiver.js";
 import { OfflineNode } from "../../../../src/node/recovery/rebuild/offline-node.js";
-import { endOf, rowsOf } from "../../../../src/node/recovery/rebuild/stores.js";
 import type { Configuration } from "../../../../src/raft/core/types.js";
 import type { Closure } from "../../../../src/raft/replica/requests/gate.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { readHeader } from "../../../../src/raft/state-machine/header.js";
+import { scanRows } from "../../../../src/raft/state-machine/row-scan.js";
 import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js";
 import type { Command } from "../../../../src/sequence/command.js";
 import type { CommandResult } from "../../../../src/sequence/result.js";
@@ -32,8 +32,7 @@ export class SingleNode implements Cluster {
     this.disks = disks;
     this.settings = settings;
     this.#stores = open(disks.of(1, site.ids));
-    const end = endOf(this.#stores.log.recovery);
-    this.#offline = new OfflineNode(this.#stores, { nodeId: 1, nonce: site.ids.id(), end });
+    this.#offline = new OfflineNode(this.#stores, { nodeId: 1, nonce: site.ids.id() });
     this.#archive = new WatchedArchiver(site, {
       name: settings.name,
       cluster: this,
@@ -94,7 +93,7 @@ export class SingleNode implements Cluster {
     const position = this.#offline.end;
     const source = { clusterId: this.clusterId, configuration, nodeId: 1, version: "test", level: NEWEST_LEVEL };
     const chunks = [encoder.header({ ...source, position, currentTerm: position.term, time: this.#site.time.wall() })];
-    for await (const rows of rowsOf(this.#stores.state, { gte: "", lt: "\x7f" })) chunks.push(encoder.rows(rows));
+    chunks.push(encoder.rows(await scanRows(this.#stores.state, { gte: "", lt: "\x7f", limit: 1e9 })));
     return [...chunks, encoder.end()];
   }
 
@@ -113,7 +112,8 @@ export class SingleNode implements Cluster {
 
   async #lead(configuration: Configuration | undefined): Promise<void> {
     if (configuration === undefined) throw new Error("data must belong to a cluster");
-    await this.#offline.lead(configuration, this.#offline.end.term + 1);
+    const { clusterId, members } = configuration;
+    await this.#offline.lead({ clusterId, address: members[0]?.address ?? "", term: this.#offline.end.term + 1 });
     // Registers the session, as a node does even while it waits.
     await this.#offline.run([], this.#site.time.wall());
     await this.#offline.raiseLevel();

@@ -1,6 +1,6 @@
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import { markAt } from "../../../../src/node/recovery/archive/layout.js";
 import { mountMachines } from "../../../../src/node/state-machines.js";
+import { markAt } from "../../../../src/raft/offline/entries.js";
 import type { ReplicaObserver } from "../../../../src/raft/replica/ports.js";
 import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";

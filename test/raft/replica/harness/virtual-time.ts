@@ -1,4 +1,4 @@
-import type { Clock, Timer, Timers } from "../../../../src/raft/replica/ports.js";
+import type { Clock, Timer, Timers } from "../../../../src/lib/clock.js";
 import { sourceOf } from "../../../cluster/harness/wait.js";
 
 interface Event {

@@ -1,6 +1,7 @@
 import type { Test } from "tap";
 import type { RestApp } from "../../../../src/api/rest/types.js";
-import { MemoryState } from "../../../../src/node/embedded/memory-node.js";
+import { mountMachines } from "../../../../src/node/state-machines.js";
+import { MemoryReplica } from "../../../../src/raft/offline/memory-replica.js";
 import type { Replica } from "../../../../src/raft/replica/replica.js";
 import type { ProposedCommand, Waiter } from "../../../../src/raft/replica/requests/proposals.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
@@ -26,10 +27,10 @@ export class LoneReplica {
   readonly orders: OrdersMachine;
   readonly queries: InventoryQueries;
   readonly orderQueries: OrdersQueries;
-  readonly #memory: MemoryState;
+  readonly #memory: MemoryReplica<ReturnType<typeof mountMachines>>;
 
   constructor(level: number) {
-    this.#memory = new MemoryState({ now: () => this.time, level, defer: queueMicrotask });
+    this.#memory = new MemoryReplica(mountMachines, { now: () => this.time, level, defer: queueMicrotask });
     const { state, machines } = this.#memory;
     this.state = state;
     this.inventory = machines.inventory;

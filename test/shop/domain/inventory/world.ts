@@ -1,6 +1,7 @@
 import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
+import type { SenderCheck } from "../../../../src/lib/sender.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { Applied, CommandContext, SenderCheck } from "../../../../src/raft/state-machine/state-machine.js";
+import type { Applied, CommandContext } from "../../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";

@@ -2,16 +2,16 @@ import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Command, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
 import type { Catalog } from "../../../../lib/messages.js";
+import type { SenderCheck } from "../../../../lib/sender.js";
 import {
   type Applied,
   type CommandContext,
   type Machine,
   type PrepareResult,
   runToEnd,
-  type SenderCheck,
+  type StateStore,
   type Steps,
-} from "../../../../raft/state-machine/state-machine.js";
-import type { StateStore } from "../../../../raft/storage/state-store.js";
+} from "../../../../raft/machine.js";
 import { abortCommand, applying, prepareCommand, refuseCommand, type StockCommand } from "../command.js";
 import { rulesAt } from "../levels.js";
 import { MESSAGES } from "../messages.js";

@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
-import { indexKey } from "../../../../raft/state-machine/journal.js";
-import type { RowRange } from "../../../../raft/state-machine/state-machine.js";
+import { indexKey, type RowRange } from "../../../../raft/machine.js";
 
 /**
  * The row keys of stock.

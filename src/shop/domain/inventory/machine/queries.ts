@@ -1,7 +1,6 @@
 import { StoredEvent, StoredProduct, StoredShare } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
-import { eachRow, scanRows } from "../../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../../raft/storage/state-store.js";
+import { eachRow, type StateStore, scanRows } from "../../../../raft/machine.js";
 import type { HistoryFilter, HistoryPage, PastChange } from "../history.js";
 import type { EventKind, EventPage, Product, ProductPage, ProductWindow, Share, StockEvent } from "../state.js";
 import type { InventoryMachine } from "./inventory-machine.js";

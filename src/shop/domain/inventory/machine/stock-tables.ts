@@ -11,8 +11,7 @@ import {
   StoredStore,
 } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
-import { Table } from "../../../../raft/state-machine/table.js";
-import type { StateStore } from "../../../../raft/storage/state-store.js";
+import { type StateStore, Table } from "../../../../raft/machine.js";
 import type { IdempotencyEntry, KnownStore, Product, StockEvent, StockState } from "../state.js";
 import {
   COUNTS_KEY,

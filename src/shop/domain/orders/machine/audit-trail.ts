@@ -1,12 +1,5 @@
 import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
-import {
-  decodeJournalEntry,
-  type JournaledCommand,
-  journalKey,
-  readJournal,
-} from "../../../../raft/state-machine/journal.js";
-import { eachRow } from "../../../../raft/state-machine/row-scan.js";
-import type { StateStore } from "../../../../raft/storage/state-store.js";
+import { eachJournalEntry, type JournaledCommand, readJournal, type StateStore } from "../../../../raft/machine.js";
 import { ORDER_STATUSES } from "../orders.js";
 import { type AuditEntry, type AuditFilter, type Page, PageCollector, type Window } from "../pages.js";
 import { GrowingColumn } from "./lists.js";
@@ -106,9 +99,8 @@ export class AuditTrail {
   }
 
   async #follow(): Promise<void> {
-    const range = { gte: journalKey(this.#nextIndex), lt: journalKey(Number.MAX_SAFE_INTEGER), limit: ROWS_PER_SCAN };
-    for await (const { value } of eachRow(this.#state, range, this.#pause)) {
-      const { index, commands } = decodeJournalEntry(value);
+    const range = { first: this.#nextIndex, limit: ROWS_PER_SCAN };
+    for await (const { index, commands } of eachJournalEntry(this.#state, range, this.#pause)) {
       for (const command of commands) this.#add(index, command);
       this.#nextIndex = index + 1;
     }

@@ -8,15 +8,15 @@ import {
 } from "../../../../generated/folio/orders/v1/orders.js";
 import { invariant } from "../../../../lib/assert.js";
 import type { Catalog } from "../../../../lib/messages.js";
-import type {
-  Applied,
-  CommandContext,
-  Machine,
-  PrepareResult,
-  SenderCheck,
-} from "../../../../raft/state-machine/state-machine.js";
-import { Table } from "../../../../raft/state-machine/table.js";
-import type { StateStore } from "../../../../raft/storage/state-store.js";
+import type { SenderCheck } from "../../../../lib/sender.js";
+import {
+  type Applied,
+  type CommandContext,
+  type Machine,
+  type PrepareResult,
+  type StateStore,
+  Table,
+} from "../../../../raft/machine.js";
 import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
 import { rulesAt } from "../levels.js";
 import { MESSAGES } from "../messages.js";

@@ -1,7 +1,5 @@
 import { Order, StoredPlace, User } from "../../../../generated/folio/orders/v1/orders.js";
-import { eachRow, scanRows } from "../../../../raft/state-machine/row-scan.js";
-import type { RowRange } from "../../../../raft/state-machine/state-machine.js";
-import type { StateStore } from "../../../../raft/storage/state-store.js";
+import { eachRow, type RowRange, type StateStore, scanRows } from "../../../../raft/machine.js";
 import { liveOrder } from "../orders.js";
 import type { OrderFilter, Page, UserFilter, Window } from "../pages.js";
 import { liveUser } from "../users.js";

@@ -1,0 +1,68 @@
+import type { Logger } from "pino";
+import { HOUR_MS } from "../lib/time.js";
+import type { HostOptions } from "../raft/host.js";
+import type { NodeConfig } from "./config/config.js";
+import { addressAt } from "./config/parsers.js";
+import { memberOptions } from "./join/membership.js";
+import { requirePorts } from "./join/port-check.js";
+import type { NodeSecurity } from "./join/tls.js";
+import type { Plugin } from "./plugins/plugin.js";
+import type { ArchiveLimits } from "./recovery/archive/limits.js";
+import type { LineCounts } from "./telemetry/metrics/scraped.js";
+import type { WorkerHost, WorkerPool } from "./workers/pool.js";
+
+export interface NodeOptions {
+  readonly config: NodeConfig;
+  /** The store that the data directory must hold, or is created with; undefined for any. */
+  readonly store?: HostOptions["store"];
+  readonly version: string;
+  readonly logger: Logger;
+  /** Counts written and dropped log lines, for the metrics. */
+  readonly logLines?: LineCounts;
+  /** The ports to open; default: all. A node without ports runs alone, embedded in a program. */
+  readonly opens?: { readonly rest: boolean; readonly grpc: boolean; readonly peers: boolean };
+  /** Default: those of plugins/registry.ts. */
+  readonly plugins?: readonly Plugin[];
+  /** Creates the worker processes, which run the same program as this one. Default: none. */
+  readonly workers?: ((host: WorkerHost) => WorkerPool) | undefined;
+  /**
+   * For tests: how long a single initial member listens before it creates a cluster, and a single voter before it
+   * serves, ms.
+   */
+  readonly loneFounderMs?: number;
+  /** For tests: shorter waits for the archive. */
+  readonly archiveLimits?: Partial<ArchiveLimits>;
+  /** Aborted if the node is stopped during startup, which ends its attempts to join. */
+  readonly stopping?: AbortSignal;
+  /** Ends the process, because this node can no longer be trusted. Called at most once. */
+  readonly fatal: (failure: Error) => void;
+}
+
+export type SecuredOptions = NodeOptions & { readonly security: NodeSecurity };
+
+export function hostOptions(options: SecuredOptions): HostOptions {
+  const { config, store, version, opens, loneFounderMs, fatal } = options;
+  const member = memberOptions(options);
+  return {
+    ...member,
+    nodeId: config.nodeId,
+    store,
+    listen: { host: config.host, port: opens?.peers === false ? undefined : config.peerPort },
+    whileJoining: (wait) => requirePorts(config).then(() => member.whileJoining(wait)),
+    restAddress: addressAt(config.advertiseAddress, config.port),
+    grpcAddress: addressAt(config.advertiseAddress, config.grpcPort),
+    version,
+    holdsLevel: config.holdLevel,
+    ...(loneFounderMs === undefined ? {} : { loneFounderMs }),
+    electionTimeoutMs: config.electionTimeoutMs,
+    heartbeatMs: config.heartbeatMs,
+    maxClockSkewMs: config.maxClockSkewMs,
+    requestDeadlineMs: config.requestDeadlineMs,
+    logEntriesMax: config.logEntriesMax,
+    logBytesMax: config.logBytesMax,
+    logTailEntries: config.logTailEntries,
+    snapshotBytesPerSecond: config.snapshotBytesPerSecond,
+    scrubIntervalMs: config.scrubIntervalHours * HOUR_MS,
+    fatal,
+  };
+}

@@ -1,0 +1,134 @@
+import { readdir, rm, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { makeDirectory, syncDirectory } from "../../lib/atomic-file.js";
+import { RecoveryRefused } from "../../lib/recovery-errors.js";
+import type { Stores } from "../offline/stores.js";
+import { namesIn } from "../storage/leveldb/disk.js";
+import { type LevelLock, takeLevelLock } from "../storage/leveldb/lock.js";
+import { isClaim } from "../storage/leveldb/process-lock.js";
+import { storesIn } from "./identity.js";
+import { ownNames } from "./known-files.js";
+import { isBeingRestored, markRestoring, unmarkRestoring } from "./markers.js";
+import { LOG, openOrCreate, runOn, type StoresLocation } from "./stores.js";
+
+/** LevelDB's lock file. A process holds the log's lock while it creates, opens or removes a directory's stores. */
+const LOCK = "LOCK";
+
+/**
+ * Creates and fills the stores of an empty directory. They are only valid once `fill` succeeds. If it fails, the
+ * directory is left as it was. If the process dies, a marker keeps nodes from starting there, and the next run replaces
+ * the leftovers.
+ *
+ * Only the holder of the log's lock creates the marker or removes files beside it, and a process that opens the log
+ * checks for the marker again once it holds the lock. So a marked, unlocked directory is abandoned, and only one of
+ * several concurrent runs continues.
+ *
+ * @throws RecoveryRefused if the directory is not empty or is in use; nothing was changed
+ * @throws StorageFailure, and whatever `fill` throws
+ */
+export async function fillStores<Result>(
+  location: StoresLocation,
+  fill: (stores: Stores) => Promise<Result>,
+): Promise<Result> {
+  const { dataDir } = location;
+  const created = await makeDirectory(dataDir);
+  await begin(location, created);
+  try {
+    return await runOn(await openOrCreate(location, requireRestoring), async (stores) => {
+      const result = await fill(stores);
+      // Before releasing the lock, or another run would mistake the stores for leftovers.
+      await unmarkRestoring(dataDir);
+      return result;
+    });
+  } catch (error) {
+    // If the cleanup fails, the marker stays.
+    await discard(dataDir, created).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Whether the directory is empty, apart from what a run leaves if it is interrupted before it creates the marker. */
+export async function isBare(dataDir: string): Promise<boolean> {
+  const names = [...ownNames(await namesIn(dataDir)), ...(await namesIn(join(dataDir, LOG)))];
+  return names.every((name) => name === LOG || isLock(name));
+}
+
+/** Whether a file is a lock against other processes or threads. */
+function isLock(name: string): boolean {
+  return name === LOCK || isClaim(name);
+}
+
+async function begin({ dataDir, notice }: StoresLocation, created: readonly string[]): Promise<void> {
+  // Check first, so that no lock file is created in a directory that is in use.
+  await requireFillable(dataDir);
+  const lock = await lockLog(dataDir);
+  if (lock === undefined) throw inUse(dataDir);
+  try {
+    await requireFillable(dataDir);
+    if (await isBeingRestored(dataDir)) {
+      notice(`replacing the partial data that an interrupted \`folio restore\` left in ${dataDir}`);
+      await removeAllButLock(dataDir);
+    } else {
+      await markRestoring(dataDir).catch(async (error: unknown) => {
+        await removeAll(dataDir, created);
+        throw error;
+      });
+    }
+  } finally {
+    await lock.release();
+  }
+}
+
+async function requireFillable(dataDir: string): Promise<void> {
+  if ((await isBeingRestored(dataDir)) || (await isBare(dataDir))) return;
+  throw new RecoveryRefused(`${dataDir} is not empty: choose an empty or new folder.`);
+}
+
+/** Checks that no other run has finished in the meantime. */
+async function requireRestoring(dataDir: string): Promise<void> {
+  if (!(await isBeingRestored(dataDir))) throw inUse(dataDir);
+}
+
+function inUse(dataDir: string): RecoveryRefused {
+  return new RecoveryRefused(`${dataDir} is in use by a node or by another \`folio restore\`.`);
+}
+
+async function lockLog(dataDir: string): Promise<LevelLock | undefined> {
+  const directory = join(dataDir, LOG);
+  await makeDirectory(directory);
+  return takeLevelLock(directory);
+}
+
+/** Removes what this run created, unless another run has taken it over. */
+async function discard(dataDir: string, created: readonly string[]): Promise<void> {
+  if (!(await isBeingRestored(dataDir))) return;
+  const lock = await lockLog(dataDir);
+  if (lock === undefined) return;
+  try {
+    // While this process holds the lock, no other uses the marked files.
+    if (await isBeingRestored(dataDir)) await removeAll(dataDir, created);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function removeAll(dataDir: string, created: readonly string[]): Promise<void> {
+  await removeAllButLock(dataDir);
+  await unmarkRestoring(dataDir);
+  // Last, because it holds the lock: the next run starts from scratch.
+  await rm(join(dataDir, LOG), { recursive: true });
+  for (const folder of created.toReversed()) await rmdir(folder);
+}
+
+/** Removes the stores but keeps the held lock. Safe to repeat after an interruption. */
+async function removeAllButLock(dataDir: string): Promise<void> {
+  for (const name of await storesIn(dataDir)) {
+    if (name !== LOG) await rm(join(dataDir, name), { recursive: true, force: true });
+  }
+  const log = join(dataDir, LOG);
+  for (const name of await readdir(log)) {
+    if (!isLock(name)) await rm(join(log, name), { recursive: true, force: true });
+  }
+  await syncDirectory(log);
+  await syncDirectory(dataDir);
+}

@@ -1,0 +1,149 @@
+import { mkdir, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { makeDirectory, syncDirectory } from "../../lib/atomic-file.js";
+import { ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
+import { fileStamp } from "../../lib/time.js";
+import { LevelDisk, namesIn } from "../storage/leveldb/disk.js";
+import { isLevelLocked } from "../storage/leveldb/lock.js";
+import { StorageFailure } from "../storage/log-store.js";
+import { nodeOf } from "../storage/store-identity.js";
+import { isStoreName } from "./identity.js";
+import { BEFORE_RESTORE, ownNames, SET_ASIDE } from "./known-files.js";
+import { MARKS } from "./markers.js";
+
+// Checks and moves the folders of stopped nodes.
+
+/** The restored data is built here, inside the data folder, so that nothing is moved until it is complete. */
+const STAGING = "restore-in-progress";
+
+/** Lists a folder. Returns nothing if the path is missing or not a folder. */
+async function listEntries(folder: string): Promise<readonly string[]> {
+  try {
+    return await readdir(folder);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ENOTDIR") return [];
+    throw error;
+  }
+}
+
+/** @throws RecoveryRefused if the folder contains any of a node's files */
+export async function requireEmpty(dataDir: string, otherwise = ""): Promise<void> {
+  if (ownNames(await listEntries(dataDir)).length === 0) return;
+  throw new RecoveryRefused(`${dataDir} is not empty: choose an empty or new folder${otherwise}`);
+}
+
+/** @throws ChoiceNeeded if there is no such folder */
+export async function requireFolder(dataDir: string): Promise<void> {
+  const found = await stat(dataDir).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT" || error.code === "ENOTDIR") return undefined;
+    throw error;
+  });
+  if (found?.isDirectory() === true) return;
+  throw new ChoiceNeeded(
+    `nothing was changed: folder ${dataDir} does not exist; check --data-dir, or create an empty folder if the node's data is lost`,
+  );
+}
+
+/** @throws ChoiceNeeded if the folder has no Raft log */
+export async function requireStores(dataDir: string): Promise<void> {
+  if ((await listEntries(dataDir)).includes("log")) return;
+  throw new ChoiceNeeded(`${dataDir} is not a node's data folder: it has no Raft log`);
+}
+
+/** Whether a process has the stores open. It only tests LevelDB's lock, so that damaged files stay untouched. */
+export async function isInUse(dataDir: string): Promise<boolean> {
+  for (const name of (await listEntries(dataDir)).filter(isStoreName)) {
+    const directory = join(dataDir, name);
+    if ((await listEntries(directory)).includes("LOCK") && (await isLevelLocked(directory))) return true;
+  }
+  return false;
+}
+
+/** @throws RecoveryRefused if a process has the stores open */
+export async function requireUnused(dataDir: string): Promise<void> {
+  if (await isInUse(dataDir)) throw new RecoveryRefused(`${dataDir} is in use: stop the node that is using it first`);
+}
+
+/**
+ * The order in which a node's files are moved aside, safe against interruption. The log moves late, because a state
+ * without its log is rejected and never mistaken for a new node. Marker files move last, because without them a node
+ * would start from an incomplete log.
+ */
+export function asideOrder(names: readonly string[]): readonly string[] {
+  const rank = (name: string) => (MARKS.includes(name) ? 2 : name === "log" ? 1 : 0);
+  return names.toSorted((left, right) => rank(left) - rank(right));
+}
+
+/**
+ * Moves a node's files into a subfolder, which also works at the root of a volume.
+ * @returns the subfolder, or undefined if there was nothing to move
+ */
+export async function setAside(dataDir: string, now: Date, prefix = SET_ASIDE): Promise<string | undefined> {
+  const entries = ownNames(await listEntries(dataDir)).filter((name) => !name.startsWith(SET_ASIDE));
+  if (entries.length === 0) return undefined;
+  const aside = join(dataDir, `${prefix}${fileStamp(now)}`);
+  await mkdir(aside);
+  for (const name of asideOrder(entries)) await rename(join(dataDir, name), join(aside, name));
+  await syncDirectory(aside);
+  await syncDirectory(dataDir);
+  return aside;
+}
+
+/**
+ * Builds new data, moves every folder's old data aside, and puts the new data into the first folder. Nothing changes if
+ * the build fails. After an interruption, no node creates a cluster beside the old data, and another run completes it.
+ * @returns the folders that now hold old data
+ */
+export async function replaceData<Result>(
+  [dataDir, ...others]: readonly [string, ...string[]],
+  build: (staging: string) => Promise<Result>,
+): Promise<{ readonly result: Result; readonly moved: readonly string[] }> {
+  await makeDirectory(dataDir);
+  const staging = join(dataDir, STAGING);
+  await requireUnused(staging);
+  await rm(staging, { recursive: true, force: true });
+  const result = await build(staging);
+  try {
+    // A node may have been started during the build.
+    for (const folder of [dataDir, ...others]) await requireUnused(folder);
+  } catch (error) {
+    await rm(staging, { recursive: true });
+    throw error;
+  }
+  const now = new Date();
+  const moved: string[] = [];
+  for (const folder of [...others, dataDir]) {
+    const aside = await setAside(folder, now, BEFORE_RESTORE);
+    if (aside !== undefined) moved.push(aside);
+  }
+  for (const name of asideOrder(await readdir(staging))) await rename(join(staging, name), join(dataDir, name));
+  await rmdir(staging);
+  await syncDirectory(dataDir);
+  return { result, moved: moved.sort() };
+}
+
+/** The id of the node whose stores are in the folder, from any that can still be read; undefined if none can. */
+export async function findOwner(dataDir: string, entries: readonly string[]): Promise<number | undefined> {
+  for (const name of entries.filter(isStoreName).sort()) {
+    const owner = await ownerOfStore(join(dataDir, name));
+    if (owner !== undefined) return owner;
+  }
+  return undefined;
+}
+
+async function ownerOfStore(directory: string): Promise<number | undefined> {
+  // Without this file, LevelDB would create a new store in the folder.
+  if (!(await namesIn(directory)).includes("CURRENT")) return undefined;
+  try {
+    const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
+    try {
+      return nodeOf(disk);
+    } finally {
+      await disk.close();
+    }
+  } catch (error) {
+    if (error instanceof StorageFailure) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,37 @@
+import { readdirSync } from "node:fs";
+import { basename, join } from "node:path";
+import { DATA_DIR } from "../offline/data-folders.js";
+import { CLAIM, isStoreName } from "./identity.js";
+import { MARKS } from "./markers.js";
+
+/** The prefix of the folders in which a repair keeps old data. Nodes ignore them. */
+export const SET_ASIDE = "set-aside-";
+/** The prefix of the folders in which a restore keeps the data that it replaced. */
+export const BEFORE_RESTORE = "before-restore-";
+
+/** The newest folder of replaced data; undefined if there is none. */
+export function findReplacedData(dataDir: string): string | undefined {
+  const name = readdirSync(dataDir)
+    .sort()
+    .findLast((each) => each.startsWith(BEFORE_RESTORE));
+  return name && join(dataDir, name);
+}
+
+/** Why an empty node must not create a cluster in this directory, as a clause; "" if it may. */
+export function replacedDataVeto(dataDir: string): string {
+  const folder = findReplacedData(dataDir);
+  if (folder === undefined) return "";
+  return (
+    `${DATA_DIR}/${basename(folder)} holds data from before a restore, so this node waits for the restored cluster instead of creating one. ` +
+    "If the restore didn't finish, run it again. To start again from 1, move that folder elsewhere"
+  );
+}
+
+/**
+ * Filters the names in a data directory to those that Folio created. Anything else, such as a volume's lost+found, may
+ * be unreadable, and is never opened, moved or counted.
+ */
+export function ownNames(names: readonly string[]): readonly string[] {
+  const files = [CLAIM, ...MARKS].flatMap((name) => [name, `${name}.partial`]);
+  return names.filter((name) => isStoreName(name) || files.includes(name) || name.startsWith(SET_ASIDE));
+}

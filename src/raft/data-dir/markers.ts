@@ -1,0 +1,103 @@
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { createFile, syncDirectory, writeFileAtomic } from "../../lib/atomic-file.js";
+import type { PlanKeeper, RecoveryPlan } from "../offline/data-folders.js";
+import { damaged } from "../storage/corruption.js";
+import { namesIn } from "../storage/leveldb/disk.js";
+import { StorageFailure } from "../storage/log-store.js";
+
+/** Marks stores that are being restored, from before their creation until they are complete. */
+const RESTORING = "restoring";
+/** Marks stores that are being turned into a new cluster, from before the first write until after the last. */
+const RECOVERING = "recovering";
+
+/** Files that mark the stores as incomplete. They are deleted after the stores. */
+export const MARKS: readonly string[] = [RESTORING, RECOVERING];
+
+const RECOVERY_TEXT = /^folio recovery format=1 known-until=(0|[1-9]\d{0,15}) safety-distance=(0|[1-9]\d{0,9})\n$/;
+/** Longer than any valid mark. */
+const SHOWN_MAX = 100;
+
+/** Whether a restore into the directory is under way, or was interrupted. */
+export async function isBeingRestored(dataDir: string): Promise<boolean> {
+  return (await namesIn(dataDir)).includes(RESTORING);
+}
+
+/** Creates the restore marker durably. Fails if another run has created it. */
+export async function markRestoring(dataDir: string): Promise<void> {
+  const text = "`folio restore` is creating the stores in this directory. They are not complete yet.\n";
+  await createFile(join(dataDir, RESTORING), text);
+  await syncDirectory(dataDir);
+}
+
+/** Removes the restore marker durably. */
+export async function unmarkRestoring(dataDir: string): Promise<void> {
+  await removeMark(dataDir, RESTORING);
+}
+
+/** @throws StorageFailure if the stores are being filled, or recovered, or that was interrupted */
+export async function rejectIfMarked(dataDir: string): Promise<void> {
+  await rejectIfRestoring(dataDir);
+  const plan = await readPlan(dataDir);
+  if (plan === undefined) return;
+  const { safetyDistance } = plan;
+  throw new StorageFailure(
+    "DAMAGED",
+    `${join(dataDir, RECOVERING)} exists: \`folio recover --new-cluster\` on ${dataDir} was interrupted or is ` +
+      "still running. The safety distance may not have been applied yet, so numbers could be issued twice. Run the " +
+      `command again with --safety-distance ${safetyDistance} or more; it resumes the interrupted run.`,
+  );
+}
+
+/** @throws StorageFailure */
+export async function rejectIfRestoring(dataDir: string): Promise<void> {
+  if (!(await isBeingRestored(dataDir))) return;
+  throw new StorageFailure(
+    "DAMAGED",
+    `${join(dataDir, RESTORING)} exists: \`folio restore\` into ${dataDir} was ` +
+      "interrupted or is still running, so the data may be incomplete or lack the safety " +
+      "distance. Run the command again; it replaces the partial data.",
+  );
+}
+
+/**
+ * Keeps the recovery plan in the marker. Only valid while this process has the stores open, which excludes other
+ * writers.
+ */
+export async function planKeeperIn(dataDir: string): Promise<PlanKeeper> {
+  return {
+    interrupted: await readPlan(dataDir),
+    keep: (plan) => writePlan(dataDir, plan),
+    drop: () => removeMark(dataDir, RECOVERING),
+  };
+}
+
+/** @throws StorageFailure DAMAGED if the mark is there and cannot be understood */
+async function readPlan(dataDir: string): Promise<RecoveryPlan | undefined> {
+  const path = join(dataDir, RECOVERING);
+  let text: string;
+  try {
+    text = await readFile(path, "latin1");
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+    throw error;
+  }
+  const [, knownUntil, safetyDistance] = RECOVERY_TEXT.exec(text) ?? [];
+  if (knownUntil === undefined || safetyDistance === undefined) {
+    const found = JSON.stringify(text.slice(0, SHOWN_MAX));
+    throw damaged(path, `The marker file of an interrupted \`folio recover --new-cluster\` is damaged: ${found}`);
+  }
+  return { knownUntil: Number(knownUntil), safetyDistance: Number(safetyDistance) };
+}
+
+/** Writes the plan atomically, so that a resumed run can't lose the previous run's. */
+async function writePlan(dataDir: string, { knownUntil, safetyDistance }: RecoveryPlan): Promise<void> {
+  const text = `folio recovery format=1 known-until=${knownUntil} safety-distance=${safetyDistance}\n`;
+  await writeFileAtomic(join(dataDir, RECOVERING), text);
+}
+
+async function removeMark(dataDir: string, name: string): Promise<void> {
+  await rm(join(dataDir, name), { force: true });
+  await syncDirectory(dataDir);
+}

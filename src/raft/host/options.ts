@@ -1,0 +1,75 @@
+import type { Logger } from "pino";
+import type { ClaimedStore } from "../data-dir/identity.js";
+import type { ReplicaOptions, ReplicaPorts } from "../replica/options.js";
+import type { PeerTls } from "../transport/grpc/tls.js";
+import type { PeerAddress } from "../transport/transport.js";
+import type { ReplicaEvents } from "./logging-observer.js";
+
+/** Who a node is, and how it finds its cluster. */
+export interface MemberOptions {
+  /** Unique in the cluster, from 1. For "auto", see `claimIdentity`. */
+  readonly nodeId: number | "auto";
+  /** The folder for the log and the state. It is created if it is missing. */
+  readonly dataDir: string;
+  /** host:port at which the others reach this node's peer port. */
+  readonly address: string;
+  /** The nodes that create the cluster, including this one. A node that joins has none. */
+  readonly peers?: readonly PeerAddress[];
+  /** Peer addresses of a running cluster, which an empty node asks to add it. */
+  readonly join?: readonly string[];
+  /** Further peer addresses, at which the node must find no other cluster. */
+  readonly otherAddresses?: readonly string[];
+  /** A node that joins asks for a vote once it has caught up; default: true. */
+  readonly voter?: boolean;
+  /** A learner leaves the cluster when it stops, and its data is deleted; default: false. */
+  readonly leave?: boolean;
+  /** The node asks to be added again at each start, also after it has lost its data; default: false. */
+  readonly autoRejoin?: boolean;
+  /** The leader removes learners with assigned ids after this much silence; default: 0, never. */
+  readonly learnerExpiryMs?: number;
+  /** Mutual TLS between the nodes; default: none. */
+  readonly tls?: PeerTls | undefined;
+  readonly logger: Logger;
+  /** Ends the attempts to join, which then reject with Interrupted. */
+  readonly stopping?: AbortSignal | undefined;
+  /** Runs `wait`, which lasts until the cluster has answered. The wait reports why it takes time. */
+  readonly whileJoining?: <Result>(wait: (report: (reason: string) => void) => Promise<Result>) => Promise<Result>;
+}
+
+export interface HostOptions
+  extends MemberOptions,
+    Pick<ReplicaOptions, "electionTimeoutMs" | "heartbeatMs" | "maxClockSkewMs" | "requestDeadlineMs">,
+    Pick<ReplicaOptions, "logEntriesMax" | "logBytesMax" | "logTailEntries" | "snapshotBytesPerSecond">,
+    Pick<ReplicaOptions, "holdsLevel" | "loneFounderMs">,
+    Partial<Pick<ReplicaOptions, "version" | "restAddress" | "grpcAddress">> {
+  readonly nodeId: number;
+  /** Where the node listens for its peers. Without a port, it runs alone. */
+  readonly listen: { readonly host: string; readonly port: number | undefined };
+  /** From `claimIdentity`: the store that the data directory must hold, or is created with; default: any. */
+  readonly store?: ClaimedStore | undefined;
+  /** The time between two checks of the files for damage; default: 0, never. */
+  readonly scrubIntervalMs?: number;
+  /** Must end the process, because this node can no longer be trusted. */
+  readonly fatal: (failure: Error) => void;
+}
+
+/** What a program may want to know or decide about its replica. All of it is optional. */
+export interface HostHooks
+  extends Pick<ReplicaOptions, "sequencesHash">,
+    Pick<ReplicaPorts, "memberChangeStarted" | "bootstrapVeto"> {
+  readonly metrics?: ReplicaEvents;
+  /** Adds what a message for the log leaves out because responses show it too. */
+  readonly forLog?: (message: string) => string;
+  /** A check of a store's files found no damage. */
+  readonly scrubbed?: (bytes: number) => void;
+}
+
+export type Defaulted<Options> = Options &
+  Required<
+    Pick<MemberOptions, "peers" | "join" | "otherAddresses" | "voter" | "leave" | "autoRejoin" | "learnerExpiryMs">
+  >;
+
+export function withDefaults<Options extends MemberOptions>(options: Options): Defaulted<Options> {
+  const lists = { peers: [], join: [], otherAddresses: [] };
+  return { ...lists, voter: true, leave: false, autoRejoin: false, learnerExpiryMs: 0, ...options };
+}

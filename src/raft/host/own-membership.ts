@@ -1,0 +1,150 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
+import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
+import type { Replica } from "../replica/replica.js";
+import type { PeerCalls } from "../transport/transport.js";
+import { addRequest, askToJoin, becomeVoter, type Joining, LEAVE_MS, leave, logLeaving } from "./join.js";
+import type { Defaulted } from "./options.js";
+import { clusterAt, namedPeers } from "./peers.js";
+
+const POLL_MS = 200;
+/** A node that is still a member usually has its session by then, and need not ask. */
+const REJOIN_PAUSE_MS = 1000;
+
+export interface OwnMembershipOptions {
+  readonly config: Defaulted<{ readonly nodeId: number }>;
+  readonly replica: Pick<Replica, "view" | "describe" | "isStarting" | "core">;
+  readonly calls: Pick<PeerCalls, "describe">;
+  readonly joining: Joining;
+  readonly logger: Logger;
+  /** The cluster admitted this node earlier in the same start. */
+  readonly hasJustJoined: boolean;
+}
+
+/**
+ * Manages a running node's own membership: it rejoins, asks for its vote, and leaves.
+ *
+ * A node is admitted at most once per start. That is why a removed node stays out while it runs, and why two processes
+ * with one id can't keep replacing each other. Only a learner that may have expired asks again.
+ */
+export class OwnMembership {
+  readonly #options: OwnMembershipOptions;
+  readonly #stopped = new AbortController();
+
+  constructor(options: OwnMembershipOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#run().catch((error: unknown) => {
+      if (this.#stopped.signal.aborted) return;
+      this.#options.logger.error({ err: error }, "this node has stopped asking to join the cluster: restart it");
+    });
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  async #run(): Promise<void> {
+    const { config, replica, hasJustJoined } = this.#options;
+    // A future voter is a learner until it has caught up, and expires like any other.
+    const isLearner = !config.voter || hasJustJoined || this.#kind() === "learner";
+    const canExpire = config.nodeId >= FIRST_JOINER_ID && config.join.length > 0 && isLearner;
+    if ((config.autoRejoin || canExpire) && !hasJustJoined) await this.#rejoin(() => replica.isStarting);
+    await Promise.all([canExpire && config.learnerExpiryMs > 0 && this.#rejoinAfterOutages(), this.#askForVote()]);
+  }
+
+  async #askForVote(): Promise<void> {
+    const { config, replica, joining } = this.#options;
+    if (!config.voter || (config.join.length === 0 && !config.autoRejoin)) return;
+    // Until the node has caught up, its own list of members may be out of date.
+    while (config.autoRejoin && replica.isStarting) await this.#pause(POLL_MS);
+    const asking = { ...joining, addresses: () => this.#addresses(), stopping: this.#stopped.signal };
+    await becomeVoter(asking, config.nodeId, () => this.#kind());
+  }
+
+  /** Asks to be a member until the leader agrees. For a current member that changes nothing. */
+  async #rejoin(isNeeded: () => boolean): Promise<void> {
+    const { config, replica, joining } = this.#options;
+    const request = addRequest(joining, { nodeId: config.nodeId, storeId: replica.describe().storeId });
+    let reported = "";
+    for (;;) {
+      await this.#pause(REJOIN_PAUSE_MS);
+      const addresses = isNeeded() ? await this.#joinableAddresses() : [];
+      if (!isNeeded() || this.#stopped.signal.aborted) return;
+      if (addresses.length === 0) continue;
+      const result = await askToJoin({ ...joining, addresses, stopping: this.#stopped.signal }, request);
+      if (typeof result !== "string") return;
+      if (result !== reported) joining.notice(`Still waiting to rejoin: ${result}`);
+      reported = result;
+    }
+  }
+
+  /** The addresses of nodes whose cluster this store may join: any if it is empty, otherwise only its own. */
+  async #joinableAddresses(): Promise<readonly string[]> {
+    const { replica, calls } = this.#options;
+    const { empty, configuration } = replica.describe();
+    // Without a core, the store's log gives its id to another store, so it could never follow a leader.
+    if (!empty && replica.core === undefined) return [];
+    const addresses = this.#addresses();
+    const clusterIds = await Promise.all(addresses.map((address) => clusterAt(address, calls)));
+    const isJoinable = (clusterId = "") => clusterId !== "" && (empty || clusterId === configuration?.clusterId);
+    return addresses.filter((_, index) => isJoinable(clusterIds[index]));
+  }
+
+  /**
+   * A learner that was cut off for long may have expired, even before it caught up. One that had caught up and saw its
+   * own removal was removed by an operator.
+   */
+  async #rejoinAfterOutages(): Promise<never> {
+    const { config, replica } = this.#options;
+    // The wall clock, because it keeps running while the machine is suspended.
+    let lastContactAt = Date.now();
+    let hasCaughtUp = false;
+    for (;;) {
+      hasCaughtUp ||= !replica.isStarting;
+      // Read before the pause: after an outage, the node may learn of its expiry before this loop runs again.
+      const kind = this.#kind();
+      const canExpire = kind === "learner" || (kind === undefined && !hasCaughtUp);
+      await this.#pause(REJOIN_PAUSE_MS);
+      const mayHaveExpired = canExpire && Date.now() - lastContactAt >= config.learnerExpiryMs / 2;
+      if (mayHaveExpired) {
+        await this.#rejoin(() => true);
+        hasCaughtUp = false;
+      }
+      if (replica.view().healthy || mayHaveExpired || !canExpire) lastContactAt = Date.now();
+    }
+  }
+
+  /** Rejects once the node is stopping. */
+  #pause(delayMs: number): Promise<void> {
+    return pause(delayMs, undefined, { signal: this.#stopped.signal, ref: false });
+  }
+
+  #kind(): "voter" | "learner" | undefined {
+    const { config, replica } = this.#options;
+    return replica.view().members.find(({ id }) => id === config.nodeId)?.kind;
+  }
+
+  /** Current members come first, because the nodes in PEERS and JOIN may all be gone. */
+  #addresses(): readonly string[] {
+    const { config, replica } = this.#options;
+    const others = replica.view().members.filter(({ id }) => id !== config.nodeId);
+    return [
+      ...new Set([...others.map(({ address }) => address), ...namedPeers(config, this.#options.joining.address)]),
+    ];
+  }
+
+  /**
+   * Leaves the cluster if LEAVE is set, even if this node believes it was removed: it may have been added again since. A
+   * learner that was promoted stays.
+   * @returns whether the data directory can be cleared
+   */
+  async leave(): Promise<boolean> {
+    const { config, replica, joining, logger } = this.#options;
+    if (!config.leave || this.#kind() === "voter") return false;
+    const store = { nodeId: config.nodeId, storeId: replica.describe().storeId };
+    return logLeaving(await leave({ ...joining, addresses: this.#addresses() }, store, LEAVE_MS), logger);
+  }
+}

@@ -1,0 +1,230 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Administration } from "../../lib/administration.js";
+import { invariant } from "../../lib/assert.js";
+import { systemClock, systemRandomness, systemTimers } from "../../lib/system-clock.js";
+import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
+import { clearDirectory, writeClaim } from "../data-dir/identity.js";
+import { replacedDataVeto } from "../data-dir/known-files.js";
+import { closeStores, directoriesOf, openStores } from "../data-dir/stores.js";
+import type { Stores } from "../offline/stores.js";
+import { Replica } from "../replica/replica.js";
+import type { Machine } from "../state-machine/state-machine.js";
+import type { StateStore } from "../storage/state-store.js";
+import { PeerClient } from "../transport/grpc/client.js";
+import { type PeerSecurity, peerSecurity } from "../transport/grpc/tls.js";
+import { GrpcTransport } from "../transport/grpc/transport.js";
+import type { PeerAddress, PeerCalls, TransportStats } from "../transport/transport.js";
+import { type AdministeredNode, NodeAdministration } from "./administration.js";
+import { joinCluster, joinOptions } from "./admission.js";
+import { caughtUp } from "./calls.js";
+import { LoggingObserver } from "./logging-observer.js";
+import { type Defaulted, type HostHooks, type HostOptions, withDefaults } from "./options.js";
+import { OwnMembership } from "./own-membership.js";
+import { namedPeers, probeNamedPeers } from "./peers.js";
+import { startScrub } from "./scrub.js";
+
+const UINT32_RANGE = 0x1_0000_0000;
+const POLL_MS = 10;
+
+interface Mounted {
+  readonly replica: Replica;
+  readonly membership: OwnMembership;
+  readonly hooks: HostHooks;
+}
+
+/**
+ * Runs a replica on LevelDB, gRPC and the system's clock, and keeps the node in its cluster. Call `open`, `mount`,
+ * `start` and `stop`, in that order.
+ */
+export class ReplicaHost {
+  readonly #options: Defaulted<HostOptions>;
+  readonly #stores: Stores;
+  readonly #transport: GrpcTransport;
+  readonly #calls: PeerCalls;
+  /** The members, if the cluster has added this node in this start. */
+  #contacts: readonly PeerAddress[] = [];
+  #mounted: Mounted | undefined;
+  #tasks: readonly { stop(): unknown }[] | undefined;
+  #closed: Promise<void> | undefined;
+
+  private constructor(options: Defaulted<HostOptions>, stores: Stores, security: PeerSecurity) {
+    const { nodeId, listen, logger } = options;
+    this.#options = options;
+    this.#stores = stores;
+    this.#calls = new PeerClient(security);
+    this.#transport = new GrpcTransport({
+      ...listen,
+      nodeId,
+      storeId: stores.log.storeId,
+      security,
+      wall: systemClock.wall,
+      random: () => systemRandomness.uint32() / UINT32_RANGE,
+      notice: (level, message, details) => logger[level](details === undefined ? {} : { details }, message),
+    });
+  }
+
+  /**
+   * Opens or creates the data directory. An empty node with `join` then waits until the cluster has added it. On failure,
+   * nothing is left open.
+   * @throws StorageFailure if a store can't be opened or trusted; Interrupted
+   */
+  static async open(wanted: HostOptions): Promise<ReplicaHost> {
+    const options = withDefaults(wanted);
+    const { dataDir, nodeId, store, logger } = options;
+    const security = peerSecurity(options.tls);
+    const stores = await openStores({ dataDir, nodeId, store, notice: (message) => logger.warn(message) });
+    try {
+      // Record this before the store promises anything: from now on, a missing store is a lost one.
+      if (store?.exists === false) await writeClaim(dataDir, { nodeId, storeId: store.id, stage: "opened" });
+      const host = new ReplicaHost(options, stores, security);
+      const { recovery, storeId } = stores.log;
+      if (options.join.length > 0 && recovery.empty && recovery.baseConfiguration === undefined)
+        host.#contacts = await joinCluster(options, joinOptions(options, host.#calls), { nodeId, storeId });
+      stores.state.loadFilter();
+      return host;
+    } catch (error) {
+      await closeStores(stores);
+      throw error;
+    }
+  }
+
+  /** The rows, to create the machines on and to read from. Only a machine's `apply` and `flush` may change them. */
+  get state(): StateStore {
+    return this.#stores.state;
+  }
+
+  get storeId(): string {
+    return this.#stores.log.storeId;
+  }
+
+  /** The stores' current directories. The state's changes when a snapshot is installed. */
+  get directories(): readonly string[] {
+    return directoriesOf(this.#stores, this.#options.dataDir);
+  }
+
+  get transportStats(): TransportStats {
+    return this.#transport.stats;
+  }
+
+  /**
+   * Creates the replica. It takes commands once the host has started.
+   * @param machines the same on every node
+   * @throws StorageFailure DAMAGED when log and state contradict each other
+   */
+  mount(machines: readonly Machine[], hooks: HostHooks = {}): Replica {
+    invariant(this.#mounted === undefined, "a host must be mounted only once");
+    const [options, contacts, calls] = [this.#options, this.#contacts, this.#calls];
+    const { peers, address, autoRejoin, voter, learnerExpiryMs: silenceMs, logger } = options;
+    const { sequencesHash = "", memberChangeStarted = () => undefined, bootstrapVeto } = hooks;
+    const replica = new Replica(
+      {
+        ...{ version: "", restAddress: "", grpcAddress: "" },
+        ...options,
+        founders: peers,
+        sequencesHash,
+        contacts,
+        named: namedPeers(options, address),
+        awaitsVote: autoRejoin && voter,
+        ...(silenceMs === 0 ? {} : { learnerExpiry: { leastId: FIRST_JOINER_ID, silenceMs } }),
+      },
+      {
+        ...this.#stores,
+        machines,
+        transport: this.#transport,
+        clock: systemClock,
+        timers: systemTimers,
+        randomness: systemRandomness,
+        observer: new LoggingObserver(hooks.metrics, logger, hooks.forLog),
+        memberChangeStarted,
+        bootstrapVeto: () => replacedDataVeto(options.dataDir) || (bootstrapVeto?.() ?? ""),
+        fatal: options.fatal,
+      },
+    );
+    const own = { config: options, replica, calls, joining: joinOptions(options, calls), logger };
+    this.#mounted = { replica, membership: new OwnMembership({ ...own, hasJustJoined: contacts.length > 0 }), hooks };
+    return replica;
+  }
+
+  /** Changes the members and takes backups, on any node. */
+  get administration(): Administration {
+    const { replica } = this.#requireMounted();
+    const { address, requestDeadlineMs: deadlineMs } = this.#options;
+    const node: AdministeredNode = {
+      address,
+      clusterId: () => replica.view().clusterId,
+      members: () => replica.view().members,
+      changeMembers: (request, done) => replica.changeMembers(request, done),
+      caughtUp: (withinMs) => caughtUp(replica, withinMs),
+      openSnapshot: (done) => replica.openSnapshot(done),
+    };
+    return new NodeAdministration({ node, calls: this.#calls, deadlineMs });
+  }
+
+  /**
+   * Listens for peers and starts the replica. It doesn't wait for a leader. Call `stop` even if it fails.
+   * @param listen opens the program's own ports. Only a node that could open them asks for its vote.
+   * @throws ListenFailure, and what `listen` throws
+   */
+  async start(listen?: () => Promise<void>): Promise<void> {
+    const { replica, membership, hooks } = this.#requireMounted();
+    const { address, scrubIntervalMs: intervalMs = 0, logger, fatal } = this.#options;
+    await replica.start();
+    await listen?.();
+    membership.start();
+    const directories = () => this.directories;
+    this.#tasks = [
+      membership,
+      probeNamedPeers(namedPeers(this.#options, address), { calls: this.#calls, replica }),
+      startScrub({ directories, intervalMs, logger, fatal, finished: ({ bytes }) => hooks.scrubbed?.(bytes) }),
+    ];
+  }
+
+  /** The optional first step of a stop: the node no longer asks to join, probes its peers or checks its files. */
+  async stopTasks(): Promise<void> {
+    await Promise.all((this.#tasks ?? []).map((task) => task.stop()));
+  }
+
+  /**
+   * The optional second step: takes no more commands, transfers leadership, and waits for pending calls.
+   * @param graceMs the limit for both waits
+   * @param isIdle whether the program has no calls left; default: the replica has none
+   */
+  async handOver(graceMs: number, isIdle?: () => boolean): Promise<void> {
+    const { replica } = this.#requireMounted();
+    const deadline = systemClock.monotonic() + graceMs;
+    const until = async (isDone: () => boolean) => {
+      while (!isDone() && systemClock.monotonic() < deadline) await pause(POLL_MS);
+    };
+    replica.drain();
+    // A successor that doesn't take over in time must not use up the grace period of the calls in flight.
+    if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
+    await until(isIdle ?? (() => replica.waitingCount === 0));
+  }
+
+  /**
+   * Leaves the cluster if `leave` is set, fails pending calls, saves the state, and closes everything.
+   * @param mayLeave false: the program still needs the data directory
+   * @param closeServers closes the program's own ports, once no call can hold them up and while the state is readable
+   */
+  async stop({ mayLeave = true, closeServers }: { mayLeave?: boolean; closeServers?: () => Promise<void> } = {}) {
+    const { replica, membership } = this.#requireMounted();
+    await this.stopTasks();
+    const hasLeft = mayLeave && (await membership.leave());
+    await replica.stop();
+    await Promise.all([closeServers?.(), this.#transport.stop()]);
+    await this.close();
+    // After a failed start, the next one clears it.
+    if (hasLeft && this.#tasks !== undefined) await clearDirectory(this.#options.dataDir);
+  }
+
+  /** Closes the stores of a host that was never started. It does nothing after `stop`. */
+  close(): Promise<void> {
+    this.#closed ??= closeStores(this.#stores);
+    return this.#closed;
+  }
+
+  #requireMounted(): Mounted {
+    invariant(this.#mounted !== undefined, "a host's machines must be mounted first");
+    return this.#mounted;
+  }
+}

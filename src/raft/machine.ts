@@ -1,0 +1,26 @@
+// The way in for writing a state machine (README.md). Nothing here does I/O of its own, or knows the time.
+
+export { type CommandFailure, readLastFailure } from "./state-machine/command-failure.js";
+export { NEWEST_LEVEL } from "./state-machine/feature-levels.js";
+export {
+  eachJournalEntry,
+  indexKey,
+  type JournalEntry,
+  type JournaledCommand,
+  journalLink,
+  lastJournalEntry,
+  readJournal,
+} from "./state-machine/journal.js";
+export { eachRow, scanRows } from "./state-machine/row-scan.js";
+export {
+  type Applied,
+  type CommandContext,
+  type CommandPlace,
+  type Machine,
+  type PrepareResult,
+  type RowRange,
+  runToEnd,
+  type Steps,
+} from "./state-machine/state-machine.js";
+export { storedUnderKey, Table } from "./state-machine/table.js";
+export type { StateRange, StateRow, StateStore } from "./storage/state-store.js";

@@ -1,0 +1,72 @@
+import { invariant } from "../../lib/assert.js";
+import type { Replica } from "../replica/replica.js";
+import { scanProgress } from "../state-machine/journal.js";
+import { readSnapshotFile, snapshotFile } from "../storage/snapshot/file.js";
+import type { SnapshotHeader } from "../storage/snapshot/header.js";
+import { markedStale, SnapshotDecoder } from "../storage/snapshot/stream.js";
+import { chunksOf, type SnapshotResponse, type SnapshotSource } from "../transport/transport.js";
+
+/** A consistent copy of a running node's state. It is read lazily, and must be closed. */
+export class Backup {
+  /** The bytes of rows that `file` has read so far. */
+  bytes = 0;
+  readonly #source: SnapshotSource;
+  readonly #chunks: AsyncGenerator<Uint8Array>;
+  #first: Uint8Array | undefined;
+
+  private constructor(source: SnapshotSource) {
+    this.#source = source;
+    this.#chunks = chunksOf(source);
+  }
+
+  /** @returns why none can be taken now, as a clause, or the backup */
+  static async open(replica: Pick<Replica, "openSnapshot">): Promise<Backup | string> {
+    const response = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
+    return "refusal" in response ? response.refusal : new Backup(response.source);
+  }
+
+  /** Call it at most once, and before `file`. */
+  async readHeader(): Promise<SnapshotHeader> {
+    this.#first = (await this.#chunks.next()).value;
+    const part = this.#first && new SnapshotDecoder().take(this.#first);
+    invariant(part?.kind === "header", "a snapshot must begin with its header");
+    return part.header;
+  }
+
+  /** The bytes of a backup file. */
+  file({ mayBeStale = false } = {}): AsyncIterable<Uint8Array> {
+    return snapshotFile(mayBeStale ? markedStale(this.#all()) : this.#all());
+  }
+
+  close(): void {
+    this.#source.close();
+  }
+
+  async *#all(): AsyncGenerator<Uint8Array> {
+    if (this.#first !== undefined) yield this.#first;
+    for await (const chunk of this.#chunks) {
+      this.bytes += chunk.length;
+      yield chunk;
+    }
+  }
+}
+
+/**
+ * Reads a whole backup and checks it.
+ * @param progress gets the rows of each part, and the share of the backup that has been read
+ * @throws SnapshotDamaged
+ */
+export async function verifyBackup(
+  chunks: AsyncIterable<Uint8Array>,
+  progress: (rows: number, share: number) => void = () => undefined,
+) {
+  let header: SnapshotHeader | undefined;
+  let size = { rows: 0, bytes: 0 };
+  for await (const part of readSnapshotFile(chunks)) {
+    if (part.kind === "header") header = part.header;
+    else if (part.kind === "end") size = part;
+    else progress(part.rows.length, scanProgress(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
+  }
+  invariant(header !== undefined, "a snapshot must begin with its header");
+  return { header, rows: size.rows, bytes: size.bytes };
+}

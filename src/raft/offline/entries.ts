@@ -1,0 +1,69 @@
+import { hash } from "node:crypto";
+import { Batch, Group, JournalBlock } from "../../generated/folio/log/v1/log.js";
+import type { Entry, LogIndex } from "../core/types.js";
+import { journalKey } from "../state-machine/journal.js";
+import type { CommandPart } from "../state-machine/state-machine.js";
+import { checkRecord, decodeEntry, encodeRecord } from "../storage/log/record.js";
+import type { StateStore } from "../storage/state-store.js";
+
+// What it takes to keep a copy of the log elsewhere, and to recognise it later.
+
+/** Identifies a block of the journal, and with it the whole history up to there. */
+export interface JournalMark {
+  readonly index: LogIndex;
+  /** The block's time, in ms since the epoch. */
+  readonly time: number;
+  /** The start of the block's hash, which covers every earlier command and its result. */
+  readonly journalHash: string;
+  /** The start of the hash of the block's log entry alone. */
+  readonly entryHash: string;
+}
+
+/** The mark of the block at exactly this index; undefined if that entry left none. */
+export function markAt(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+  const bytes = state.get(journalKey(index));
+  if (bytes === undefined) return undefined;
+  const { time, payload } = JournalBlock.decode(bytes);
+  const journalHash = hash("sha256", bytes, "hex").slice(0, 32);
+  return { index, time, journalHash, entryHash: hash("sha256", payload, "hex").slice(0, 16) };
+}
+
+/** The mark of the newest block up to `index`. Only elections and membership changes leave no block. */
+export function markUpTo(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+  for (let at = index; at > 0; at--) {
+    const mark = markAt(state, at);
+    if (mark !== undefined) return mark;
+  }
+  return undefined;
+}
+
+const LENGTH_BYTES = 4;
+
+/** Writes each entry as a log record, prefixed with its length. */
+export function encodeEntries(entries: readonly Entry[]): Buffer[] {
+  return entries.flatMap((entry) => {
+    const record = encodeRecord(entry, 0);
+    const length = Buffer.allocUnsafe(LENGTH_BYTES);
+    length.writeUInt32BE(record.length);
+    return [length, record];
+  });
+}
+
+/** @throws StorageFailure DAMAGED, naming the location, unless they are whole and consecutive from `first` */
+export function decodeEntries(bytes: Buffer, first: LogIndex, location: string): Entry[] {
+  const entries: Entry[] = [];
+  for (let at = 0; at < bytes.length; ) {
+    const end = at + LENGTH_BYTES + bytes.readUInt32BE(at);
+    const record = checkRecord(bytes.subarray(at + LENGTH_BYTES, end), first + entries.length, location);
+    entries.push(decodeEntry(record, location));
+    at = end;
+  }
+  return entries;
+}
+
+/** An entry's commands and its leader's timestamp; undefined for an election or a membership change. */
+export function commandsOf({ body }: Entry): { time: number; commands: readonly CommandPart[] } | undefined {
+  if (body.kind !== "command") return undefined;
+  const { time, groups } = Batch.decode(body.payload);
+  return { time, commands: groups.flatMap((group) => Group.decode(group).commands) };
+}

@@ -1,0 +1,65 @@
+import type { Entry } from "../core/types.js";
+import { type OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
+import type { StateStore } from "../storage/state-store.js";
+import { CHECKPOINT_BYTES, checkpoint, type Mount } from "./stores.js";
+
+const NO_SESSION: OwnOutcomes = { session: -1, nonce: "", registered: () => undefined, settled: () => undefined };
+
+/** Applies committed entries to a state that has no log yet. */
+export class Replay {
+  readonly #state: StateStore;
+  readonly #mount: Mount;
+  readonly #replicated: ReplicatedState;
+
+  constructor(state: StateStore, mount: Mount) {
+    this.#state = state;
+    this.#mount = mount;
+    this.#replicated = new ReplicatedState(state, mount(state));
+  }
+
+  /** How far the state has got. */
+  get replicated(): Pick<ReplicatedState, "applied" | "time" | "configuration"> {
+    return this.#replicated;
+  }
+
+  async apply(entries: readonly Entry[]): Promise<void> {
+    for (const entry of entries) {
+      this.#replicated.apply(entry, NO_SESSION);
+      if (this.#state.overlayBytes >= CHECKPOINT_BYTES) await this.checkpoint();
+    }
+  }
+
+  /** The rows as they would be after these entries. The state itself stays as it is. */
+  draft(entries: readonly Entry[]): Pick<StateStore, "get"> {
+    this.#replicated.flush();
+    const draft = draftOf(this.#state);
+    const trial = new ReplicatedState(draft, this.#mount(draft));
+    for (const entry of entries) trial.apply(entry, NO_SESSION);
+    return draft;
+  }
+
+  /** Makes everything that was applied durable. */
+  checkpoint(): Promise<void> {
+    this.#replicated.flush();
+    return checkpoint(this.#state);
+  }
+}
+
+/** The part of a store that apply uses, with changes that stay in memory. */
+function draftOf(state: StateStore): StateStore {
+  let changes = new Map<string, Uint8Array | undefined>();
+  let saved = new Map(changes);
+  const draft: Pick<StateStore, "get" | "put" | "delete" | "savepoint" | "rollBack" | "requireLevels"> = {
+    get: (key) => (changes.has(key) ? changes.get(key) : state.get(key)),
+    put: (key, value) => changes.set(key, value),
+    delete: (key) => changes.set(key, undefined),
+    savepoint: () => {
+      saved = new Map(changes);
+    },
+    rollBack: () => {
+      changes = new Map(saved);
+    },
+    requireLevels: () => undefined,
+  };
+  return draft as StateStore;
+}

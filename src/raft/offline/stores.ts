@@ -1,0 +1,36 @@
+import type { LogWrite, Position } from "../core/types.js";
+import type { Machine } from "../state-machine/state-machine.js";
+import type { LogRecovery, LogStore } from "../storage/log-store.js";
+import type { StateStore } from "../storage/state-store.js";
+
+/** The open log and state of one data folder, held exclusively. The state is the generation that the log names. */
+export interface Stores {
+  readonly log: LogStore;
+  readonly state: StateStore;
+}
+
+/** @throws StorageFailure WRITE_FAILED */
+export function writeLog(log: LogStore, write: LogWrite): Promise<void> {
+  return new Promise((resolve, reject) => {
+    log.write(write, (failure) => (failure === undefined ? resolve() : reject(failure)));
+  });
+}
+
+/** @throws StorageFailure WRITE_FAILED */
+export function checkpoint(state: StateStore): Promise<void> {
+  return new Promise((resolve, reject) => {
+    state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+  });
+}
+
+/** The last entry that was in the log when it was opened. */
+export function endOf({ base, terms }: LogRecovery): Position {
+  const term = terms.at(-1);
+  return term === undefined ? base : { index: base.index + terms.length, term };
+}
+
+/** Creates all state machines of the cluster on a state. Whatever applies entries needs every one of them. */
+export type Mount = (state: StateStore) => readonly Machine[];
+
+export const ENTRIES_PER_READ = 256;
+export const CHECKPOINT_BYTES = 8 * 1024 * 1024;
