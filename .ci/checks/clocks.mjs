@@ -19,7 +19,7 @@ const environment = ["process", "Intl", "localeCompare", "toLocaleString", "toLo
 const rules = [
   { folders: ["src/raft/core/", "src/raft/replica/"], banned: [...timers, ...randomness, ...environment, "Date"] },
   {
-    folders: ["src/raft/state-machine/", "src/sequence/", "src/shop/domain/"],
+    folders: ["src/raft/state-machine/", "src/raft/offline/", "src/sequence/", "src/shop/domain/"],
     banned: [...timers, ...randomness, ...environment, "Date.now", "Date()"],
   },
 ];

@@ -2,7 +2,8 @@ import { createReadStream } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
-import { readSnapshotFile, type SnapshotHeader } from "../../raft/offline.js";
+import { invariant } from "../../lib/assert.js";
+import { readSnapshotFile, scanProgress, type SnapshotHeader } from "../../raft/offline.js";
 
 // The files of `folio backup`.
 
@@ -24,6 +25,26 @@ export function backupPaths(folder: string, time: number): { readonly good: stri
   const [seconds = ""] = new Date(time).toISOString().replace(/[-:]/g, "").split(".");
   const stem = join(folder, `folio-${seconds}Z`);
   return { good: `${stem}.backup`, stale: stem + STALE_SUFFIX };
+}
+
+/**
+ * Reads a whole backup and checks it.
+ * @param progress gets the rows of each part, and the share of the backup that has been read
+ * @throws SnapshotDamaged
+ */
+export async function verifyBackup(
+  chunks: AsyncIterable<Uint8Array>,
+  progress: (rows: number, share: number) => void = () => undefined,
+) {
+  let header: SnapshotHeader | undefined;
+  let size = { rows: 0, bytes: 0 };
+  for await (const part of readSnapshotFile(chunks)) {
+    if (part.kind === "header") header = part.header;
+    else if (part.kind === "end") size = part;
+    else progress(part.rows.length, scanProgress(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
+  }
+  invariant(header !== undefined, "a snapshot must begin with its header");
+  return { header, rows: size.rows, bytes: size.bytes };
 }
 
 /** Earlier versions only marked the name. */

@@ -1,10 +1,10 @@
 import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { instantText } from "../../lib/time.js";
-import { readSnapshotFile, SnapshotDamaged, type SnapshotHeader, verifyBackup } from "../../raft/offline.js";
+import { readSnapshotFile, SnapshotDamaged, type SnapshotHeader } from "../../raft/offline.js";
 import { isUrl } from "../config/parsers.js";
 import { type Archive, currentClusters } from "./archive/histories.js";
 import { ArchiveDamaged, type ArchiveTarget, describeFailure, readCatalog } from "./archive/layout.js";
-import { mayBeStale } from "./backup-folder.js";
+import { mayBeStale, verifyBackup } from "./backup-folder.js";
 import type { RecoveryPorts } from "./ports.js";
 import { loadArchived } from "./rebuild/archived-log.js";
 import { WHOLE_HISTORY } from "./rebuild/cut.js";

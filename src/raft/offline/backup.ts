@@ -1,7 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { Replica } from "../replica/replica.js";
-import { scanProgress } from "../state-machine/journal.js";
-import { readSnapshotFile, snapshotFile } from "../storage/snapshot/file.js";
+import { snapshotFile } from "../storage/snapshot/file.js";
 import type { SnapshotHeader } from "../storage/snapshot/header.js";
 import { markedStale, SnapshotDecoder } from "../storage/snapshot/stream.js";
 import { chunksOf, type SnapshotResponse, type SnapshotSource } from "../transport/transport.js";
@@ -49,24 +48,4 @@ export class Backup {
       yield chunk;
     }
   }
-}
-
-/**
- * Reads a whole backup and checks it.
- * @param progress gets the rows of each part, and the share of the backup that has been read
- * @throws SnapshotDamaged
- */
-export async function verifyBackup(
-  chunks: AsyncIterable<Uint8Array>,
-  progress: (rows: number, share: number) => void = () => undefined,
-) {
-  let header: SnapshotHeader | undefined;
-  let size = { rows: 0, bytes: 0 };
-  for await (const part of readSnapshotFile(chunks)) {
-    if (part.kind === "header") header = part.header;
-    else if (part.kind === "end") size = part;
-    else progress(part.rows.length, scanProgress(part.rows.at(-1)?.key ?? "", header?.position.index ?? 0));
-  }
-  invariant(header !== undefined, "a snapshot must begin with its header");
-  return { header, rows: size.rows, bytes: size.bytes };
 }
