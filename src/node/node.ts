@@ -86,7 +86,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   const { state } = host;
   const metrics = createMetrics();
   const sequence = new SequenceMachine(state, sequencesInMemory());
-  const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderProblem));
+  const mounted = (options.plugins ?? PLUGINS).map((plugin) => plugin.mount(state, sequence.senderRefusal));
   const seed = { command: seedCommand(config, sequence.isSeeded), isApplied: () => sequence.isSeeded };
   const isFounder = config.join.length === 0;
   // The file only matters to a new cluster, so an invalid one must not keep an existing node from starting.

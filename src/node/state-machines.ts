@@ -5,7 +5,7 @@ import { shopMachines } from "../shop/state-machines.js";
 /** Mounts all state machines without a node: for the offline tools, the simulator and the in-memory Folio. */
 export function mountMachines(state: StateStore) {
   const sequence = new SequenceMachine(state);
-  return { sequence, ...shopMachines(state, sequence.senderProblem) };
+  return { sequence, ...shopMachines(state, sequence.senderRefusal) };
 }
 
 export function allMachines(state: StateStore): readonly Machine[] {

@@ -3,7 +3,7 @@ import type { CommandContext, CommandPlace } from "./apply-context.js";
 import type { Definition } from "./definition/definition.js";
 import type { NumberRenderers } from "./format/render.js";
 import type { Rule } from "./levels.js";
-import type { Refused } from "./rejection.js";
+import type { Refused } from "./refusal.js";
 import type { EarlierPrincipals } from "./state/draw-request.js";
 import type { NormalForms } from "./state/normalize.js";
 import type { Provenance } from "./state/provenance.js";

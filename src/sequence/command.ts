@@ -1,7 +1,6 @@
 import { invariant } from "../lib/assert.js";
 import type { CommandContext } from "./apply-context.js";
 import type { AuditFields, CommandKind, CommandMessage } from "./command-kind.js";
-import { ANNOTATE } from "./commands/annotate.js";
 import { CHANGE_KEY } from "./commands/change-key.js";
 import { CHANGE_TENANT } from "./commands/change-tenant.js";
 import { CLOSE_PERIOD } from "./commands/close-period.js";
@@ -10,9 +9,10 @@ import { CONFIRM } from "./commands/confirm.js";
 import { CORRECT_DATE } from "./commands/correct-date.js";
 import { DELETE } from "./commands/delete.js";
 import { DRAW } from "./commands/draw.js";
+import { EXPLAIN } from "./commands/explain.js";
 import { IMPORT } from "./commands/import.js";
-import { RECORD_BACKUP } from "./commands/record-backup.js";
-import { NOTE_MEMBER } from "./commands/record-member-change.js";
+import { NOTE_BACKUP } from "./commands/note-backup.js";
+import { NOTE_MEMBER } from "./commands/note-member.js";
 import { RELEASE } from "./commands/release.js";
 import { RESERVE } from "./commands/reserve.js";
 import { RESET } from "./commands/reset.js";
@@ -22,8 +22,8 @@ import { SET_CLOCK_BACK } from "./commands/set-clock-back.js";
 import { VOID } from "./commands/void.js";
 import type { Rules } from "./levels.js";
 import { levelFor, supports } from "./levels.js";
-import { type Refused, refused } from "./rejection.js";
-import { keylessProblem, keyProblem } from "./state/api-keys.js";
+import { type Refused, refused } from "./refusal.js";
+import { keylessRefusal, keyRefusal } from "./state/api-keys.js";
 import { normalizedScope } from "./state/normalize.js";
 import { scopeValuesOf } from "./state/series-identity.js";
 import type { SequenceState } from "./state/state.js";
@@ -32,7 +32,7 @@ export type { ChangeKey } from "./commands/change-key.js";
 export type { ClosePeriod } from "./commands/close-period.js";
 export type { Configure } from "./commands/configure.js";
 export type { Confirm } from "./commands/confirm.js";
-export type { TakeOver } from "./commands/import.js";
+export type { Import } from "./commands/import.js";
 export type { Release } from "./commands/release.js";
 export type { Reserve } from "./commands/reserve.js";
 export type { Reset } from "./commands/reset.js";
@@ -58,10 +58,10 @@ export const COMMANDS = {
   takeOver: IMPORT,
   changeKey: CHANGE_KEY,
   noteMember: NOTE_MEMBER,
-  noteBackup: RECORD_BACKUP,
+  noteBackup: NOTE_BACKUP,
   noteRestore: NOTE_RESTORE,
   endSkipping: END_SKIPPING,
-  explain: ANNOTATE,
+  explain: EXPLAIN,
   correctDate: CORRECT_DATE,
   changeTenant: CHANGE_TENANT,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
@@ -105,7 +105,7 @@ export function applyCommand(state: SequenceState, command: Command, context: Co
   const kind = kindNamed(command.kind);
   if (!supports(context.rules, kind.needs)) return refused("NOT_EXECUTED", "", "upgradeNeeded");
   const { keyId, principal } = command.provenance;
-  const keyless = keylessProblem(state.keyRing(), principal);
+  const keyless = keylessRefusal(state.keyRing(), principal);
   if (keyless !== undefined) return keyless;
   if (keyId !== undefined) {
     const about = {
@@ -113,8 +113,8 @@ export function applyCommand(state: SequenceState, command: Command, context: Co
       site: () => siteOf(state, command, context.rules),
       isOfCluster: context.rules.strictKeyLimits,
     };
-    const problem = keyProblem(state.keyRing(), keyId, about, context.steadyTime);
-    if (problem !== undefined) return problem;
+    const refusal = keyRefusal(state.keyRing(), keyId, about, context.steadyTime);
+    if (refusal !== undefined) return refusal;
   }
   return kind.apply(state, command, context);
 }

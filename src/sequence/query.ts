@@ -2,7 +2,7 @@ import type { AuditKind, AuditRecord } from "./audit-trail.js";
 import type { Checkpoint } from "./checkpoint-text.js";
 import type { Configure, Configured } from "./commands/configure.js";
 import type { CorrectDate, DateCorrected } from "./commands/correct-date.js";
-import type { TakenOver, TakeOver } from "./commands/import.js";
+import type { Import, Imported } from "./commands/import.js";
 import type { CivilDate } from "./definition/civil-date.js";
 import { formatCivilDate } from "./definition/civil-date.js";
 import type { Closing, Days } from "./definition/closed-periods.js";
@@ -10,7 +10,7 @@ import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/overlap-index.js";
 import type { ScopeValues } from "./definition/template/template.js";
 import type { NumberSlot } from "./format/parse.js";
-import type { Refused } from "./rejection.js";
+import type { Refused } from "./refusal.js";
 import type { Calendar } from "./report/calendar.js";
 import type { ReportLists } from "./report/report.js";
 import type { KeyHolder } from "./state/api-keys.js";
@@ -310,13 +310,13 @@ interface Queries {
 
   /** The same for an import. All commands are for the sequence `prefix`. */
   importDryRun: Kind<
-    { prefix: string; commands: readonly TakeOver[]; level: number },
-    { results: readonly (TakenOver | Refused)[] },
+    { prefix: string; commands: readonly Import[]; level: number },
+    { results: readonly (Imported | Refused)[] },
     Absent
   >;
 
   /** The first listed number whose slot was issued with another text, or has another one earlier in the list. */
-  otherText: Kind<{ prefix: string; commands: readonly TakeOver[] }, { found: OtherText | undefined }, Absent>;
+  otherText: Kind<{ prefix: string; commands: readonly Import[] }, { found: OtherText | undefined }, Absent>;
 
   /** A dry run of a date correction, and what would look wrong after it. */
   correction: Kind<

@@ -15,8 +15,8 @@ import { shopMachines } from "./state-machines.js";
 export const shop: Plugin = {
   protocols: [stockProtocol],
   risks,
-  mount: (state, senderProblem) => {
-    const machines = shopMachines(state, senderProblem);
+  mount: (state, senderRefusal) => {
+    const machines = shopMachines(state, senderRefusal);
     return { machines: Object.values(machines), open: (host) => open(host, machines) };
   },
 };

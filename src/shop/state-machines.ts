@@ -5,9 +5,9 @@ import { InventoryMachine } from "./domain/inventory/machine/inventory-machine.j
 import { OrdersMachine } from "./domain/orders/machine/orders-machine.js";
 import { MESSAGES as ORDER_MESSAGES } from "./domain/orders/messages.js";
 
-export function shopMachines(state: StateStore, senderProblem: SenderCheck) {
+export function shopMachines(state: StateStore, senderRefusal: SenderCheck) {
   return {
-    inventory: new InventoryMachine(state, senderProblem, { ...NUMBERING_MESSAGES, ...ORDER_MESSAGES }),
-    orders: new OrdersMachine(state, senderProblem, NUMBERING_MESSAGES),
+    inventory: new InventoryMachine(state, senderRefusal, { ...NUMBERING_MESSAGES, ...ORDER_MESSAGES }),
+    orders: new OrdersMachine(state, senderRefusal, NUMBERING_MESSAGES),
   };
 }

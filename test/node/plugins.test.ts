@@ -71,7 +71,7 @@ t.test("the shop plugin adds its routes, RPCs, metrics and pages", async (t) => 
 t.test("offline tools that replay the log load every plugin's state machines", async (t) => {
   const { state, machines } = new MemoryReplica(mountMachines, { now: Date.now, defer: queueMicrotask });
   const { sequence, ...offline } = machines;
-  const mounted = PLUGINS.flatMap((plugin) => plugin.mount(state, sequence.senderProblem).machines);
+  const mounted = PLUGINS.flatMap((plugin) => plugin.mount(state, sequence.senderRefusal).machines);
   t.strictSame(
     Object.values(offline).map(({ id }) => id),
     mounted.map(({ id }) => id),

@@ -7,12 +7,12 @@ import {
   confirm,
   DAY_MS,
   draw,
+  importing,
   NOWHERE,
   release,
   reserve,
   reset,
   seed,
-  takeOver,
   voided,
 } from "./world.js";
 
@@ -107,7 +107,7 @@ const oldNumbers: fc.Arbitrary<Command> = fc
     expectedVersion: fc.integer({ min: 1, max: 3 }),
     behind: fc.option(fc.nat(40), { nil: undefined }),
   })
-  .map(({ name, first, behind, ...more }) => takeOver(name, first, behind === undefined ? more : { ...more, behind }));
+  .map(({ name, first, behind, ...more }) => importing(name, first, behind === undefined ? more : { ...more, behind }));
 
 /** Commands that are rejected for what they say, one way or another. */
 const hopeless: fc.Arbitrary<Command> = fc.constantFrom<Command>(

@@ -9,7 +9,7 @@ import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { decodeMarks } from "../../src/sequence/machine/codec/rows.js";
 import type { NumberRange } from "../../src/sequence/state/series.js";
 import { ROOT } from "../runner/files.js";
-import { batch, configure, draw, fullNumbers, NOBODY, release, reset, takeOver, voided, World } from "./world.js";
+import { batch, configure, draw, fullNumbers, importing, NOBODY, release, reset, voided, World } from "./world.js";
 
 const LANE = "0123456789abcdef.1";
 
@@ -159,7 +159,7 @@ await t.test("the example in src/sequence/README.md shows what the rules return 
   example.apply("draw", draw("INV"));
   await example.endBlock();
 
-  example.apply("import 7", takeOver("INV", 7));
+  example.apply("import 7", importing("INV", 7));
   await example.endBlock();
 
   example.apply("set the reset rule to monthly", configure("INV", { resetRule: "monthly" }));

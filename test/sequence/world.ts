@@ -11,12 +11,12 @@ import type {
   Configure,
   Confirm,
   Draw,
+  Import,
   Provenance,
   Release,
   Reserve,
   Reset,
   ScopeValues,
-  TakeOver,
   Void,
 } from "../../src/sequence/command.js";
 import type { DefinitionChange } from "../../src/sequence/definition/definition.js";
@@ -124,11 +124,7 @@ export function closePeriod(
 }
 
 /** Numbers of the definition's first version, for no document. */
-export function takeOver(
-  prefix: string,
-  first: number,
-  more: Partial<Omit<TakeOver, "kind" | "prefix">> = {},
-): TakeOver {
+export function importing(prefix: string, first: number, more: Partial<Omit<Import, "kind" | "prefix">> = {}): Import {
   return {
     kind: "takeOver",
     provenance: NOBODY,

@@ -15,7 +15,7 @@ const RUNS_PER_CALL = 1000;
 const CALLS_AT_ONCE = 6;
 
 export interface Counts {
-  readonly takenOver: number;
+  readonly imported: number;
   readonly repeated: number;
   /** How many numbers were skipped, by "period/scope key". */
   readonly missing: ReadonlyMap<string, number>;
@@ -50,7 +50,7 @@ export async function dryRunImport(client: Reader, target: Target, list: JoinedL
     await sendCorrections(prefix, corrections, send);
     // A call that was retried after a lost response finds its own numbers.
     const repeated = Math.min(written.repeated, counts?.repeated ?? written.repeated);
-    return { ...written, takenOver: written.takenOver + written.repeated - repeated, repeated };
+    return { ...written, imported: written.imported + written.repeated - repeated, repeated };
   };
   return { counts, corrections, write };
 }
@@ -66,7 +66,7 @@ async function sendRuns(
   { isDryRun, ends }: { readonly isDryRun: boolean; readonly ends: readonly string[] },
   post: Post,
 ): Promise<Counts> {
-  const done = { takenOver: 0, repeated: 0, missing: new Map<string, number>() };
+  const done = { imported: 0, repeated: 0, missing: new Map<string, number>() };
   const drawnMeanwhile: Counts["drawnMeanwhile"] = [];
   // A dry run leaves nothing behind, so each call is told where the previous one ended.
   let behind: readonly string[] = [];
@@ -76,7 +76,7 @@ async function sendRuns(
     const send = (more: object) => post(`/import/${segment(prefix)}`, { ...fields, ...more }, batch);
     const response = (await withLastNumbers(ends.slice(from, from + RUNS_PER_CALL), send)) as Body<"takeNumbersOver">;
     drawnMeanwhile.push(...(response.drawn_meanwhile ?? []));
-    done.takenOver += response.taken_over;
+    done.imported += response.taken_over;
     done.repeated += response.repeated;
     for (const series of response.series) {
       const key = `${series.period}/${series.scope_key}`;

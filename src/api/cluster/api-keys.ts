@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import type { ChangeKey } from "../../sequence/command.js";
-import { type KeyLimits, limitsProblem } from "../../sequence/state/api-keys.js";
+import { type KeyLimits, limitsRefusal } from "../../sequence/state/api-keys.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import { snakeCase } from "../../sequence/text.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
@@ -212,7 +212,7 @@ function validName(name: string, field: string): string {
 }
 
 async function change(keyChange: KeyChange, { propose, isOpen }: RestContext): Promise<Static<typeof holderResponse>> {
-  const problem = keyChange.role === undefined ? undefined : limitsProblem(keyChange.role, keyChange.limits ?? {});
+  const problem = keyChange.role === undefined ? undefined : limitsRefusal(keyChange.role, keyChange.limits ?? {});
   if (problem !== undefined) throw refusalProblem(problem, snakeCase);
   const wasOpen = isOpen();
   const { name, role, limits } = await propose(

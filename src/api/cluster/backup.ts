@@ -52,7 +52,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
 
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
-export const RECORD_BACKUP = defineEndpoint({
+export const NOTE_BACKUP = defineEndpoint({
   name: "noteBackup",
   route: "POST /cluster/backups",
   access: "administrator",

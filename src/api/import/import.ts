@@ -1,12 +1,12 @@
 import { type Static, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import type { TakeOver } from "../../sequence/command.js";
+import type { Import } from "../../sequence/command.js";
 import type { LastListed } from "../../sequence/draws/list-ends.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import { rulesAt } from "../../sequence/levels.js";
-import { refused } from "../../sequence/rejection.js";
-import type { CommandResult, NumberRange } from "../../sequence/result.js";
+import { refused } from "../../sequence/refusal.js";
+import type { CommandResult, Imported, NumberRange } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { type SlotRange, sizeOf, within } from "../../sequence/state/slot-ranges.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
@@ -27,8 +27,6 @@ import {
 import { invalidField, noSequence, Problem, refusalProblem, toProblem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { listEnds, toImportCommands } from "./parse-numbers.js";
-
-export type Imported = Extract<CommandResult, { readonly kind: "takenOver" }>;
 
 const importedSeriesSchema = Type.Object({
   period: Type.String(),
@@ -126,7 +124,7 @@ const response = Type.Object({
 });
 
 /** Imports another system's numbers. Sending them again changes nothing. */
-export const TAKE_OVER = defineEndpoint({
+export const IMPORT_NUMBERS = defineEndpoint({
   name: "takeNumbersOver",
   route: "POST /import/:prefix",
   rpc: "importNumbers",
@@ -190,14 +188,12 @@ export const TAKE_OVER = defineEndpoint({
     const { definition, ...copied } = await definitionOrCopy(backend, prefix);
     const provenance = requestProvenance(given, caller);
     const about = { kind: "takeOver", prefix, reason, provenance, ...copied } as const;
-    const commands = toImportCommands(definition, numbers, nameInNumbers).map(
-      (one): TakeOver => ({ ...about, ...one }),
-    );
+    const commands = toImportCommands(definition, numbers, nameInNumbers).map((one): Import => ({ ...about, ...one }));
     const before = toImportCommands(
       definition,
       behind.map((text) => ({ full_number: text })),
       nameInBehind,
-    ).map((one): TakeOver => ({ ...about, ...one }));
+    ).map((one): Import => ({ ...about, ...one }));
     const ends = listEnds(definition, commands, given.last_numbers ?? []);
     const checkTexts = () => requireSameTexts(backend, prefix, before, commands, readOptions);
     await checkTexts();
@@ -238,8 +234,8 @@ const REMEDIES = {
 async function requireSameTexts(
   backend: Backend,
   prefix: string,
-  before: readonly TakeOver[],
-  commands: readonly TakeOver[],
+  before: readonly Import[],
+  commands: readonly Import[],
   options: ProposeOptions,
 ): Promise<void> {
   const query = { kind: "otherText", prefix, commands: [...before, ...commands] } as const;
@@ -257,11 +253,7 @@ async function requireSameTexts(
  * Makes the first command note the list's ends.
  * @returns undefined if it is the whole list, or some members don't know that field yet
  */
-function withEnds(
-  backend: Backend,
-  commands: readonly TakeOver[],
-  ends: readonly LastListed[],
-): TakeOver[] | undefined {
+function withEnds(backend: Backend, commands: readonly Import[], ends: readonly LastListed[]): Import[] | undefined {
   const isNeeded = commands.length > 1 || ends.length > 1;
   if (!isNeeded || !rulesAt(backend.cluster().level).notesListEnds) return undefined;
   return commands.map((command, index) => (index === 0 ? { ...command, ends } : command));
@@ -269,7 +261,7 @@ function withEnds(
 
 async function runImport(
   backend: Backend,
-  commands: readonly TakeOver[],
+  commands: readonly Import[],
   options: ProposeOptions | undefined,
 ): Promise<readonly Imported[]> {
   const outcomes = await proposeInOrder(backend, commands, options);
@@ -287,7 +279,7 @@ async function runImport(
 /** Stops after the first command that fails or has an unknown outcome. */
 async function proposeInOrder(
   backend: Backend,
-  commands: readonly TakeOver[],
+  commands: readonly Import[],
   options: ProposeOptions | undefined,
 ): Promise<readonly PromiseSettledResult<CommandResult>[]> {
   const outcomes: Promise<PromiseSettledResult<CommandResult>>[] = [];
@@ -325,8 +317,8 @@ function failureAfter(done: number, reason: unknown): Problem {
 async function dryRunImport(
   backend: Backend,
   prefix: string,
-  before: readonly TakeOver[],
-  commands: readonly TakeOver[],
+  before: readonly Import[],
+  commands: readonly Import[],
 ): Promise<readonly Imported[]> {
   const { level } = backend.cluster();
   const query = { kind: "importDryRun", prefix, commands: [...before, ...commands], level } as const;
@@ -340,7 +332,7 @@ async function dryRunImport(
 
 function toResponse(
   prefix: string,
-  commands: readonly TakeOver[],
+  commands: readonly Import[],
   imported: readonly Imported[],
 ): Static<typeof response> {
   const counts = { taken_over: 0, repeated: 0 };

@@ -1,4 +1,4 @@
-import type { TakeOver } from "../../sequence/command.js";
+import type { Import } from "../../sequence/command.js";
 import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { dayOfPeriod, periodOf } from "../../sequence/definition/period.js";
@@ -18,7 +18,7 @@ export interface ListedNumber {
   readonly document_date?: string;
 }
 
-type OldNumbers = Omit<TakeOver, "kind" | "prefix" | "reason" | "provenance">;
+type OldNumbers = Omit<Import, "kind" | "prefix" | "reason" | "provenance">;
 
 /**
  * Turns listed numbers into import commands. Each names its predecessor, so that none can leave a gap where an earlier

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { invalid, refused } from "../../sequence/rejection.js";
+import { invalid, refused } from "../../sequence/refusal.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { restartProblem } from "../../sequence/commands/configure.js";
+import { restartRefusal } from "../../sequence/commands/configure.js";
 import { rulesAt } from "../../sequence/levels.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
@@ -105,7 +105,7 @@ async function copiesOf(backend: Backend, tenant: string, mayRestart: boolean) {
     const prefix = withTenant(tenant, name);
     const { answer } = await backend.query({ kind: "definition", prefix }, "local");
     if (answer.kind === "absent" && answer.wasDeleted && !mayRestart)
-      throw refusalProblem(restartProblem(prefix), fieldName);
+      throw refusalProblem(restartRefusal(prefix), fieldName);
     (answer.kind === "absent" ? missing : existing).push(prefix);
   }
   return { existing, missing };

@@ -187,7 +187,7 @@ async function prepareTenant(
   ];
   return {
     detail: remarks.filter((remark) => remark !== "").join("; "),
-    isDone: counts?.takenOver === 0 && voids + corrections.length + closed.length === 0,
+    isDone: counts?.imported === 0 && voids + corrections.length + closed.length === 0,
     write: tenantWriter(write, voids),
   };
 }
@@ -280,18 +280,18 @@ function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: n
   if (counts === undefined) {
     return "Nothing was written. Add --write to import the numbers. If FOLIO_API_KEY holds an operator's key, this command also checks whether the sequence accepts them.";
   }
-  const { takenOver, repeated } = counts;
+  const { imported, repeated } = counts;
   const unless = (isNone: boolean, text: string) => (isNone ? "" : text);
   const dates = `${corrections.length} ${corrections.length === 1 ? "date" : "dates"}`;
   const parts = isWritten
     ? [
-        `${takenOver} numbers were imported${unless(repeated === 0, `; ${repeated} already existed`)}.`,
+        `${imported} numbers were imported${unless(repeated === 0, `; ${repeated} already existed`)}.`,
         unless(voids === 0, ` Void: ${voids}.`),
         unless(corrections.length === 0, ` Corrected: ${dates}.`),
         unless(closed.length === 0, ` Closed: ${closed.join(", ")}.`),
       ]
     : [
-        `Nothing was written: --write imports ${takenOver} numbers`,
+        `Nothing was written: --write imports ${imported} numbers`,
         unless(voids === 0, ` and voids ${voids}`),
         unless(corrections.length === 0, ` and corrects ${dates}`),
         unless(repeated === 0, `; ${repeated} already exist`),
@@ -313,10 +313,10 @@ function sourceJson({ columns, examples, alternatives, sheets, assumedEncoding }
 }
 
 function outcomeJson({ isWritten, counts, corrections, closed }: Outcome, voids: number): object {
-  const { takenOver = 0, repeated = 0, drawnMeanwhile = [] } = counts ?? {};
+  const { imported = 0, repeated = 0, drawnMeanwhile = [] } = counts ?? {};
   return {
     written: isWritten,
-    taken_over: isWritten ? takenOver : 0,
+    taken_over: isWritten ? imported : 0,
     repeated: isWritten ? repeated : 0,
     voided: isWritten ? voids : 0,
     corrected: isWritten ? corrections.length : 0,
@@ -325,7 +325,7 @@ function outcomeJson({ isWritten, counts, corrections, closed }: Outcome, voids:
     dry_run:
       isWritten || counts === undefined
         ? null
-        : { taken_over: takenOver, repeated, voided: voids, corrected: corrections.length, closed },
+        : { taken_over: imported, repeated, voided: voids, corrected: corrections.length, closed },
     corrections: corrections.map(({ firstFullNumber, date, listedDates }) => ({
       full_number: firstFullNumber,
       old_document_date: date,

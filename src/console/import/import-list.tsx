@@ -29,9 +29,9 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
   const read = async (chosen: ChosenList) => (await loadLists()).prepareImport({ connection, prefix, ...chosen });
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
     if (prepared === undefined) throw new Error("Choose a file, and check its preview first.");
-    const { takenOver, repeated, corrected, drawnMeanwhile } = await prepared.write(reason);
+    const { imported, repeated, corrected, drawnMeanwhile } = await prepared.write(reason);
     const parts = [
-      `${pluralize(takenOver, "number")} imported`,
+      `${pluralize(imported, "number")} imported`,
       repeated > 0 && `${repeated} already existed`,
       corrected > 0 && `${pluralize(corrected, "date")} corrected`,
       drawnMeanwhile.length > 0 &&

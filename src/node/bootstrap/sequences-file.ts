@@ -11,7 +11,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { prefixProblem } from "../../sequence/state/draw-request.js";
+import { prefixRefusal } from "../../sequence/state/draw-request.js";
 import { readTextFile, SequencesFileError } from "./read-text.js";
 
 /** A parsed YAML document that can locate its values' lines. */
@@ -153,7 +153,7 @@ function sequencesIn({ value, lineOf }: YamlText): ReadonlyMap<string, unknown> 
 
 function parseSequence(prefix: unknown, given: unknown, { lineOf }: YamlText): FileSequence {
   const line = lineOf("sequences", String(prefix));
-  const problem = typeof prefix === "string" ? prefixProblem(prefix) : undefined;
+  const problem = typeof prefix === "string" ? prefixRefusal(prefix) : undefined;
   if (typeof prefix !== "string" || problem !== undefined) {
     throw new SequencesFileError(
       `${shown(prefix)} is not a valid prefix: ${problem?.detail ?? "it must be a string"}`,

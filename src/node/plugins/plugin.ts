@@ -24,7 +24,7 @@ export interface Plugin {
   /** The security risks of the plugin's settings, for `folio doctor`. */
   risks(config: Config, exposure: Exposure): readonly Risk[];
   /** Called before the replica exists, which needs all machines to replay the log. */
-  mount(state: StateStore, senderProblem: SenderCheck): MountedPlugin;
+  mount(state: StateStore, senderRefusal: SenderCheck): MountedPlugin;
 }
 
 export interface MountedPlugin {

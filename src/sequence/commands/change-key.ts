@@ -1,7 +1,7 @@
 import type { LimitChanges as LimitChangesMessage } from "../../generated/folio/sequence/v1/sequence.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import {
   ADMINISTRATOR,
   type HeldKey,
@@ -10,7 +10,7 @@ import {
   type KeyLimits,
   KeyRing,
   keyIdOf,
-  limitsProblem,
+  limitsRefusal,
   NO_LIMITS,
 } from "../state/api-keys.js";
 import type { Provenance } from "../state/provenance.js";
@@ -59,8 +59,8 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
   if ("kind" in changed) return changed;
   // A client that got such limits from an earlier version can still have its keys rotated or revoked.
   const isLimited = command.role !== undefined || command.limits !== undefined;
-  const problem = context.rules.strictKeyLimits && isLimited ? limitsProblem(changed.role, changed.limits) : undefined;
-  if (problem !== undefined) return problem;
+  const refusal = context.rules.strictKeyLimits && isLimited ? limitsRefusal(changed.role, changed.limits) : undefined;
+  if (refusal !== undefined) return refusal;
   const holder = { ...changed, changedAt: context.time, changedBy: command.provenance.principal };
   const keys = command.digest === "" ? holder.keys : [...holder.keys, { digest: command.digest, madeAt: context.time }];
   const others = withRoom(ring.holders.filter((other) => other !== before));
@@ -90,8 +90,8 @@ function made(ring: KeyRing, { name, digest, role = "", limits: given }: ChangeK
     return refused("CONFLICT", "", "tooManyCallers", { max: HOLDERS_MAX });
   }
   const former = ring.holders.find((holder) => holder.name === name && hasNoKey(holder));
-  const problem = former === undefined ? nameProblem(ring, name) : undefined;
-  return problem ?? keyTaken(ring, digest) ?? { name, role, limits, formerNames: former?.formerNames ?? [], keys: [] };
+  const refusal = former === undefined ? nameRefusal(ring, name) : undefined;
+  return refusal ?? keyTaken(ring, digest) ?? { name, role, limits, formerNames: former?.formerNames ?? [], keys: [] };
 }
 
 function changedFrom(
@@ -113,7 +113,7 @@ function changedFrom(
   const named = { ...before, role, limits, keys: lasting };
   if (newName === before.name) return named;
   const owner = ring.named(newName);
-  if (owner !== undefined && owner !== before) return nameProblem(ring, newName) ?? named;
+  if (owner !== undefined && owner !== before) return nameRefusal(ring, newName) ?? named;
   const formerNames = [...before.formerNames, before.name].filter((name) => name !== newName);
   return { ...named, name: newName, formerNames };
 }
@@ -122,7 +122,7 @@ function endingBy(key: HeldKey, time: number): HeldKey {
   return { ...key, endsAt: Math.min(key.endsAt ?? time, time) };
 }
 
-function nameProblem(ring: KeyRing, name: string): Refused | undefined {
+function nameRefusal(ring: KeyRing, name: string): Refused | undefined {
   const owner = ring.named(name);
   if (owner === undefined) return undefined;
   if (owner.name === name) return refused("CONFLICT", "name", "nameTaken", { name });

@@ -1,5 +1,5 @@
 import type { CommandKind } from "../command-kind.js";
-import { invalid } from "../rejection.js";
+import { invalid } from "../refusal.js";
 import type { Provenance } from "../state/provenance.js";
 import { CLUSTER, isTenant } from "../text.js";
 

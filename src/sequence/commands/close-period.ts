@@ -8,14 +8,14 @@ import {
   type Days,
   daysOfPeriod,
   dayText,
-  frozenProblem,
+  frozenRefusal,
   withClosing,
 } from "../definition/closed-periods.js";
 import { localDate } from "../definition/time-zone.js";
 import { unusedCopy } from "../definition-checks/validate.js";
 import { createSequence, indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
@@ -95,7 +95,7 @@ function daysToReopen(sequence: Sequence, period: string, days: Days, rules: Rul
   if (!rules.hardCloseFreezes) return closedForGood(definition.prefix, hard);
   const later = { first: (closingIn(closings.toReversed(), days, "hard") ?? hard).last + 1, last: days.last };
   if (later.first <= later.last && closingIn(closings, later, "soft") !== undefined) return later;
-  return frozenProblem(sequence, days, "period", phrase("cannotReopen", { period })) ?? days;
+  return frozenRefusal(sequence, days, "period", phrase("cannotReopen", { period })) ?? days;
 }
 
 const AUDIT_FIELDS = {

@@ -11,19 +11,19 @@ import {
 import type { NumberFormat } from "../definition/definition-template.js";
 import { templateOf } from "../definition/definition-template.js";
 import { isSameFormat, mayOverlap } from "../definition/overlap-index.js";
-import { profileProblem } from "../definition-checks/profiles.js";
+import { profileRefusal } from "../definition-checks/profiles.js";
 import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
 import {
   buildSequence,
   changeDefinition,
   initialDefinition,
   tenantCopy,
-  versionProblem,
+  versionRefusal,
 } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
-import { type Refused, refused } from "../rejection.js";
-import { prefixProblem } from "../state/draw-request.js";
+import { type Refused, refused } from "../refusal.js";
+import { prefixRefusal } from "../state/draw-request.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import { identityText } from "../state/series-identity.js";
@@ -59,13 +59,13 @@ export interface Configured {
 
 function applyConfigure(state: SequenceState, command: Configure, context: CommandContext): Configured | Refused {
   const { prefix } = command;
-  const problem = prefixProblem(prefix, context.rules);
-  if (problem !== undefined) return problem;
+  const refusal = prefixRefusal(prefix, context.rules);
+  if (refusal !== undefined) return refusal;
   const current = state.sequence(prefix)?.definition;
   if (current !== undefined && command.ifAbsent) return unchanged(current);
-  const unwanted = current === undefined ? creationProblem(state, command, context) : undefined;
+  const unwanted = current === undefined ? creationRefusal(state, command, context) : undefined;
   if (unwanted !== undefined) return unwanted;
-  const stale = versionProblem(prefix, current?.version ?? 0, command.expectedVersion);
+  const stale = versionRefusal(prefix, current?.version ?? 0, command.expectedVersion);
   if (stale !== undefined) return stale;
   const next = changeDefinition(
     prefix,
@@ -76,12 +76,12 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
     initialDefinition(state, prefix, context.time),
   );
   if ("kind" in next) return next;
-  const violation = context.rules.profiles ? profileProblem(next, command.change, context.time) : undefined;
+  const violation = context.rules.profiles ? profileRefusal(next, command.change, context.time) : undefined;
   if (violation !== undefined) return violation;
   return define(state, command, next, context);
 }
 
-function creationProblem(
+function creationRefusal(
   state: SequenceState,
   command: Configure,
   { rules, time }: CommandContext,
@@ -91,10 +91,10 @@ function creationProblem(
     return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name: localName(prefix) });
   }
   const isKept = keepsDeleted === true && rules.keepsDeleted && state.formerSequence(prefix) !== undefined;
-  return isKept ? restartProblem(prefix) : undefined;
+  return isKept ? restartRefusal(prefix) : undefined;
 }
 
-export function restartProblem(prefix: string): Refused {
+export function restartRefusal(prefix: string): Refused {
   return refused("CONFLICT", "restartDeleted", "restartNeedsOption", { prefix });
 }
 
@@ -109,12 +109,12 @@ function define(
   const sequence = state.sequence(prefix);
   const current = sequence?.definition;
   const isNewFormat = context.rules.overlapRecords && (current === undefined || !isSameFormat(current, next));
-  const raced = isNewFormat ? raceProblem(state, next, command.formatChanges) : undefined;
+  const raced = isNewFormat ? raceRefusal(state, next, command.formatChanges) : undefined;
   if (raced !== undefined) return raced;
   const target = sequence ?? buildSequence(state, next, context);
   if (next !== current) {
-    const rejection = sequence && amend(state, sequence, next, context.rules);
-    if (rejection !== undefined) return rejection;
+    const refusal = sequence && amend(state, sequence, next, context.rules);
+    if (refusal !== undefined) return refusal;
     put(state, target, context);
   }
   if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
@@ -135,7 +135,7 @@ function define(
  * The API checks a format against all others, from a cache that apply must not read. This covers the few that were
  * defined since that check.
  */
-function raceProblem(state: SequenceState, format: NumberFormat, checkedAt: number | undefined): Refused | undefined {
+function raceRefusal(state: SequenceState, format: NumberFormat, checkedAt: number | undefined): Refused | undefined {
   if (checkedAt === undefined) return undefined;
   // After another change to the same sequence, the API may have checked a different format.
   const since = state.formatsSince(checkedAt);

@@ -3,14 +3,14 @@ import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
-import { closingIn, dayText, frozenProblem } from "../definition/closed-periods.js";
+import { closingIn, dayText, frozenRefusal } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS } from "../definition/definition.js";
 import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
-import { describeLimit, farDateProblem, validityProblem } from "../draws/select-series.js";
+import { describeLimit, farDateRefusal, validityRefusal } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import type { FoundSlot, NumberName } from "../settlement/number.js";
 import { findNumber, type NumberRef } from "../settlement/number.js";
 import { limitLastDay, recountDay } from "../slots/slot-dates.js";
@@ -58,19 +58,19 @@ function applyCorrectDate(
   if (day === oldDay) return { ...result, earlier: [] };
   const { definition } = sequence;
   const today = daysFromCivil(localDate(context.time, definition.zoneTransitions));
-  const problem =
-    closedDayProblem(sequence, oldDay, phrase("cannotCorrect", { number: name })) ??
-    closedDayProblem(sequence, day, phrase("cannotMove", { number: name, date: command.documentDate })) ??
-    otherSeriesProblem(
+  const refusal =
+    closedDayRefusal(sequence, oldDay, phrase("cannotCorrect", { number: name })) ??
+    closedDayRefusal(sequence, day, phrase("cannotMove", { number: name, date: command.documentDate })) ??
+    otherSeriesRefusal(
       state,
       sequence,
       { name, period: series.period, from: civilFromDays(oldDay), to: date },
       context.rules,
     ) ??
-    (day > today ? farDateProblem(definition, command.documentDate, day, context.time) : undefined) ??
-    (context.rules.correctionChecks ? farBackProblem(state, found, day, Math.min(today, oldDay)) : undefined) ??
-    validityProblem(definition, date);
-  if (problem !== undefined) return problem;
+    (day > today ? farDateRefusal(definition, command.documentDate, day, context.time) : undefined) ??
+    (context.rules.correctionChecks ? farBackRefusal(state, found, day, Math.min(today, oldDay)) : undefined) ??
+    validityRefusal(definition, date);
+  if (refusal !== undefined) return refusal;
 
   const drawnBy = mark?.drawnBy ?? FIRST_DRAW;
   const change = { index: context.index, ordinal: context.ordinal };
@@ -87,7 +87,7 @@ function applyCorrectDate(
  * Rejects a date so far back that it must be a typo. `days_back` may be set for draws alone, so it only widens the
  * limit. Imported numbers can have any age, and often count for the day of their import until they are corrected.
  */
-function farBackProblem(state: SequenceState, { sequence, series, slot }: FoundSlot, day: number, from: number) {
+function farBackRefusal(state: SequenceState, { sequence, series, slot }: FoundSlot, day: number, from: number) {
   const { anyDate, daysBack, prefix } = sequence.definition;
   const { initial, most } = DEFINITION_SETTINGS.daysBack;
   const isImported = isImportedSlot(state, series, slot.first);
@@ -119,16 +119,16 @@ function moveLastDay(
   state.putSeries(series);
 }
 
-function closedDayProblem(sequence: Sequence, day: number, change: Message): Refused | undefined {
+function closedDayRefusal(sequence: Sequence, day: number, change: Message): Refused | undefined {
   const days = { first: day, last: day };
   if (closingIn(sequence.closings, days, "soft") === undefined) {
-    return frozenProblem(sequence, days, "documentDate", change);
+    return frozenRefusal(sequence, days, "documentDate", change);
   }
   return refused("CONFLICT", "documentDate", "dayClosed", { change, date: dayText(day) });
 }
 
 /** The series may follow a reset rule that has changed since, so every rule that issued numbers is tried. */
-function otherSeriesProblem(
+function otherSeriesRefusal(
   state: SequenceState,
   { definition, ledger }: Sequence,
   { name, period, from, to }: { name: NumberName; period: string; from: CivilDate; to: CivilDate },

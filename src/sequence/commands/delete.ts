@@ -1,9 +1,9 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { ALL_DAYS, frozenProblem } from "../definition/closed-periods.js";
-import { profiledDeleteProblem } from "../definition-checks/profiles.js";
-import { versionProblem } from "../definition-checks/validate.js";
-import { phrase, type Refused, refused } from "../rejection.js";
+import { ALL_DAYS, frozenRefusal } from "../definition/closed-periods.js";
+import { profiledDeleteRefusal } from "../definition-checks/profiles.js";
+import { versionRefusal } from "../definition-checks/validate.js";
+import { phrase, type Refused, refused } from "../refusal.js";
 import { NOTHING_ISSUED } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
@@ -33,15 +33,15 @@ function applyDelete(state: SequenceState, command: Delete, context: CommandCont
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, ledger } = sequence;
-  const stale = versionProblem(prefix, definition.version, expectedVersion);
+  const stale = versionRefusal(prefix, definition.version, expectedVersion);
   if (stale !== undefined) return stale;
-  const frozen = frozenProblem(sequence, ALL_DAYS, "prefix", phrase("cannotDelete", { prefix }));
+  const frozen = frozenRefusal(sequence, ALL_DAYS, "prefix", phrase("cannotDelete", { prefix }));
   if (frozen !== undefined && context.rules.hardCloseFreezes) return frozen;
   if (ledger.highest !== NOTHING_ISSUED && !force) {
     return refused("CONFLICT", "force", "deleteNeedsForce", { highest: ledger.highest, prefix });
   }
-  const problem = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteProblem(definition, context.rules);
-  if (problem !== undefined) return problem;
+  const refusal = ledger.highest === NOTHING_ISSUED ? undefined : profiledDeleteRefusal(definition, context.rules);
+  if (refusal !== undefined) return refusal;
   const firstVersion = (state.formerSequence(prefix)?.version ?? 0) + 1;
   state.deleteSequence(sequence, context.rules.checksDeletedSeries ? firstVersion : 0);
   state.indexAudit(prefix, context.index);

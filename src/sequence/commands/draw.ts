@@ -13,10 +13,10 @@ import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused } from "../rejection.js";
+import { invalid, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
 import type { LastChange } from "../slots/slots.js";
-import { type Draw, type Drawn, drawProblem } from "../state/draw-request.js";
+import { type Draw, type Drawn, drawRefusal } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import { normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
 import { recordedStep } from "../state/series.js";
@@ -30,8 +30,8 @@ import { skipOf, skippedRange, skipReason } from "./restore.js";
  */
 function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
   const draw = normalizeDraw(given, context.rules);
-  const problem = drawProblem(draw);
-  if (problem !== undefined) return problem;
+  const refusal = drawRefusal(draw);
+  if (refusal !== undefined) return refusal;
   const attempt = toAttempt(state, draw, given, context);
   const repeated = replayIfRetry(state, attempt, context);
   if (repeated !== undefined) return repeated;

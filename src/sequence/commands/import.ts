@@ -2,30 +2,30 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil } from "../definition/civil-date.js";
-import { closedProblem } from "../definition/closed-periods.js";
+import { closedRefusal } from "../definition/closed-periods.js";
 import { type Definition, SETTING_NAMES } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
-import { profiledDrawProblem } from "../definition-checks/profiles.js";
-import { tenantCopy, unusedCopy, versionProblem } from "../definition-checks/validate.js";
+import { profiledDrawRefusal } from "../definition-checks/profiles.js";
+import { tenantCopy, unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { type Allocation, createSequence, indexInAudit, takeNumbers } from "../draws/allocate.js";
 import {
   drawnMeanwhile,
-  futureProblem,
+  futureRefusal,
   hasDrawn,
   holeAfter,
   type ImportRequest,
   importParts,
-  orderProblem,
+  orderRefusal,
 } from "../draws/import-rules.js";
 import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
-import { dateOf, resolveDrawTarget, seriesFloor, validityProblem } from "../draws/select-series.js";
+import { dateOf, resolveDrawTarget, seriesFloor, validityRefusal } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { addFill, type Parts } from "../slots/fills.js";
-import { dateSkipped, frozenGapProblem, skippedDays } from "../slots/slot-dates.js";
-import { type Drawn, drawProblem } from "../state/draw-request.js";
+import { dateSkipped, frozenGapRefusal, skippedDays } from "../slots/slot-dates.js";
+import { type Drawn, drawRefusal } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import { recordDraw, recordFormat } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
@@ -38,8 +38,9 @@ import { localName } from "../tenants.js";
 
 /**
  * Imports consecutive numbers that another system issued, for one document or none. The series continues after them.
+ * Its kinds keep the words of the log and the audit trail: "takeOver" and "takenOver".
  */
-export interface TakeOver extends NormalForms {
+export interface Import extends NormalForms {
   readonly kind: "takeOver";
   readonly provenance: Provenance;
   readonly prefix: string;
@@ -63,7 +64,7 @@ export interface TakeOver extends NormalForms {
   readonly ends?: readonly LastListed[];
 }
 
-export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | "skipped"> {
+export interface Imported extends Omit<Drawn, "kind" | "replayed" | "reused" | "skipped"> {
   readonly kind: "takenOver";
   /** All numbers were known already. */
   readonly repeated: boolean;
@@ -77,26 +78,26 @@ export interface TakenOver extends Omit<Drawn, "kind" | "replayed" | "reused" | 
   readonly drawnNumber?: string;
 }
 
-function applyTakeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
+function applyImport(state: SequenceState, given: Import, context: CommandContext): Imported | Refused {
   if ((given.ends?.length ?? 0) > ENDS_MAX) return invalid("ends", "tooManyEnds", { max: ENDS_MAX });
-  const result = takeOver(state, given, context);
+  const result = checkAndImport(state, given, context);
   const sequence = result.kind === "refused" ? undefined : state.sequence(given.prefix);
   if (sequence !== undefined) noteEnds(state, sequence, given, context);
   return result;
 }
 
 /** Numbers that the series has already are left alone, so sending a command again changes nothing. */
-function takeOver(state: SequenceState, given: TakeOver, context: CommandContext): TakenOver | Refused {
+function checkAndImport(state: SequenceState, given: Import, context: CommandContext): Imported | Refused {
   const { prefix, first, count, documentDate } = given;
-  const problem = drawProblem(given);
-  if (problem !== undefined) return problem;
+  const refusal = drawRefusal(given);
+  if (refusal !== undefined) return refusal;
   const known = state.sequence(prefix);
   const sequence = known ?? unusedCopy(state, prefix, context);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, template } = sequence;
   const stale =
-    versionProblem(prefix, definition.version, given.expectedVersion) ??
-    copyProblem(state, definition, given, context.rules);
+    versionRefusal(prefix, definition.version, given.expectedVersion) ??
+    copyRefusal(state, definition, given, context.rules);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
   if (first > maximum - (count - 1) * step) return invalid("first", "importPastMaximum", { prefix, maximum });
@@ -116,19 +117,19 @@ function takeOver(state: SequenceState, given: TakeOver, context: CommandContext
   if (found !== undefined && isRepeat) return repeatOf(old, found, context);
   const floor = seriesFloor(state, sequence, old, given, context.rules);
   const violation =
-    futureProblem(definition, documentDate, place.day, context.time) ??
-    closedProblem(sequence, place.day, given.provenance) ??
-    frozenGapProblem(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
-    validityProblem(definition, place.date) ??
-    orderProblem(state, old, parts, floor, context.rules) ??
-    profiledDrawProblem(definition, range, { ...place, scope }, context.rules);
+    futureRefusal(definition, documentDate, place.day, context.time) ??
+    closedRefusal(sequence, place.day, given.provenance) ??
+    frozenGapRefusal(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
+    validityRefusal(definition, place.date) ??
+    orderRefusal(state, old, parts, floor, context.rules) ??
+    profiledDrawRefusal(definition, range, { ...place, scope }, context.rules);
   if (violation !== undefined) return violation;
   if (known === undefined) createSequence(state, sequence, context.rules);
   return importNumbers(state, old, parts, floor, context);
 }
 
 /** A sequence's first version can have any settings, so its number doesn't prove that they are those of the parser. */
-function copyProblem(state: SequenceState, own: Definition, given: TakeOver, rules: Rules): Refused | undefined {
+function copyRefusal(state: SequenceState, own: Definition, given: Import, rules: Rules): Refused | undefined {
   const { prefix, sharedVersion } = given;
   if (sharedVersion === undefined || !rules.copiesBeforeDraw) return undefined;
   const isCurrent = state.sequence(localName(prefix))?.definition.version === sharedVersion;
@@ -137,17 +138,17 @@ function copyProblem(state: SequenceState, own: Definition, given: TakeOver, rul
   return refused("PRECONDITION_FAILED", "expectedVersion", "copyChanged", { prefix });
 }
 
-interface Import extends ImportRequest {
-  readonly given: TakeOver;
+interface PlacedImport extends ImportRequest {
+  readonly given: Import;
   readonly drawnNumber?: string;
 }
 
 /** The result if the series has all of the numbers already. */
 function repeatOf(
-  { given, sequence, place, scope, range, drawnNumber }: Import,
+  { given, sequence, place, scope, range, drawnNumber }: PlacedImport,
   series: Series,
   context: CommandContext,
-): TakenOver {
+): Imported {
   return {
     kind: "takenOver",
     prefix: given.prefix,
@@ -169,11 +170,11 @@ function repeatOf(
 
 function importNumbers(
   state: SequenceState,
-  old: Import,
+  old: PlacedImport,
   parts: Parts,
   floor: number,
   context: CommandContext,
-): TakenOver {
+): Imported {
   const { given, sequence, place, scope, documentRef, range, found } = old;
   const { definition } = sequence;
   const { prefix, count, documentDate } = given;
@@ -227,7 +228,7 @@ function newNumbers(
   range: NumberRange,
   { added, filled }: { readonly added: readonly NumberRange[]; readonly filled: boolean },
   { step }: Definition,
-): Pick<TakenOver, "ranges" | "count" | "listed" | "filled"> {
+): Pick<Imported, "ranges" | "count" | "listed" | "filled"> {
   const ranges = added.length === 0 ? [range] : added.map(({ first, last }) => ({ first, last }));
   const count = ranges.reduce((sum, { first, last }) => sum + sizeOf({ first, last, step }), 0);
   return { ranges, count, ...(added.length > 0 && { listed: range }), ...(filled && { filled }) };
@@ -237,7 +238,7 @@ function newNumbers(
 const FIRST_DAY = daysFromCivil({ year: 1, month: 1, day: 1 });
 
 /** The latest document date in the series, including this import. If no date is known, the first day of the period. */
-function latestDocumentDay({ given, sequence, place, found }: Import, rules: Rules): number {
+function latestDocumentDay({ given, sequence, place, found }: PlacedImport, rules: Rules): number {
   const isKnown = !given.isDateAssumed || !rules.assumedDates;
   if (isKnown) return Math.max(found?.lastDay ?? place.day, place.day);
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
@@ -266,7 +267,7 @@ const AUDIT_FIELDS = {
   reason: "text",
 } as const;
 
-export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
+export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
   result: "takenOver",
   needs: "imports",
   fieldsNeed: ({ sharedVersion, ends }) => [
@@ -291,7 +292,7 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
     scope: message.scope ?? EMPTY_SCOPE,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
-  apply: applyTakeOver,
+  apply: applyImport,
   toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped, drawnNumber = "" }) => ({
     drawnNumber,
     period,
@@ -345,7 +346,7 @@ export const IMPORT: CommandKind<TakeOver, TakenOver, typeof AUDIT_FIELDS> = {
 };
 
 /** An entry that was once imported without its document stays so, also after the document's own number was voided. */
-function withoutDrawnDocument(listed: Import, drawnNumber: string | undefined): Import {
+function withoutDrawnDocument(listed: PlacedImport, drawnNumber: string | undefined): PlacedImport {
   if (drawnNumber !== undefined) return { ...listed, documentRef: "", drawnNumber };
   return listed.wasLeftOut ? { ...listed, documentRef: "" } : listed;
 }

@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import type { Refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
 import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { type ReservationRef, settleReservation } from "../settlement/reservation.js";

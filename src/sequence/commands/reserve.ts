@@ -2,7 +2,7 @@ import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE, givenScope, presentScope, type ScopeValues } from "../definition/template/template.js";
-import { profiledReserveProblem } from "../definition-checks/profiles.js";
+import { profiledReserveRefusal } from "../definition-checks/profiles.js";
 import {
   type Allocation,
   createSequence,
@@ -13,12 +13,12 @@ import {
 } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import type { EarlierDraw } from "../retries/earlier-draw.js";
-import { partlyEndedProblem, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";
+import { partlyEndedRefusal, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";
 import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
 import { isPoolFull, POOL_RANGES_MAX, poolCounts, reuseLimits } from "../slots/pool.js";
-import { type Drawn, drawProblem } from "../state/draw-request.js";
+import { type Drawn, drawRefusal } from "../state/draw-request.js";
 import type { KeyedCall } from "../state/idempotency-record.js";
 import { type IdempotencyRecord, messageIdOf } from "../state/idempotency-record.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
@@ -54,8 +54,8 @@ export interface Reserved extends Omit<Drawn, "kind"> {
 
 function applyReserve(state: SequenceState, given: Reserve, context: CommandContext): Reserved | Refused {
   const { prefix, count, documentDate, late, limitMs } = given;
-  const problem = reserveProblem(given);
-  if (problem !== undefined) return problem;
+  const refusal = reserveRefusal(given);
+  if (refusal !== undefined) return refusal;
   const scope = normalizedScope(given, context.rules);
   const { idempotencyKey = "" } = given;
   const call: KeyedCall = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
@@ -63,13 +63,13 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
   if (earlier !== undefined) {
     if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch();
-    const ended = context.rules.heldKeys ? partlyEndedProblem(state, prefix, earlier, "idempotencyKey") : undefined;
+    const ended = context.rules.heldKeys ? partlyEndedRefusal(state, prefix, earlier, "idempotencyKey") : undefined;
     return ended ?? replayReservation(state, given, earlier);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
   const allocation = planAllocation(state, wanted, given, context);
   if ("kind" in allocation) return allocation;
-  const violation = late ? undefined : profiledReserveProblem(allocation.sequence.definition);
+  const violation = late ? undefined : profiledReserveRefusal(allocation.sequence.definition);
   if (violation !== undefined) return violation;
   const full =
     keyLimitRefusal(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
@@ -113,7 +113,7 @@ function replayReservation(state: SequenceState, reserve: Reserve, earlier: Earl
   return { ...drawn, kind: "reserved", period: late ? "" : drawn.period, late, expiresAt: drawn.time + limitMs };
 }
 
-function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve): Refused | undefined {
+function reserveRefusal({ count, documentDate, late, limitMs, ...rest }: Reserve): Refused | undefined {
   if (!Number.isSafeInteger(count) || count < 1 || count > RESERVED_MAX) {
     return invalid("count", "invalidCount", { max: RESERVED_MAX });
   }
@@ -121,7 +121,7 @@ function reserveProblem({ count, documentDate, late, limitMs, ...rest }: Reserve
     return invalid("limitMs", "reservedTooLong");
   }
   if (late && documentDate !== "") return invalid("documentDate", "lateWithDate");
-  return drawProblem({ ...rest, count, documentDate });
+  return drawRefusal({ ...rest, count, documentDate });
 }
 
 /** Each reserved number may become its own range in the pool, which every draw may look at. */

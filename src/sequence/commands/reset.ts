@@ -3,20 +3,20 @@ import type { CommandKind } from "../command-kind.js";
 import { closedForGood } from "../compat/old-rules.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Days } from "../definition/closed-periods.js";
-import { frozenProblem, isHardClosed } from "../definition/closed-periods.js";
+import { frozenRefusal, isHardClosed } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodOf, periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
-import { profiledResetProblem } from "../definition-checks/profiles.js";
-import { unusedCopy, versionProblem } from "../definition-checks/validate.js";
+import { profiledResetRefusal } from "../definition-checks/profiles.js";
+import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
 import { openEnd } from "../draws/list-ends.js";
-import { dateProblem, scopeProblem, seriesFloor } from "../draws/select-series.js";
+import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
-import { dateReset, frozenResetProblem } from "../slots/slot-dates.js";
+import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
 import type { Ledger, Sequence } from "../state/ledger.js";
 import { isFormUnused, recordFormat, recordReach, reuseFloor } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
@@ -84,9 +84,9 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const date = dayOf(definition, reset.period, context.time);
   if ("kind" in date) return date;
   const scope = normalizedScope(reset, context.rules);
-  const problem =
-    dateProblem(definition, template, date) ?? scopeProblem(template, scope, seriesFields(definition.scope));
-  if (problem !== undefined) return problem;
+  const refusal =
+    dateRefusal(definition, template, date) ?? scopeRefusal(template, scope, seriesFields(definition.scope));
+  if (refusal !== undefined) return refusal;
 
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
   if (isHardClosed(sequence.closings, days)) return closedRefusal(sequence, days, context.rules);
@@ -99,11 +99,11 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const isFormatNew = mayStartAnew(ledger, found, reset, textFloor, context.rules);
   const target = { newValue, force: reset.force, isFormatNew, rules: context.rules };
   const plan =
-    frozenResetProblem(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
+    frozenResetRefusal(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
   if ("kind" in plan) return plan;
   const violation =
-    profiledResetProblem(definition, found, { ...reset, ...plan }, context.rules) ??
-    repeatProblem(state, reset, { period, scopeKey, found }, context.rules);
+    profiledResetRefusal(definition, found, { ...reset, ...plan }, context.rules) ??
+    repeatRefusal(state, reset, { period, scopeKey, found }, context.rules);
   if (violation !== undefined) return violation;
   if (state.sequence(prefix) === undefined) createSequence(state, sequence, context.rules);
   const series = found ?? state.newSeries(prefix, period, scopeKey);
@@ -147,12 +147,12 @@ function sequenceToReset(state: SequenceState, reset: Reset, context: CommandCon
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { maximum } = sequence.definition;
   const isInRange = Number.isSafeInteger(newValue) && newValue >= 0 && newValue <= maximum;
-  const stale = versionProblem(prefix, known?.definition.version ?? 0, reset.expectedVersion);
+  const stale = versionRefusal(prefix, known?.definition.version ?? 0, reset.expectedVersion);
   return stale ?? (isInRange ? sequence : invalid("newValue", "invalidNewValue", { maximum }));
 }
 
 /** Rejects a reset that would repeat numbers which the series itself doesn't have: a list's, or a deleted sequence's. */
-function repeatProblem(
+function repeatRefusal(
   state: SequenceState,
   { prefix, newValue, force, mayBeIssued }: Reset,
   { period, scopeKey, found }: Pick<Series, "period" | "scopeKey"> & { readonly found: Series | undefined },
@@ -176,7 +176,7 @@ function giveUpList(series: Series, { newValue, force, mayBeIssued }: Reset): vo
 }
 
 function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {
-  const frozen = rules.hardCloseFreezes && frozenProblem(sequence, days, "period", phrase("cannotReset"));
+  const frozen = rules.hardCloseFreezes && frozenRefusal(sequence, days, "period", phrase("cannotReset"));
   return frozen || closedForGood(sequence.definition.prefix, days);
 }
 

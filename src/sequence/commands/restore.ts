@@ -45,7 +45,7 @@ const IMPORT_REASON = "unfinished import: the previous system may have used thes
 const PREDECESSORS_MAX = 100;
 const ENDS_MAX = 200;
 
-function applyNote(state: SequenceState, note: NoteRestore, { time, index, rules }: CommandContext) {
+function applyNoteRestore(state: SequenceState, note: NoteRestore, { time, index, rules }: CommandContext) {
   const earlier = state.restore();
   const skips = note.skip.distance > 0 || note.skip.lost.length > 0 ? [note.skip] : [];
   state.putRestore({
@@ -178,7 +178,7 @@ export const NOTE_RESTORE: CommandKind<NoteRestore, { readonly kind: "restoreNot
     ends: [...ends],
   }),
   fromMessage: ({ skip = NO_SKIP, ...message }, provenance) => ({ kind: "noteRestore", provenance, ...message, skip }),
-  apply: applyNote,
+  apply: applyNoteRestore,
   toRecord: () => ({}),
   fromRecord: () => ({ kind: "restoreNoted" }),
   audit: { fields: RESTORE_FIELDS, detailsOf: (_record, { skip, reason }) => ({ count: skip.distance, reason }) },

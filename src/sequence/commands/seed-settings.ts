@@ -1,7 +1,7 @@
 import type { CommandKind } from "../command-kind.js";
 import type { ZoneTransition } from "../definition/definition.js";
-import { transitionsProblem } from "../definition/time-zone.js";
-import { invalid, type Refused, refusedWith } from "../rejection.js";
+import { transitionsRefusal } from "../definition/time-zone.js";
+import { invalid, type Refused, refusedWith } from "../refusal.js";
 import type { Provenance } from "../state/provenance.js";
 import { KEYS_MAX, RETENTION_MS_MAX } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
@@ -30,8 +30,8 @@ function applySeed(state: SequenceState, seed: SeedSettings): Seeded | Refused {
   if (!isWithin(idempotencyKeysMax, 0, KEYS_MAX)) {
     return invalid("idempotencyKeysMax", "invalidKeysMax", { max: KEYS_MAX });
   }
-  const problem = transitionsProblem(zoneTransitions);
-  if (problem !== undefined) return refusedWith("VALIDATION_ERROR", "timeZone", problem);
+  const reason = transitionsRefusal(zoneTransitions);
+  if (reason !== undefined) return refusedWith("VALIDATION_ERROR", "timeZone", reason);
   if (state.settings() === undefined) {
     state.putSettings({ autoCreate, idempotencyRetentionMs, idempotencyKeysMax, timeZone, zoneTransitions });
   }

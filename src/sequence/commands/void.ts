@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import {
   SETTLED_FIELDS,

@@ -8,7 +8,7 @@ import { localDate } from "../definition/time-zone.js";
 import { NumberRenderers } from "../format/render.js";
 import type { Rules } from "../levels.js";
 import type { MessageId } from "../messages.js";
-import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
+import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
 import type { NumberRange, Series } from "../state/series.js";
 
 /** A profile's requirement on a definition. */
@@ -182,7 +182,7 @@ function profileOf({ profile }: Definition): Profile | undefined {
  * Checks a definition against its profile.
  * @param time decides today's date, ms
  */
-export function profileProblem(definition: Definition, change: DefinitionChange, time: number): Refused | undefined {
+export function profileRefusal(definition: Definition, change: DefinitionChange, time: number): Refused | undefined {
   if (change.profile !== undefined && change.profile !== "" && profileNamed(change.profile) === undefined) {
     return invalid("profile", "unknownProfile", { names: PROFILE_NAMES });
   }
@@ -196,12 +196,12 @@ export function profileProblem(definition: Definition, change: DefinitionChange,
   // A format with scope tokens can only be checked when a draw supplies their values.
   if (templateOf(definition).scopeFields.size > 0) return undefined;
   const date = localDate(time, definition.zoneTransitions);
-  const look = lookProblem(definition, profile, date, EMPTY_SCOPE, definition.start);
+  const look = lookRefusal(definition, profile, date, EMPTY_SCOPE, definition.start);
   return look === undefined ? undefined : refusedWith("VALIDATION_ERROR", blamed("template"), look);
 }
 
 /** Why an authority would reject numbers that are about to be drawn. */
-export function profiledDrawProblem(
+export function profiledDrawRefusal(
   definition: Definition,
   { first, last }: NumberRange,
   { date, scope }: { readonly date: CivilDate; readonly scope: ScopeValues },
@@ -217,12 +217,12 @@ export function profiledDrawProblem(
     });
   }
   // Checking both ends is enough, since numbers only get longer.
-  const problem =
-    lookProblem(definition, profile, date, scope, first) ?? lookProblem(definition, profile, date, scope, last);
-  return problem === undefined ? undefined : refusedWith("CONFLICT", "prefix", problem);
+  const reason =
+    lookRefusal(definition, profile, date, scope, first) ?? lookRefusal(definition, profile, date, scope, last);
+  return reason === undefined ? undefined : refusedWith("CONFLICT", "prefix", reason);
 }
 
-function lookProblem(
+function lookRefusal(
   definition: Definition,
   { look }: Profile,
   date: CivilDate,
@@ -261,7 +261,7 @@ export function declareUnusedBy(definition: Definition, since: number | CivilDat
   return formatCivilDate({ ...next, day: BRAZILIAN_DAY });
 }
 
-export function profiledResetProblem(
+export function profiledResetRefusal(
   definition: Definition,
   series: Series | undefined,
   reset: ProfiledReset,
@@ -280,13 +280,13 @@ export function profiledResetProblem(
 }
 
 /** Rejects early reservations under a gapless profile. */
-export function profiledReserveProblem(definition: Definition): Refused | undefined {
+export function profiledReserveRefusal(definition: Definition): Refused | undefined {
   if (profileOf(definition)?.isConsecutive !== true) return undefined;
   return refused("CONFLICT", "late", "profileReserves", { profile: definition.profile });
 }
 
 /** Rejects an attempt to delete a sequence with a profile, because a later one would repeat its numbers. */
-export function profiledDeleteProblem(definition: Definition, rules: Rules): Refused | undefined {
+export function profiledDeleteRefusal(definition: Definition, rules: Rules): Refused | undefined {
   if (!rules.profiles || profileOf(definition) === undefined) return undefined;
   return refused("CONFLICT", "force", "profileDeletes", { profile: definition.profile, prefix: definition.prefix });
 }

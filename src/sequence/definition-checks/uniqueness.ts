@@ -6,7 +6,7 @@ import type { Cell } from "../definition/template/overlap.js";
 import { type CounterDigits, cellsOf, mayCoincide } from "../definition/template/overlap.js";
 import { PADDING_MAX } from "../definition/template/parser.js";
 import type { Template } from "../definition/template/template.js";
-import { type Refused, refused } from "../rejection.js";
+import { type Refused, refused } from "../refusal.js";
 import { type Floor, type FormUse, type Ledger, NOTHING_ISSUED, unusedForm } from "../state/ledger.js";
 import { NO_FLOOR } from "../state/series.js";
 import { firstOfFiscalYears, identityText, isFiscal } from "../state/series-identity.js";

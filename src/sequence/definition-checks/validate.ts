@@ -15,11 +15,11 @@ import { readTemplate, templateOf } from "../definition/definition-template.js";
 import { isCalendarYear } from "../definition/period.js";
 import { readNotation } from "../definition/template/parser.js";
 import type { Template } from "../definition/template/template.js";
-import { transitionsProblem } from "../definition/time-zone.js";
+import { transitionsRefusal } from "../definition/time-zone.js";
 import { NEWEST_RULES, type Rules, supports } from "../levels.js";
-import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
+import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
 import { emptyLedger, NO_CLOSINGS, type Sequence } from "../state/ledger.js";
-import { seriesProblem } from "../state/series-identity.js";
+import { seriesRefusal } from "../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf } from "../tenants.js";
@@ -92,8 +92,8 @@ export function changeDefinition(
   rules = NEWEST_RULES,
   initial = defaultDefinition(prefix, time),
 ): Definition | Refused {
-  const problem = settingProblem(change, rules);
-  if (problem !== undefined) return problem;
+  const refusal = settingRefusal(change, rules);
+  if (refusal !== undefined) return refusal;
   const base = current ?? initial;
   const look = reconcileWidth(base, change, rules);
   if ("kind" in look) return look;
@@ -101,8 +101,8 @@ export function changeDefinition(
   const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && rules.chosenZones);
   const settings = { ...givenSettings(change), zoneTransitions, hasChosenZone };
   const next: Definition = { ...base, ...settings, ...look, explicit: true };
-  const rejection = wholeProblem(next, change);
-  if (rejection !== undefined) return rejection;
+  const ofWhole = wholeRefusal(next, change);
+  if (ofWhole !== undefined) return ofWhole;
   if (current === undefined) return next;
   if (JSON.stringify(next) === JSON.stringify(current)) return current;
   return { ...next, version: current.version + 1, updatedAt: time };
@@ -112,7 +112,7 @@ export function changeDefinition(
  * Checks optimistic locking.
  * @param expected undefined accepts any version; 0 expects no definition
  */
-export function versionProblem(prefix: string, inForce: number, expected: number | undefined): Refused | undefined {
+export function versionRefusal(prefix: string, inForce: number, expected: number | undefined): Refused | undefined {
   if (expected === undefined || expected === inForce) return undefined;
   if (inForce === 0) return refused("PRECONDITION_FAILED", "expectedVersion", "noVersion", { expected, prefix });
   return refused("PRECONDITION_FAILED", "expectedVersion", "otherVersion", { expected, inForce, prefix });
@@ -130,16 +130,16 @@ const VALIDATION_ORDER: readonly SettingName[] = ["integer", "word", "text"].fla
 );
 
 /** Checks each setting on its own. */
-function settingProblem(change: DefinitionChange, rules: Rules): Refused | undefined {
+function settingRefusal(change: DefinitionChange, rules: Rules): Refused | undefined {
   for (const name of VALIDATION_ORDER) {
     const value = change[name];
-    const problem = value === undefined ? undefined : valueProblem(name, value, rules);
-    if (problem !== undefined) return problem;
+    const refusal = value === undefined ? undefined : valueRefusal(name, value, rules);
+    if (refusal !== undefined) return refusal;
   }
-  return zoneProblem(change);
+  return zoneRefusal(change);
 }
 
-function valueProblem(name: SettingName, value: string | number | boolean, rules: Rules): Refused | undefined {
+function valueRefusal(name: SettingName, value: string | number | boolean, rules: Rules): Refused | undefined {
   const rule = DEFINITION_SETTINGS[name];
   switch (rule.kind) {
     case "integer": {
@@ -161,7 +161,7 @@ function valueProblem(name: SettingName, value: string | number | boolean, rules
 }
 
 /** Checks the settings against each other. */
-function wholeProblem(next: Definition, change: DefinitionChange): Refused | undefined {
+function wholeRefusal(next: Definition, change: DefinitionChange): Refused | undefined {
   if (next.start > next.maximum) {
     const field = change.start === undefined ? "maximum" : "start";
     return invalid(field, "startAfterMaximum", { field, start: next.start, maximum: next.maximum });
@@ -172,18 +172,18 @@ function wholeProblem(next: Definition, change: DefinitionChange): Refused | und
   if (next.tenantRequired && !next.perTenant) {
     return invalid(change.tenantRequired === undefined ? "perTenant" : "tenantRequired", "requiredNeedsPerTenant");
   }
-  const validity = validityProblem(next, change);
+  const validity = validityRefusal(next, change);
   if (validity !== undefined) return validity;
   if (next.chronological && next.gapPolicy === "reuse") {
     return invalid(change.chronological === undefined ? "gapPolicy" : "chronological", "reuseNotChronological");
   }
   const template = readTemplate(next);
-  if ("problem" in template) return templateProblem(template.problem);
-  const problem = seriesProblem(next, template) ?? fiscalYearProblem(next, template);
-  return problem === undefined ? undefined : refusedWith("VALIDATION_ERROR", blamed(change), problem);
+  if ("problem" in template) return templateRefusal(template.problem);
+  const reason = seriesRefusal(next, template) ?? fiscalYearRefusal(next, template);
+  return reason === undefined ? undefined : refusedWith("VALIDATION_ERROR", blamed(change), reason);
 }
 
-function validityProblem({ validFrom, validUntil }: Definition, change: DefinitionChange): Refused | undefined {
+function validityRefusal({ validFrom, validUntil }: Definition, change: DefinitionChange): Refused | undefined {
   for (const [name, day] of Object.entries({ validFrom, validUntil })) {
     if (day !== "" && parseCivilDate(day) === undefined) return invalid(name, "invalidDay", { name });
   }
@@ -193,7 +193,7 @@ function validityProblem({ validFrom, validUntil }: Definition, change: Definiti
 }
 
 /** A calendar year would show 26-27 as 26-26. */
-function fiscalYearProblem(next: Definition, { dateTokens }: Template): Message | undefined {
+function fiscalYearRefusal(next: Definition, { dateTokens }: Template): Message | undefined {
   const showsBegin = dateTokens.has("FYSTART") || dateTokens.has("FYSTARTYY");
   const showsEnd = dateTokens.has("FY") || dateTokens.has("FYYY");
   if (!showsBegin || !showsEnd || !isCalendarYear(next)) return undefined;
@@ -221,7 +221,7 @@ function reconcileWidth(
   const template = change.template ?? base.template;
   if (template === "") return { template, padding: change.padding ?? base.padding };
   const notation = readNotation(template, base.prefix, rules);
-  if ("problem" in notation) return templateProblem(notation.problem);
+  if ("problem" in notation) return templateRefusal(notation.problem);
   const written = notation.items.find((item) => item.kind === "counter")?.width ?? 0;
   if (change.padding === undefined) return { template, padding: written };
   if (change.template !== undefined && notation.widthIsWritten && written !== change.padding) {
@@ -230,11 +230,11 @@ function reconcileWidth(
   return { template: notation.withWidth(change.padding), padding: change.padding };
 }
 
-function templateProblem(problem: Message): Refused {
+function templateRefusal(problem: Message): Refused {
   return invalid("template", "invalidTemplate", { problem });
 }
 
-function zoneProblem(change: DefinitionChange): Refused | undefined {
+function zoneRefusal(change: DefinitionChange): Refused | undefined {
   const { timeZone, zoneTransitions } = change;
   if (timeZone === undefined) {
     return zoneTransitions === undefined ? undefined : invalid("timeZone", "transitionsWithoutZone");
@@ -243,6 +243,6 @@ function zoneProblem(change: DefinitionChange): Refused | undefined {
   if (zoneTransitions === undefined) {
     return timeZone === "UTC" ? undefined : invalid("timeZone", "zoneWithoutTransitions");
   }
-  const problem = transitionsProblem(zoneTransitions);
-  return problem === undefined ? undefined : refusedWith("VALIDATION_ERROR", "timeZone", problem);
+  const reason = transitionsRefusal(zoneTransitions);
+  return reason === undefined ? undefined : refusedWith("VALIDATION_ERROR", "timeZone", reason);
 }

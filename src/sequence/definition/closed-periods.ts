@@ -1,5 +1,5 @@
 import type { Message } from "../../lib/messages.js";
-import { type Refused, refused } from "../rejection.js";
+import { type Refused, refused } from "../refusal.js";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "./civil-date.js";
 import type { Definition, ResetRule } from "./definition.js";
 import { dayOfPeriod, periodEndDays } from "./period.js";
@@ -109,7 +109,7 @@ interface Books {
 }
 
 /** Rejects a draw or an import for a closed day. */
-export function closedProblem(
+export function closedRefusal(
   { definition: { prefix }, closings }: Books,
   day: number,
   { isAdministrator }: { readonly isAdministrator?: boolean | undefined },
@@ -125,7 +125,7 @@ export function closedProblem(
  * Rejects a change if any of the days is hard-closed, and names the alternative.
  * @param change starts the message, such as "INV-4 can't be voided"
  */
-export function frozenProblem(
+export function frozenRefusal(
   { definition, closings }: Books,
   days: Days,
   field: string,

@@ -1,6 +1,6 @@
 import type { Message } from "../../lib/messages.js";
 import { DAY_MS } from "../../lib/time.js";
-import { phrase } from "../rejection.js";
+import { phrase } from "../refusal.js";
 import { type CivilDate, civilFromDays } from "./civil-date.js";
 import type { ZoneTransition } from "./definition.js";
 
@@ -47,7 +47,7 @@ function offsetSeconds(time: number, transitions: readonly ZoneTransition[]): nu
 }
 
 /** Validates a zone's transitions, and returns the first problem. */
-export function transitionsProblem(transitions: readonly ZoneTransition[]): Message | undefined {
+export function transitionsRefusal(transitions: readonly ZoneTransition[]): Message | undefined {
   if (transitions.length > TRANSITIONS_MAX) return phrase("tooManyTransitions", { max: TRANSITIONS_MAX });
   let previous = Number.NEGATIVE_INFINITY;
   for (const { from, offsetSeconds: offset } of transitions) {

@@ -1,12 +1,12 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { markRestored, type PendingSkip, skipBeforeDraw } from "../commands/restore.js";
-import { closedProblem } from "../definition/closed-periods.js";
+import { closedRefusal } from "../definition/closed-periods.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import { profiledDrawProblem } from "../definition-checks/profiles.js";
+import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import {
   freezePool,
   lowestFree,
@@ -18,7 +18,7 @@ import {
 } from "../slots/pool.js";
 import { dateSkipped, recordDay } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
-import { type Draw, type Drawn, prefixProblem } from "../state/draw-request.js";
+import { type Draw, type Drawn, prefixRefusal } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import { recordDraw, recordFormat, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
@@ -29,12 +29,12 @@ import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
 import {
-  backdatingProblem,
+  backdatingRefusal,
   type DrawTarget,
-  farDateProblem,
+  farDateRefusal,
   resolveDrawTarget,
   seriesFloor,
-  validityProblem,
+  validityRefusal,
 } from "./select-series.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
@@ -81,15 +81,15 @@ export function planAllocation(
   const { definition, template } = sequence;
   const place = resolveDrawTarget(definition, template, wanted, context.time);
   if ("kind" in place) return place;
-  const dateProblem =
-    (context.rules.typoChecks ? farDateProblem(definition, wanted.documentDate, place.day, context.time) : undefined) ??
-    closedProblem(sequence, place.day, given.provenance) ??
-    validityProblem(definition, place.date);
-  if (dateProblem !== undefined) return dateProblem;
+  const dateRefusal =
+    (context.rules.typoChecks ? farDateRefusal(definition, wanted.documentDate, place.day, context.time) : undefined) ??
+    closedRefusal(sequence, place.day, given.provenance) ??
+    validityRefusal(definition, place.date);
+  if (dateRefusal !== undefined) return dateRefusal;
 
   const { count, scope } = wanted;
   const found = state.series(wanted.prefix, place.period, place.scopeKey);
-  const isEarlier = backdatingProblem(definition, found, place.day);
+  const isEarlier = backdatingRefusal(definition, found, place.day);
   if (isEarlier !== undefined) return isEarlier;
   const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
   const pending = skipBeforeDraw(state, definition, place, found, floor);
@@ -117,10 +117,10 @@ export function planAllocation(
   if (reuse?.count === count) return allocation;
   const fresh = freshNumbers(allocation, wanted);
   if ("kind" in fresh) return fresh;
-  const problem =
-    definition.profile === "" ? undefined : profiledDrawProblem(definition, fresh, { ...place, scope }, context.rules);
+  const refusal =
+    definition.profile === "" ? undefined : profiledDrawRefusal(definition, fresh, { ...place, scope }, context.rules);
   allocation.fresh = fresh;
-  return problem ?? allocation;
+  return refusal ?? allocation;
 }
 
 /** The numbers that the pool doesn't supply. */
@@ -322,8 +322,8 @@ function sequenceToDrawFrom(
 
 /** The sequence for an unknown prefix. It is only stored once the draw succeeds. */
 function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
-  const problem = prefixProblem(prefix, context.rules);
-  if (problem !== undefined) return problem;
+  const refusal = prefixRefusal(prefix, context.rules);
+  if (refusal !== undefined) return refusal;
   const copy = tenantCopy(state, prefix, context.time);
   const [tenant, name] = [tenantOf(prefix), localName(prefix)];
   if (copy !== undefined) {

@@ -8,7 +8,7 @@ import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.j
 import { localDate } from "../definition/time-zone.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import type { DocumentAndScope } from "../retries/earlier-draw.js";
 import { replay, toEarlierDraw } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
@@ -29,7 +29,7 @@ import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { type DrawTarget, farDateProblem } from "./select-series.js";
+import { type DrawTarget, farDateRefusal } from "./select-series.js";
 
 /** The numbers of one import command, and the series they belong to. */
 export interface ImportRequest {
@@ -53,7 +53,7 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
     documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.rules);
   const isAgreed = vouchesFor(document, old, context.rules);
   if (found === undefined || (!context.rules.fills && !wereImported(state, found, range))) {
-    return secondNumberProblem(old, document) ?? { known: [], skipped: [], unreached: slots };
+    return secondNumberRefusal(old, document) ?? { known: [], skipped: [], unreached: slots };
   }
   if (!context.rules.fills) {
     const repeated = { known: [slots], skipped: [], unreached: undefined };
@@ -63,11 +63,11 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
   if (parts.known.length + parts.skipped.length > PARTS_MAX) {
     return invalid("count", "tooManyParts", { max: PARTS_MAX });
   }
-  if (parts.known.length === 0) return secondNumberProblem(old, document) ?? parts;
+  if (parts.known.length === 0) return secondNumberRefusal(old, document) ?? parts;
   if (isAgreed) return parts;
   for (const known of parts.known) {
-    const problem = knownProblem(state, old, found, known, context);
-    if (problem !== undefined) return problem;
+    const refusal = knownRefusal(state, old, found, known, context);
+    if (refusal !== undefined) return refusal;
   }
   return parts;
 }
@@ -109,18 +109,18 @@ function firstNumberOf({ definition, date, scope, ranges }: Drawn): string {
 }
 
 /** Old numbers can have any age, but a mistyped future date would affect every period up to it. */
-export function futureProblem(
+export function futureRefusal(
   definition: Definition,
   documentDate: string,
   day: number,
   time: number,
 ): Refused | undefined {
   const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
-  return isAhead ? farDateProblem(definition, documentDate, day, time) : undefined;
+  return isAhead ? farDateRefusal(definition, documentDate, day, time) : undefined;
 }
 
 /** Checks that numbers the series already has are the listed ones, when no document confirms it. */
-function knownProblem(
+function knownRefusal(
   state: SequenceState,
   old: ImportRequest,
   series: Series,
@@ -137,10 +137,10 @@ function knownProblem(
   // A run can begin with imported numbers and continue with drawn ones.
   const firstDrawn = rules.reimportsReleased ? (series.takenUntil ?? NO_FLOOR) + 1 : first;
   const drawn = within(known, { first: firstDrawn, last }) ?? known;
-  const problem = isImported
+  const refusal = isImported
     ? undefined
-    : (twoSystemsProblem(old, series, known, rules) ?? unusedProblem(state, old, series, drawn, steadyTime));
-  if (problem !== undefined) return problem;
+    : (twoSystemsRefusal(old, series, known, rules) ?? unusedRefusal(state, old, series, drawn, steadyTime));
+  if (refusal !== undefined) return refusal;
   if (old.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(old, first);
   return refused("CONFLICT", "documentRef", "drawnForOtherDocument", {
@@ -167,7 +167,7 @@ function matchVoidNumber(
 }
 
 /** After a restore, a full list also has the numbers that Folio drew before it. Otherwise two systems issued the same number. */
-function twoSystemsProblem(old: ImportRequest, series: Series, known: SlotRange, rules: Rules): Refused | undefined {
+function twoSystemsRefusal(old: ImportRequest, series: Series, known: SlotRange, rules: Rules): Refused | undefined {
   const drawnTwice = (counter: number) =>
     refused("CONFLICT", "first", "drawnByTwoSystems", { number: written(old, counter) });
   const { firstAfterRestore: first = known.last + 1 } = series;
@@ -179,7 +179,7 @@ function twoSystemsProblem(old: ImportRequest, series: Series, known: SlotRange,
 }
 
 /** A number that is released or reserved may still go to another document. */
-function unusedProblem(
+function unusedRefusal(
   state: SequenceState,
   old: ImportRequest,
   series: Series,
@@ -230,7 +230,7 @@ export function hasDrawn(series: Series): boolean {
 }
 
 /** Why the new numbers cannot join their series. */
-export function orderProblem(
+export function orderRefusal(
   state: SequenceState,
   old: ImportRequest,
   { skipped, unreached }: Parts,
@@ -252,13 +252,13 @@ export function orderProblem(
   }
   const added = unreached === undefined ? skipped : [...skipped, unreached];
   return (
-    offStepProblem(state, old, added, rules) ??
-    fillProblem(state, old, fills, rules) ??
-    behindProblem(state, old, rules)
+    offStepRefusal(state, old, added, rules) ??
+    fillRefusal(state, old, fills, rules) ??
+    behindRefusal(state, old, rules)
   );
 }
 
-function offStepProblem(
+function offStepRefusal(
   state: SequenceState,
   old: ImportRequest,
   added: readonly SlotRange[],
@@ -273,7 +273,7 @@ function offStepProblem(
   return undefined;
 }
 
-function fillProblem(
+function fillRefusal(
   state: SequenceState,
   old: ImportRequest,
   fills: readonly SlotRange[],
@@ -295,7 +295,7 @@ function fillProblem(
   return refused("CONFLICT", "first", "tooManyFills", { max: FILLS_MAX });
 }
 
-function behindProblem(state: SequenceState, old: ImportRequest, rules: Rules): Refused | undefined {
+function behindRefusal(state: SequenceState, old: ImportRequest, rules: Rules): Refused | undefined {
   const {
     given: { behind },
     range: { first },
@@ -343,7 +343,7 @@ function hasNumbers(
   return scopeKeyOf(definition.scope, scope) === scopeKey && ranges[0]?.first === first && ranges[0].last === last;
 }
 
-function secondNumberProblem(old: ImportRequest, document: Drawn | undefined): Refused | undefined {
+function secondNumberRefusal(old: ImportRequest, document: Drawn | undefined): Refused | undefined {
   if (document === undefined) return undefined;
   return refused("CONFLICT", "documentRef", "importSecondNumber", {
     documentRef: old.documentRef,

@@ -2,14 +2,14 @@ import type { CommandContext } from "../apply-context.js";
 import { isHardClosed } from "../definition/closed-periods.js";
 import { periodEndDays, periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import { profiledDrawProblem } from "../definition-checks/profiles.js";
-import { keyProblem } from "../state/api-keys.js";
+import { profiledDrawRefusal } from "../definition-checks/profiles.js";
+import { keyRefusal } from "../state/api-keys.js";
 import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
 import { normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type ListEnd, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { futureProblem, hasDrawn } from "./import-rules.js";
+import { futureRefusal, hasDrawn } from "./import-rules.js";
 import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
 
 // An import takes many commands, and may stop after any of them. So its first one notes where the list ends in each
@@ -70,11 +70,11 @@ function placeOf(
   const days = { first: periodStartDays(place.date, definition), last: periodEndDays(place.date, definition) };
   if (isHardClosed(closings, days)) return undefined;
   const about = { prefix: definition.prefix, site: () => scope.site };
-  const problem =
-    futureProblem(definition, documentDate, place.day, time) ??
-    profiledDrawProblem(definition, { first: counter, last: counter }, { ...place, scope }, rules) ??
-    (keyId === undefined ? undefined : keyProblem(state.keyRing(), keyId, about, steadyTime));
-  return problem === undefined ? place : undefined;
+  const refusal =
+    futureRefusal(definition, documentDate, place.day, time) ??
+    profiledDrawRefusal(definition, { first: counter, last: counter }, { ...place, scope }, rules) ??
+    (keyId === undefined ? undefined : keyRefusal(state.keyRing(), keyId, about, steadyTime));
+  return refusal === undefined ? place : undefined;
 }
 
 /** Whether the counter stands at a number that Folio drew. No list may go beyond it. */

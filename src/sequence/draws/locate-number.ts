@@ -13,7 +13,7 @@ import { type DateValues, yearsShown } from "../definition/template/date-tokens.
 import type { ScopeValues, Template } from "../definition/template/template.js";
 import { numberReader, type ReadNumber } from "../format/parse.js";
 import { numberRenderer } from "../format/render.js";
-import type { Refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
 import { resolveDrawTarget } from "./select-series.js";
 
 /** The series, date and scope that a full number implies. */

@@ -10,11 +10,11 @@ import {
 import { dayText } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition } from "../definition/definition.js";
 import { periodOf, periodStartDays } from "../definition/period.js";
-import { dateTextProblem } from "../definition/template/date-tokens.js";
+import { dateTextRefusal } from "../definition/template/date-tokens.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused, refusedWith } from "../rejection.js";
+import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import { floorFor } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
@@ -43,8 +43,8 @@ export function resolveDrawTarget(
 ): DrawTarget | Refused {
   const date = dateOf(definition, draw.documentDate, time);
   if (date === undefined) return invalid("documentDate", "invalidDate");
-  const problem = dateProblem(definition, template, date) ?? scopeProblem(template, draw.scope);
-  if (problem !== undefined) return problem;
+  const refusal = dateRefusal(definition, template, date) ?? scopeRefusal(template, draw.scope);
+  if (refusal !== undefined) return refusal;
   return {
     date,
     day: daysFromCivil(date),
@@ -75,7 +75,7 @@ export function seriesFloor(
  * Rejects dates far from today. Most are typos, and one such number affects every period up to it. Sequences for old
  * documents can allow any date.
  */
-export function farDateProblem(
+export function farDateRefusal(
   definition: Definition,
   documentDate: string,
   day: number,
@@ -90,7 +90,7 @@ export function farDateProblem(
 }
 
 /** Rejects dates outside the sequence's validity, such as the days for which a range was granted. */
-export function validityProblem({ prefix, validFrom, validUntil }: Definition, date: CivilDate): Refused | undefined {
+export function validityRefusal({ prefix, validFrom, validUntil }: Definition, date: CivilDate): Refused | undefined {
   if (validFrom === "" && validUntil === "") return undefined;
   const day = formatCivilDate(date);
   if (day >= validFrom && (validUntil === "" || day <= validUntil)) return undefined;
@@ -102,7 +102,7 @@ export function validityProblem({ prefix, validFrom, validUntil }: Definition, d
  * Rejects a date before the series' last one, if the sequence is chronological. For numbers from before `dateRules`, only
  * the day of the draw is known.
  */
-export function backdatingProblem(
+export function backdatingRefusal(
   definition: Definition,
   series: Pick<Series, "lastDay" | "lastGenerated"> | undefined,
   day: number,
@@ -129,29 +129,29 @@ export function dateOf(definition: Definition, documentDate: string, time: numbe
   return documentDate === "" ? localDate(time, definition.zoneTransitions) : parseCivilDate(documentDate);
 }
 
-export function dateProblem(definition: Definition, template: Template, date: CivilDate): Refused | undefined {
+export function dateRefusal(definition: Definition, template: Template, date: CivilDate): Refused | undefined {
   if (!isCivilDate(date)) return refused("NOT_EXECUTED", "", "clockWrong", { year: date.year });
-  const problem = dateTextProblem(template.dateTokens, date, definition);
-  return problem === undefined ? undefined : refusedWith("VALIDATION_ERROR", "documentDate", problem);
+  const reason = dateTextRefusal(template.dateTokens, date, definition);
+  return reason === undefined ? undefined : refusedWith("VALIDATION_ERROR", "documentDate", reason);
 }
 
 /**
  * Checks the scope values that the template shows, or those in `fields`: each must be present and must not contain its
  * delimiter.
  */
-export function scopeProblem(
+export function scopeRefusal(
   template: Template,
   scope: ScopeValues,
   fields: Iterable<ScopeField> = template.scopeFields,
 ): Refused | undefined {
   for (const field of fields) {
-    const problem = valueProblem(template, field, scope[field]);
-    if (problem !== undefined) return problem;
+    const refusal = valueRefusal(template, field, scope[field]);
+    if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
-function valueProblem(template: Template, field: ScopeField, value: string): Refused | undefined {
+function valueRefusal(template: Template, field: ScopeField, value: string): Refused | undefined {
   const name = phrase(field);
   if (value === "") return invalid(field, "scopeMissing", { name });
   if (value.length > SCOPE_VALUE_LENGTH_MAX || !isPrintable(value)) {

@@ -2,10 +2,10 @@ import type { StateStore } from "../../raft/machine.js";
 import type { CommandContext } from "../apply-context.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
-import { IMPORT, type TakenOver, type TakeOver } from "../commands/import.js";
+import { IMPORT, type Import, type Imported } from "../commands/import.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun } from "../query.js";
-import { type Refused, refused } from "../rejection.js";
+import { type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import { SequenceTables } from "./tables/tables.js";
 
@@ -39,9 +39,9 @@ export function dryRun(
 /** Dry-runs import commands. */
 export function dryRunImport(
   state: Pick<Rows, "get">,
-  commands: readonly TakeOver[],
+  commands: readonly Import[],
   context: Moment,
-): readonly (TakenOver | Refused)[] {
+): readonly (Imported | Refused)[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
   if (!context.rules.imports) return commands.map(() => refused("NOT_EXECUTED", "", "upgradeNeeded"));

@@ -15,7 +15,7 @@ import type { History } from "../command-kind.js";
 import { isSkipping, totalDistance } from "../commands/restore.js";
 import { NumberRenderers } from "../format/render.js";
 import { rulesAt } from "../levels.js";
-import { keylessProblem, keyProblem } from "../state/api-keys.js";
+import { keylessRefusal, keyRefusal } from "../state/api-keys.js";
 import { keysAt } from "../state/idempotency-record.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { LastBackup } from "../state/state.js";
@@ -132,11 +132,11 @@ export class SequenceMachine implements Machine {
   }
 
   /** Checks the sender's key for other machines, because this one holds the keys. */
-  readonly senderProblem: SenderCheck = ({ principal, keyId }, steadyTime, level) => {
+  readonly senderRefusal: SenderCheck = ({ principal, keyId }, steadyTime, level) => {
     const ring = this.tables.keyRing();
     const about = { prefix: undefined, site: () => "" };
-    const problem = keylessProblem(ring, principal) ?? (keyId && keyProblem(ring, keyId, about, steadyTime));
-    return problem ? storedText(problem, rulesAt(level)) : undefined;
+    const refusal = keylessRefusal(ring, principal) ?? (keyId && keyRefusal(ring, keyId, about, steadyTime));
+    return refusal ? storedText(refusal, rulesAt(level)) : undefined;
   };
 
   /** Tries the command on scratch rows, which are discarded. */

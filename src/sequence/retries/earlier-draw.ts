@@ -8,8 +8,8 @@ import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
-import type { Refused } from "../rejection.js";
-import { phrase, refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
+import { phrase, refused } from "../refusal.js";
 import { FIRST_DRAW, isSamePosition, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import type { IdempotencyRecord } from "../state/idempotency-record.js";
@@ -83,7 +83,7 @@ export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlie
 }
 
 /** Rejects an attempt to replay a batch that has lost some of its numbers: fewer numbers wouldn't match the request. */
-export function partlyEndedProblem(
+export function partlyEndedRefusal(
   state: SequenceState,
   prefix: string,
   earlier: EarlierDraw,

@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import { noteOlderKeys, olderKeyRecords, olderKeyScope, resolveKeyByOldRules } from "../compat/keys.js";
 import type { Rules } from "../levels.js";
-import type { Refused } from "../rejection.js";
-import { refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
+import { refused } from "../refusal.js";
 import { isSamePosition } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
 import type { IdempotencyRecord, KeyedCall, KeyScope } from "../state/idempotency-record.js";

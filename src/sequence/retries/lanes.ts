@@ -1,8 +1,8 @@
 import type { CommandContext } from "../apply-context.js";
 import { lanelessKeysEnd } from "../compat/keys.js";
 import type { Rules } from "../levels.js";
-import type { Refused } from "../rejection.js";
-import { refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
+import { refused } from "../refusal.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import type { Lane, LaneTurn } from "../state/idempotency-record.js";
 import { isLive, recountKey, unquoteKey } from "../state/idempotency-record.js";
@@ -62,7 +62,7 @@ export function findDrawInLane(
 }
 
 /** Rejects a turn that may have drawn before: its lane has moved on, or expired. */
-export function staleTurnProblem({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
+export function staleTurnRefusal({ key, row, mayPredateLanes }: LaneDraw): Refused | undefined {
   const isNew = row === undefined ? key.turn === 1 || mayPredateLanes : key.turn > row.newest.turn;
   if (isNew) return undefined;
   return refused("OUTCOME_UNKNOWN", "idempotencyKey", "staleTurn");

@@ -3,8 +3,8 @@ import { anyChangeMismatch } from "../compat/old-rules.js";
 import { findByOtherSpelling, isEqualScope } from "../compat/spellings.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import type { Rules } from "../levels.js";
-import type { Refused } from "../rejection.js";
-import { refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
+import { refused } from "../refusal.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { normalForms, normalizedDocument } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
@@ -14,14 +14,14 @@ import {
   isForgotten,
   keyFingerprint,
   parseFingerprint,
-  partlyEndedProblem,
+  partlyEndedRefusal,
   rangeText,
   replay,
   toEarlierDraw,
   toIdempotencyRecord,
 } from "./earlier-draw.js";
 import { findDrawByKey, isSameRequest, keyLimitRefusal, keyMismatch, rememberUnderKey, toKeyedCall } from "./keys.js";
-import { advanceLane, findDrawInLane, findLane, type LaneDraw, staleTurnProblem } from "./lanes.js";
+import { advanceLane, findDrawInLane, findLane, type LaneDraw, staleTurnRefusal } from "./lanes.js";
 
 /** A draw that may be a retry. */
 interface Attempt {
@@ -51,7 +51,7 @@ export function replayIfRetry(
   const keyed = findByKey(state, attempt, context, document);
   if (keyed !== undefined) return replayByKey(state, attempt, keyed, context.rules);
   if (document !== undefined) return replayByDocument(state, attempt, document, context);
-  return lane && staleTurnProblem(lane);
+  return lane && staleTurnRefusal(lane);
 }
 
 /** Rejects a new draw whose key doesn't fit. A lane that has a row needs no more room. */
@@ -102,7 +102,7 @@ function replayByKey(
   const mismatch = isSameRequest(earlier.record, draw, given) ? undefined : keyMismatch();
   // The key may stand for a release, which has no drawn numbers to check.
   if (mismatch !== undefined && rules.keyPerCall) return mismatch;
-  return partlyEndedProblem(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
+  return partlyEndedRefusal(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
 }
 
 function replayByDocument(
@@ -111,10 +111,10 @@ function replayByDocument(
   earlier: EarlierDraw,
   context: CommandContext,
 ): Drawn | Refused {
-  const problem =
+  const refusal =
     documentMismatch(state, draw, earlier, context.rules) ??
-    partlyEndedProblem(state, draw.prefix, earlier, "documentRef");
-  if (problem !== undefined) return problem;
+    partlyEndedRefusal(state, draw.prefix, earlier, "documentRef");
+  if (refusal !== undefined) return refusal;
   // At the limit of keys this one is dropped, and the document still identifies a retry.
   if (draw.idempotencyKey !== "" && lane === undefined) {
     rememberUnderKey(state, toKeyedCall(draw), { ...earlier.record, fingerprint: keyFingerprint(draw) }, context);

@@ -3,7 +3,7 @@ import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../rejection.js";
+import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import {
   FIRST_DRAW,
@@ -18,7 +18,7 @@ import { messageIdOf } from "../state/idempotency-record.js";
 import type { SequenceState } from "../state/state.js";
 import { missingDocument } from "./reservation.js";
 import type { Settlement } from "./result.js";
-import { type SettledState, type Slots, settleSlots, settlingProblem } from "./transitions.js";
+import { type SettledState, type Slots, settleSlots, settlingRefusal } from "./transitions.js";
 
 /** One number of a series. */
 export interface NumberRef {
@@ -99,10 +99,10 @@ export function settleNumber(
   if (stateOf(mark, context.steadyTime) === to) return { ...settlement, repeated: true, earlier: [] };
   const slots = { sequence, series, stretches: [slot], day };
   const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
-  const problem =
-    settlingProblem(state, slots, to, context, () => name) ??
+  const refusal =
+    settlingRefusal(state, slots, to, context, () => name) ??
     (confirmsReserved ? missingDocument(state, prefix, context.rules) : undefined);
-  if (problem !== undefined) return problem;
+  if (refusal !== undefined) return refusal;
   const change = settleSlots(state, slots, to, context);
   indexInAudit(state, sequence, context.index);
   return { ...settlement, repeated: false, ...change };

@@ -7,7 +7,7 @@ import { indexInAudit, planAllocation, takeNumbers } from "../draws/allocate.js"
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
 import { type ChangePosition, isSamePosition, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
@@ -17,7 +17,7 @@ import { type Reservation, type ReservedNumbers, reservedNumbers } from "../stat
 import type { NumberRange } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import type { Settlement } from "./result.js";
-import { type Slots, settleSlots, settlingProblem } from "./transitions.js";
+import { type Slots, settleSlots, settlingRefusal } from "./transitions.js";
 
 /** Identifies a reservation, or one of its numbers. */
 export interface ReservationRef {
@@ -45,14 +45,14 @@ export interface Holder {
   readonly documentRef: string;
   /** Whether it has these numbers already. */
   ownsNumbers(numbers: Confirmation): boolean;
-  refusalToConfirm(prefix: string): Refused | undefined;
+  confirmRefusal(prefix: string): Refused | undefined;
   recordNumbers(numbers: Confirmation): void;
 }
 
 const NO_HOLDER: Holder = {
   documentRef: "",
   ownsNumbers: () => true,
-  refusalToConfirm: () => undefined,
+  confirmRefusal: () => undefined,
   recordNumbers: () => undefined,
 };
 
@@ -170,9 +170,9 @@ function confirmLate(
   holder: Holder,
 ): Settlement | Refused {
   const { prefix, count, scope, decomposed, freeAt } = reservation;
-  if (freeAt <= context.steadyTime) return expiredProblem(id, freeAt, context, "");
-  const problem = holder.refusalToConfirm(prefix);
-  if (problem !== undefined) return problem;
+  if (freeAt <= context.steadyTime) return expiredRefusal(id, freeAt, context, "");
+  const refusal = holder.confirmRefusal(prefix);
+  if (refusal !== undefined) return refusal;
   const wanted = { prefix, count, contiguous: true, scope, documentDate: "" };
   const allocation = planAllocation(state, wanted, { scope, decomposed, provenance }, context);
   if ("kind" in allocation) return allocation;
@@ -201,7 +201,7 @@ function settleWhole(
   const { id, reservation, drawn, definition, sequence, series } = held;
   const { freeAt } = reservation;
   const hasRunOut = freeAt <= context.steadyTime;
-  if (hasRunOut && to === "confirmed") return expiredProblem(id, freeAt, context, firstRedrawn(state, held));
+  if (hasRunOut && to === "confirmed") return expiredRefusal(id, freeAt, context, firstRedrawn(state, held));
   const own = ownStretches(state, held, drawn.ranges);
   const isOpen = ({ mark }: Stretch) => mark?.state === "reserved" && isSamePosition(mark.drawnBy, drawn.place);
   const stretches = own.filter(isOpen);
@@ -212,8 +212,8 @@ function settleWhole(
     return settlementOf(held, ranges);
   }
   if (ranges.length === 0) return refused("CONFLICT", "reservation", "settledOneByOne", { id });
-  const problem = holder.refusalToConfirm(reservation.prefix);
-  if (problem !== undefined) return problem;
+  const refusal = holder.confirmRefusal(reservation.prefix);
+  if (refusal !== undefined) return refusal;
   const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);
   if (to === "confirmed") holder.recordNumbers(confirmationOf(held, ranges));
   state.putReservation(id, { ...reservation, settled });
@@ -248,14 +248,14 @@ function settleOne(
     return refused("CONFLICT", "documentRef", "confirmedForOtherDocument", { number: render(counter) });
   }
   if (currentState === "released" && reservation.freeAt <= context.steadyTime) {
-    return expiredProblem(id, reservation.freeAt, context, isOwn ? "" : render(counter));
+    return expiredRefusal(id, reservation.freeAt, context, isOwn ? "" : render(counter));
   }
   const slots = { sequence, series, stretches, day: held.day };
-  const problem =
+  const refusal =
     currentState === "released"
       ? refused("CONFLICT", "counter", "releasedBefore", { number: render(counter) })
-      : (settlingProblem(state, slots, to, context, render) ?? holder.refusalToConfirm(reservation.prefix));
-  if (problem !== undefined) return problem;
+      : (settlingRefusal(state, slots, to, context, render) ?? holder.confirmRefusal(reservation.prefix));
+  if (refusal !== undefined) return refusal;
   const change = settleSlots(state, slots, to, context);
   if (to === "confirmed") holder.recordNumbers(confirmationOf(held, ranges));
   indexInAudit(state, sequence, context.index);
@@ -304,7 +304,7 @@ function belongsTo(use: ChangePosition | undefined, place: ChangePosition): bool
   return use !== undefined && isSamePosition(use, place);
 }
 
-function expiredProblem(id: string, freeAt: number, { steadyTime }: CommandContext, redrawn: string): Refused {
+function expiredRefusal(id: string, freeAt: number, { steadyTime }: CommandContext, redrawn: string): Refused {
   const seconds = Math.floor((steadyTime - freeAt) / 1000);
   if (redrawn === "") return refused("CONFLICT", "reservation", "reservationExpired", { id, seconds });
   return refused("CONFLICT", "reservation", "reservationRedrawn", { id, seconds, redrawn });
@@ -336,7 +336,7 @@ export function documentHolder(
         drawn.ranges.some((range) => first !== undefined && range.first <= first.first && first.last <= range.last)
       );
     },
-    refusalToConfirm: (prefix) => {
+    confirmRefusal: (prefix) => {
       if (documentRef === "") return missingDocument(state, prefix, rules);
       const drawn = found(prefix);
       if (drawn === undefined) return undefined;

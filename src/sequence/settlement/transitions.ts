@@ -5,7 +5,7 @@ import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
-import { phrase, type Refused, refused } from "../rejection.js";
+import { phrase, type Refused, refused } from "../refusal.js";
 import {
   isClosedDay,
   isPoolFull,
@@ -18,7 +18,7 @@ import {
   takeFromPool,
   tidyPool,
 } from "../slots/pool.js";
-import { frozenSlotProblem, limitLastDay, recountDay } from "../slots/slot-dates.js";
+import { frozenSlotRefusal, limitLastDay, recountDay } from "../slots/slot-dates.js";
 import { FIRST_DRAW, isImportedSlot, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Series } from "../state/series.js";
@@ -39,7 +39,7 @@ export interface Slots {
 }
 
 /** Why the slots can't move to the state `to`; undefined if they can. */
-export function settlingProblem(
+export function settlingRefusal(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
@@ -52,7 +52,7 @@ export function settlingProblem(
     // A hard close lets open reservations be settled, and a confirmation changes no figure.
     if (from === "reserved" || to === "confirmed") continue;
     const change = phrase(to === "void" ? "cannotVoid" : "cannotRelease", { number: nameOf(first) });
-    const frozen = frozenSlotProblem(sequence, series, day, { field: "counter", change, rules });
+    const frozen = frozenSlotRefusal(sequence, series, day, { field: "counter", change, rules });
     if (frozen !== undefined) return frozen;
   }
   if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, rules))) return undefined;

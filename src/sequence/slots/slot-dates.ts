@@ -1,13 +1,13 @@
 import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil } from "../definition/civil-date.js";
-import { ALL_DAYS, closingIn, type Days, dayText, frozenProblem, nearestDay } from "../definition/closed-periods.js";
+import { ALL_DAYS, closingIn, type Days, dayText, frozenRefusal, nearestDay } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
-import type { Refused } from "../rejection.js";
-import { phrase } from "../rejection.js";
+import type { Refused } from "../refusal.js";
+import { phrase } from "../refusal.js";
 import { BEFORE_ALL_DAYS, reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_DAYS, type NumberRange, planReset, type Series } from "../state/series.js";
 import type { SlotMark } from "../state/slot-mark.js";
@@ -32,7 +32,7 @@ export function correctedDay(
 }
 
 /** Rejects a change to slots of a hard-closed day. A slot with an unknown day may belong to any day of its series. */
-export function frozenSlotProblem(
+export function frozenSlotRefusal(
   sequence: Sequence,
   series: Series,
   day: number | undefined,
@@ -40,7 +40,7 @@ export function frozenSlotProblem(
 ): Refused | undefined {
   if (!rules.hardCloseFreezes || sequence.closings.length === 0) return undefined;
   const days = day === undefined ? seriesDays(sequence, series) : { first: day, last: day };
-  return frozenProblem(sequence, days, field, change);
+  return frozenRefusal(sequence, days, field, change);
 }
 
 function seriesDays({ definition }: Sequence, { period }: Series): Days {
@@ -85,7 +85,7 @@ export function skippedDays(
 }
 
 /** Rejects an attempt to fill or undo a gap of a hard-closed day. */
-export function frozenGapProblem(
+export function frozenGapRefusal(
   state: SequenceState,
   { sequence, found }: { readonly sequence: Sequence; readonly found: Series | undefined },
   ranges: readonly NumberRange[],
@@ -93,14 +93,14 @@ export function frozenGapProblem(
 ): Refused | undefined {
   if (found === undefined || sequence.closings.length === 0) return undefined;
   for (const day of skippedDays(state, found, ranges)) {
-    const problem = frozenSlotProblem(sequence, found, day, { field, change: phrase("cannotFill"), rules });
-    if (problem !== undefined) return problem;
+    const refusal = frozenSlotRefusal(sequence, found, day, { field, change: phrase("cannotFill"), rules });
+    if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
 /** Rejects a reset that could repeat a number of a hard-closed day, or go back over one of its gaps. */
-export function frozenResetProblem(
+export function frozenResetRefusal(
   state: SequenceState,
   target: {
     readonly sequence: Sequence;
@@ -117,10 +117,10 @@ export function frozenResetProblem(
   if (!rules.hardCloseFreezes || "kind" in plan || plan.isNewSeries) return undefined;
   const { oldValue, newEpoch } = plan;
   const field = "newValue";
-  if (!newEpoch) return frozenGapProblem(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });
+  if (!newEpoch) return frozenGapRefusal(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });
   // Below a floor, series of other periods may have issued the same texts.
   const atRisk = newValue < reuseFloor(sequence.ledger, days.first) ? ALL_DAYS : days;
-  return frozenProblem(sequence, atRisk, field, phrase("cannotRepeat"));
+  return frozenRefusal(sequence, atRisk, field, phrase("cannotRepeat"));
 }
 
 /**

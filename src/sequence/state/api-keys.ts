@@ -1,5 +1,5 @@
-import type { Refused } from "../rejection.js";
-import { invalid, refused } from "../rejection.js";
+import type { Refused } from "../refusal.js";
+import { invalid, refused } from "../refusal.js";
 import { selects } from "../tenants.js";
 
 /** One of a caller's keys. Only its digest is stored. */
@@ -27,7 +27,7 @@ export const NO_LIMITS: KeyLimits = { prefixes: [], sites: [], callsPerMinute: 0
 export const ADMINISTRATOR = "administrator";
 
 /** Why these limits can't be enforced for a key of this role. */
-export function limitsProblem(role: string, { prefixes = [], sites = [] }: Partial<KeyLimits>): Refused | undefined {
+export function limitsRefusal(role: string, { prefixes = [], sites = [] }: Partial<KeyLimits>): Refused | undefined {
   if (role === ADMINISTRATOR && prefixes.length + sites.length > 0) {
     const field = prefixes.length > 0 ? "prefixes" : "sites";
     return invalid(field, "restrictedAdministrator", { field });
@@ -95,7 +95,7 @@ export function hasEnded({ endsAt }: HeldKey, time: number): boolean {
 const ANONYMOUS = "anonymous";
 
 /** Rejects a command without an API key once keys are mandatory. The node that accepted it may not have known yet. */
-export function keylessProblem(ring: KeyRing, principal: string): Refused | undefined {
+export function keylessRefusal(ring: KeyRing, principal: string): Refused | undefined {
   if (!ring.isClosed || principal !== ANONYMOUS) return undefined;
   return refused("UNAUTHENTICATED", "", "apiKeyRequired");
 }
@@ -104,7 +104,7 @@ export function keylessProblem(ring: KeyRing, principal: string): Refused | unde
  * Rejects a command whose API key has expired or doesn't cover it. The node that accepted it may not have known yet.
  * @param about the sequence and site that the command changes
  */
-export function keyProblem(
+export function keyRefusal(
   ring: KeyRing,
   id: string,
   about: {

@@ -2,7 +2,7 @@ import { type CivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { NEWEST_RULES } from "../levels.js";
-import { invalid, type Refused } from "../rejection.js";
+import { invalid, type Refused } from "../refusal.js";
 import { tenantOf } from "../tenants.js";
 import { isPrefix } from "../text.js";
 import type { NormalForms } from "./normalize.js";
@@ -63,7 +63,7 @@ export interface Drawn {
 const COUNT_MAX = 1_000_000;
 
 /** The checks of a draw that don't depend on the state. */
-export function drawProblem(draw: Pick<Draw, "count" | "documentDate">): Refused | undefined {
+export function drawRefusal(draw: Pick<Draw, "count" | "documentDate">): Refused | undefined {
   if (!Number.isSafeInteger(draw.count) || draw.count < 1 || draw.count > COUNT_MAX) {
     return invalid("count", "invalidCount", { max: COUNT_MAX });
   }
@@ -73,7 +73,7 @@ export function drawProblem(draw: Pick<Draw, "count" | "documentDate">): Refused
   return undefined;
 }
 
-export function prefixProblem(prefix: string, rules = NEWEST_RULES): Refused | undefined {
+export function prefixRefusal(prefix: string, rules = NEWEST_RULES): Refused | undefined {
   if (isPrefix(prefix) && (rules.tenants || tenantOf(prefix) === "")) return undefined;
   return invalid("prefix", "invalidPrefix");
 }

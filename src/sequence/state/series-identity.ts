@@ -8,7 +8,7 @@ import {
   type ScopeValues,
   type Template,
 } from "../definition/template/template.js";
-import { phrase } from "../rejection.js";
+import { phrase } from "../refusal.js";
 
 /**
  * The settings that divide a sequence into series: the reset rule and the scope. A template must show both the period
@@ -61,7 +61,7 @@ export function firstOfFiscalYears({ fiscalYearStart, fiscalYearStartDay }: Fisc
 }
 
 /** Why the template cannot tell the series apart; undefined if it can. */
-export function seriesProblem(identity: Identity, template: Template): Message | undefined {
+export function seriesRefusal(identity: Identity, template: Template): Message | undefined {
   if (!showsPeriod(identity, template.dateTokens)) return phrase(hiddenPeriod(identity));
   if (identity.scope === "global") return undefined;
   const field = SCOPE_FIELDS[identity.scope];

@@ -1,7 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../definition/definition.js";
 import type { Rules } from "../levels.js";
-import { type Refused, refused } from "../rejection.js";
+import { type Refused, refused } from "../refusal.js";
 
 /** Inclusive, first <= last, in steps of the definition. */
 export interface NumberRange {

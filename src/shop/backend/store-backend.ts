@@ -7,8 +7,8 @@ import {
   type KeyedRequest,
   keyAtStore,
   keyedRequest,
-  keyProblem,
   keyProblemsIn,
+  keyRefusal,
 } from "../domain/inventory/keyed-request.js";
 import { rulesAt } from "../domain/inventory/levels.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
@@ -291,7 +291,7 @@ export class StoreBackend implements StorePort {
     const request = keyedRequest({ ...change, numberSequence: numberFrom }, this.#options.storeId, clock.wall());
     const doubted = this.#doubted.get(key);
     // The key was used for another request, and the cluster may have applied either.
-    if (keyProblem(doubted, request) !== undefined) return OUTCOME_UNKNOWN;
+    if (keyRefusal(doubted, request) !== undefined) return OUTCOME_UNKNOWN;
     if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
     // Only the cluster draws numbers, and a share that may be wrong isn't sold.
     const maySell = numberFrom === undefined && this.#options.replica.isDistrusted !== true;

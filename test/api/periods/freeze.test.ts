@@ -7,11 +7,11 @@ import {
   closePeriod,
   DAY_MS,
   draw,
+  importing,
   NOBODY,
   NOWHERE,
   reserve,
   reset,
-  takeOver,
   voided,
   World,
 } from "../../sequence/world.js";
@@ -61,7 +61,7 @@ t.test("a hard-closed month can't be modified, except to finalize its open reser
     reset("H", 0, { force: true }),
     reset("H", 0),
     reset("H", 7),
-    takeOver("H", 3, { count: 2, provenance }),
+    importing("H", 3, { count: 2, provenance }),
     voided("H", 1, { period: "2020" }),
     draw("H", { documentDate: "2020-11-30", provenance }),
     { kind: "delete", prefix: "H", reason: "start over", force: true, provenance } as const,
@@ -98,7 +98,7 @@ t.test(
     world.apply(draw("S"));
     on(12, 2);
     world.apply({ kind: "explain", prefix: "S", documentRef: "order-1", reason: "printed twice", provenance: NOBODY });
-    world.entry([closePeriod("S", "2020-11", "soft"), takeOver("S", 3, { count: 2 })]);
+    world.entry([closePeriod("S", "2020-11", "soft"), importing("S", 3, { count: 2 })]);
     await post("/void", { prefix: "S", full_number: "S2020-5", reason: "wrong" });
     const found = await report("S");
     t.same(said(found.after_close), ["S2020-3 to S2020-4 imported", "S2020-5 voided"]);

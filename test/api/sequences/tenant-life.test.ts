@@ -10,7 +10,7 @@ import { watchTenants } from "../../../src/node/tasks/warnings.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { tenantFindings } from "../../../src/sequence/tenant-typos.js";
 import { until } from "../../cluster/harness/wait.js";
-import { configure, draw, NOBODY, reset, takeOver, World } from "../../sequence/world.js";
+import { configure, draw, importing, NOBODY, reset, World } from "../../sequence/world.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
@@ -88,7 +88,7 @@ t.test("previews, dry runs and rejected commands don't create a tenant's sequenc
 
 t.test("an import is rejected if its tenant's sequence doesn't get the settings that it was parsed with", async (t) => {
   const { world } = await withShared(t);
-  const parsed = (prefix: string) => takeOver(prefix, 1, { expectedVersion: 1, sharedVersion: 1 });
+  const parsed = (prefix: string) => importing(prefix, 1, { expectedVersion: 1, sharedVersion: 1 });
   t.match(world.apply(parsed("same:INV")), { kind: "takenOver" });
   world.configured("own:INV", { template: "OWN{YYYY}-{SEQ:4}" });
   t.match(world.refused(parsed("own:INV")), { code: "PRECONDITION_FAILED" });
@@ -277,7 +277,7 @@ t.test("the new rules for tenants need level 10", async (t) => {
     suspend("acme"),
     configure("INV", { tenantRequired: true }),
     configure("acme:INV", {}, { onlyCopy: true }),
-    takeOver("acme:INV", 1, { sharedVersion: 1 }),
+    importing("acme:INV", 1, { sharedVersion: 1 }),
   ];
   t.same(commands.map(levelOf), [10, 10, 10, 10]);
   world.level = 9;
@@ -386,7 +386,7 @@ t.test("the log warns when a draw, an import or a reset creates a doubtful or de
     reset("FINE:INV", 5),
     reset("null:INV", 5, { expectedVersion: 7 }),
     reset("left:INV", 5),
-    takeOver("Org_ab:INV", 1, { expectedVersion: 1, sharedVersion: 1 }),
+    importing("Org_ab:INV", 1, { expectedVersion: 1, sharedVersion: 1 }),
   ]) {
     await watched.propose(command);
   }

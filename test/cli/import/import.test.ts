@@ -12,7 +12,7 @@ async function oldSystem(t: Test) {
   const payload = { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly" };
   t.equal((await call(app, { method: "POST", url: "/api/v1/config/INV", payload, headers: ADMIN })).status, 200);
   const file = join(t.testdir(), "old.csv");
-  const takeOver = async (rows: readonly string[], ...options: string[]) => {
+  const importing = async (rows: readonly string[], ...options: string[]) => {
     await writeFile(file, `Invoice no.;Order\r\n${rows.join("\r\n")}\r\n`);
     return folio(["import", "INV", file, ...options], env);
   };
@@ -22,7 +22,7 @@ async function oldSystem(t: Test) {
       "full_number"
     ];
   };
-  return { app, takeOver, next, env };
+  return { app, importing, next, env };
 }
 
 const WRITE = ["--write", "--reason", "from the old system"];
@@ -30,9 +30,9 @@ const WRITE = ["--write", "--reason", "from the old system"];
 t.test(
   "import previews a list before importing it, and numbering in each period continues after the imported numbers",
   async (t) => {
-    const { app, takeOver, next, env } = await oldSystem(t);
+    const { app, importing, next, env } = await oldSystem(t);
     const rows = ["INV2025-0001;A", "INV2025-0002;B", "INV2025-0002;B", "INV2025-0004;", "INV2024-0017;C", ";sum"];
-    const shown = await takeOver(rows, "-o", "table");
+    const shown = await importing(rows, "-o", "table");
     t.equal(shown.code, 0, shown.stderr);
     t.match(shown.stdout, /^numbers: column Invoice no\. \(INV2025-0001, INV2025-0002, INV2025-0004\)\n/);
     t.match(shown.stdout, /^documents: column Order \(A, B, C\)$/m);
@@ -45,11 +45,11 @@ t.test(
     t.match(shown.stdout, /Nothing was written: --write imports 4 numbers\.\n$/);
     t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
 
-    t.match(await takeOver(rows, ...WRITE, "--close", "soft", "-o", "table"), {
+    t.match(await importing(rows, ...WRITE, "--close", "soft", "-o", "table"), {
       code: 0,
       stdout: /4 numbers were imported\. Closed: 2024, 2025\.\n$/,
     });
-    t.match(JSON.parse((await takeOver(rows, ...WRITE, "-o", "json")).stdout), {
+    t.match(JSON.parse((await importing(rows, ...WRITE, "-o", "json")).stdout), {
       written: true,
       taken_over: 0,
       repeated: 4,
@@ -70,9 +70,9 @@ t.test(
 );
 
 t.test("a list that can't be imported is rejected with the reason, and nothing is written", async (t) => {
-  const { app, takeOver } = await oldSystem(t);
+  const { app, importing } = await oldSystem(t);
   const refused = async (rows: readonly string[], reason: RegExp, ...options: string[]) => {
-    t.match(await takeOver(rows, ...WRITE, ...options), { code: 2, stderr: reason }, String(reason));
+    t.match(await importing(rows, ...WRITE, ...options), { code: 2, stderr: reason }, String(reason));
   };
   await refused(["INV2025-0001;A", "INV2025-0001;B"], /several documents.*--no-documents/);
   await refused(
@@ -81,21 +81,21 @@ t.test("a list that can't be imported is rejected with the reason, and nothing i
     "--document-column=Order",
   );
   await refused(["INV2025-0001;A", "CN2025-0001;B"], /1 number doesn't belong to the sequence.*--skip-others/);
-  t.match(await takeOver(["INV2025-0001;A"], "--write"), { code: 2, stderr: /--reason/ });
+  t.match(await importing(["INV2025-0001;A"], "--write"), { code: 2, stderr: /--reason/ });
   t.match((await call(app, { url: "/api/v1/audit/INV?kind=takenOver" })).body["records"], []);
-  t.match(await takeOver(["INV2025-0001;A", "CN2025-0001;B"], ...WRITE, "--skip-others"), { code: 0 });
+  t.match(await importing(["INV2025-0001;A", "CN2025-0001;B"], ...WRITE, "--skip-others"), { code: 0 });
 });
 
 t.test("a dry run fails whenever the real import would, and reports a missing administrator key", async (t) => {
-  const { takeOver, next, env } = await oldSystem(t);
+  const { importing, next, env } = await oldSystem(t);
   t.equal(await next("2025-01-01"), "INV2025-0001");
   const rows = ["INV2025-0001;A", "INV2025-0002;B"];
   const refusal = {
     code: 4,
     stderr: /INV has already drawn INV2025-0001(?!.*delete).*folio reconcile INV FILE.*folio correct-date/,
   };
-  t.match(await takeOver(rows), refusal);
-  t.match(await takeOver(rows, ...WRITE), refusal);
+  t.match(await importing(rows), refusal);
+  t.match(await importing(rows, ...WRITE), refusal);
   t.match(
     await folio(["import", "INV", join(t.testdirName, "old.csv"), "-o", "table"], { ...env, FOLIO_API_KEY: "" }),
     {
@@ -107,7 +107,7 @@ t.test("a dry run fails whenever the real import would, and reports a missing ad
     { length: 1100 },
     (_, place) => `INV2026-${String(place + 1).padStart(4, "0")};order-${place}`,
   );
-  t.match(JSON.parse((await takeOver(many, "-o", "json")).stdout), {
+  t.match(JSON.parse((await importing(many, "-o", "json")).stdout), {
     written: false,
     dry_run: { taken_over: 1100, repeated: 0 },
     series: [{ missing: 0 }],

@@ -12,11 +12,11 @@ import {
   closePeriod,
   DAY_MS,
   draw,
+  importing,
   NOBODY,
   NOWHERE,
   release,
   reserve,
-  takeOver,
   voided,
   World,
 } from "../../sequence/world.js";
@@ -108,9 +108,9 @@ t.test("a period report is complete and consistent", async (t) => {
     "a report counts skipped numbers correctly when a gap contains an imported number that isn't aligned to the step",
     async (t) => {
       world.configured("T", { template: "T-{SEQ}", step: 10 });
-      world.apply(takeOver("T", 31, november));
+      world.apply(importing("T", 31, november));
       world.apply(closePeriod("T", "2020-11", "soft"));
-      world.apply(takeOver("T", 6, { documentDate: "2020-10-01" }));
+      world.apply(importing("T", 6, { documentDate: "2020-10-01" }));
       const found = await report("T");
       t.has(found, { skipped: 3, gaps: [{ last_counter: 1 }, { first_counter: 11, last_counter: 21 }] });
       t.same(said(found.after_close), ["T-6 imported"]);

@@ -25,12 +25,12 @@ import {
   DAY_MS,
   draw,
   fullNumbers,
+  importing,
   NOBODY,
   NOWHERE,
   release,
   reset,
   seed,
-  takeOver,
 } from "../../sequence/world.js";
 import { close, Directory, leadAlone, type OpenStores, replicatedOf } from "./directory.js";
 
@@ -458,8 +458,8 @@ t.test("a restore skips archived numbers that were drawn with a smaller step tha
 });
 
 t.test("a restore to the time before a forced reset skips the numbers that were imported in between", async (t) => {
-  const backedUp = [configure("INV", { template: "INV-{SEQ}" }), takeOver("INV", 1, { count: 50 })];
-  const lost = [takeOver("INV", 51, { count: 500 }), reset("INV", 0, { force: true })];
+  const backedUp = [configure("INV", { template: "INV-{SEQ}" }), importing("INV", 1, { count: 50 })];
+  const lost = [importing("INV", 51, { count: 500 }), reset("INV", 0, { force: true })];
   const stores = await restoreWithArchive(backedUp, lost, 100);
   t.same(drawnIn(await goOn(stores, [draw("INV")])), ["INV-651"]);
   await close(stores);

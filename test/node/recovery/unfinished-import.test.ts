@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
-import { configure, takeOver } from "../../sequence/world.js";
+import { configure, importing } from "../../sequence/world.js";
 import { archiveWorld, drawAndStop } from "./archive/archived-node.js";
 
-const ENDS = [{ counter: 600, scope: takeOver("INV", 1).scope, documentDate: "" }];
+const ENDS = [{ counter: 600, scope: importing("INV", 1).scope, documentDate: "" }];
 
 /** Imports 1 to `imported` of a list that ends with 600, and restores an earlier moment with a distance of 10. */
 async function restored(t: Test, moment: "before the import" | "after its first call", imported: number) {
@@ -15,9 +15,9 @@ async function restored(t: Test, moment: "before the import" | "after its first 
   };
   await node.run(configure("INV", { template: "INV-{SEQ}", resetRule: "never", maximum: 999 }));
   const before = await archived();
-  await node.run(takeOver("INV", 1, { ends: ENDS, expectedVersion: 1 }));
+  await node.run(importing("INV", 1, { ends: ENDS, expectedVersion: 1 }));
   const entry = String(moment === "before the import" ? before : await archived());
-  t.match(await node.run(takeOver("INV", 2, { count: imported - 1, expectedVersion: 1 })), { kind: "takenOver" });
+  t.match(await node.run(importing("INV", 2, { count: imported - 1, expectedVersion: 1 })), { kind: "takenOver" });
   await node.stop();
   const run = await world.restore(
     world.archive,

@@ -24,7 +24,7 @@ function propose(command: Command): Proposal {
 /** Releases a number between two pooled ones, which cuts their range off its steps. */
 const TEAR_POOL = [
   build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never", gapPolicy: "reuse", step: 10, start: 10 }),
-  ...[10, 15, 20, 30].map((first) => build.takeOver("A", first)),
+  ...[10, 15, 20, 30].map((first) => build.importing("A", first)),
   ...[10, 20, 30].map((counter) => build.release({ prefix: "A", counter })),
   build.release({ prefix: "A", counter: 15, date: "2020-12-01" }),
 ].map(propose);
@@ -33,7 +33,7 @@ const DRAWS = [build.draw("A"), build.batch("A", 3, { contiguous: false }), buil
 /** A newer node sends a field that level 3 ignores. */
 const ASSUME_DATE = [
   build.configure("A", { chronological: true }),
-  build.takeOver("A", 5, { documentDate: "2020-12-30", isDateAssumed: true }),
+  build.importing("A", 5, { documentDate: "2020-12-30", isDateAssumed: true }),
   build.draw("A", { documentDate: "2020-12-29" }),
 ].map(propose);
 
@@ -62,10 +62,10 @@ const LIST_BATCH = [
   build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never" }),
   build.batch("A", 3, { documentRef: "x" }),
   build.configure("A", { step: 2 }),
-  build.takeOver("A", 1, { count: 2, documentRef: "x", expectedVersion: 2 }),
+  build.importing("A", 1, { count: 2, documentRef: "x", expectedVersion: 2 }),
   build.configure("A", { template: "{PREFIX}/{SEQ}", step: 1 }),
   build.reset("A", 0),
-  build.takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 3 }),
+  build.importing("A", 1, { count: 3, documentRef: "x", expectedVersion: 3 }),
 ].map(propose);
 
 const suspend = (tenant: string, suspended: boolean) =>
@@ -77,8 +77,8 @@ const MANAGE_TENANTS = [
   build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never", perTenant: true }),
   build.draw("acme:A"),
   build.draw("acme:a"),
-  build.takeOver("acme:A", 5, { sharedVersion: 7 }),
-  build.takeOver("globex:A", 5, { sharedVersion: 1 }),
+  build.importing("acme:A", 5, { sharedVersion: 7 }),
+  build.importing("globex:A", 5, { sharedVersion: 1 }),
   addTenant("acme:B"),
   build.configure("A", { tenantRequired: true }),
   build.draw("initech:A"),
@@ -348,7 +348,7 @@ export class NumberingCalls {
     const { counter = start + 3 * step, date = "" } = this.#recent(this.#issued) ?? {};
     const steps = random.pick([-6, -3, -2, -1, -1, -1, 0, 0, 1, 1, 2, 2, 3, 6]);
     const first = Math.max(0, counter + steps * step + (random.chance(0.4) ? Math.floor(step / 2) : 0));
-    return build.takeOver("", first, {
+    return build.importing("", first, {
       ...request,
       expectedVersion: version,
       isDateAssumed: request.documentDate === "",

@@ -10,7 +10,7 @@ import {
   periodOf,
   periodStartDays,
 } from "../../../src/sequence/definition/period.js";
-import { localDate, transitionsProblem } from "../../../src/sequence/definition/time-zone.js";
+import { localDate, transitionsRefusal } from "../../../src/sequence/definition/time-zone.js";
 import { MESSAGES } from "../../../src/sequence/messages.js";
 import { holds } from "../holds.js";
 
@@ -185,8 +185,8 @@ t.test("the UTC offset comes from the most recent time zone transition, and is z
 });
 
 t.test("a time zone table is invalid if it is out of order or has an offset of a day or more", (t) => {
-  const problem = (...given: Parameters<typeof transitionsProblem>) => {
-    const message = transitionsProblem(...given);
+  const problem = (...given: Parameters<typeof transitionsRefusal>) => {
+    const message = transitionsRefusal(...given);
     return message && renderMessage(MESSAGES, message);
   };
   t.equal(problem([]), undefined);

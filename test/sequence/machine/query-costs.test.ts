@@ -1,7 +1,7 @@
 import t from "tap";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import type { Query, QueryKind } from "../../../src/sequence/query.js";
-import { configure, DAY_MS, draw, release, reserve, takeOver, voided, World } from "../world.js";
+import { configure, DAY_MS, draw, importing, release, reserve, voided, World } from "../world.js";
 
 /** Every key that one node reads by itself while it answers. */
 async function readsFor<Kind extends QueryKind>(world: World, query: Query<Kind>) {
@@ -48,7 +48,7 @@ t.test(
 t.test("listing a page of gaps reads each journal entry only once", async (t) => {
   const world = new World();
   world.configured("P", {});
-  const old = Array.from({ length: 300 }, (_, index) => takeOver("P", 2 * index + 2));
+  const old = Array.from({ length: 300 }, (_, index) => importing("P", 2 * index + 2));
   world.entry(old.slice(0, 150));
   world.entry(old.slice(150));
   world.entry(Array.from({ length: 100 }, () => draw("P")));

@@ -157,7 +157,7 @@ const SEQUENCE_STEPS = {
       const ends = [date, request.documentDate].map((documentDate, index) => {
         return { counter: first + (fields.count + 3 - 2 * index) * settings.step, scope: request.scope, documentDate };
       });
-      return build.takeOver("", first, {
+      return build.importing("", first, {
         ...request,
         ...(isUnfinished && { ends }),
         count: fields.count,
@@ -174,7 +174,13 @@ const SEQUENCE_STEPS = {
     const { counter = 0, date = "" } = newest(holdings, back) ?? {};
     const first = counter - Math.floor(settings.step / 2);
     if (first < 0 || first === counter) return undefined;
-    return build.takeOver(prefix, first, { provenance, scope, count: 2, documentDate: date, expectedVersion: version });
+    return build.importing(prefix, first, {
+      provenance,
+      scope,
+      count: 2,
+      documentDate: date,
+      expectedVersion: version,
+    });
   }),
   reset: kind(
     8,
@@ -242,7 +248,7 @@ const CLUSTER_STEPS = {
     const imported = holdings.filter(({ issuedBy }) => issuedBy === "takeOver");
     // Without one so far, the counter below the start is free, even after draws.
     const { counter = Math.max(0, settings.start - settings.step) } = newest(imported, back) ?? {};
-    return build.takeOver(prefix, counter, { provenance, scope, documentDate, expectedVersion: version });
+    return build.importing(prefix, counter, { provenance, scope, documentDate, expectedVersion: version });
   }),
   startOver: kind(1, { back: recent, force: pick(false, false, true) }, ({ back, force }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
@@ -317,7 +323,7 @@ const TENANT_STEPS = {
     const shared = scene.books.sharedDefinition(prefix);
     const { version: expectedVersion } = scene.books.sequenceOrNew(prefix);
     const more = { provenance, scope, expectedVersion };
-    return shared && build.takeOver(prefix, first, { ...more, sharedVersion: shared.version - age });
+    return shared && build.importing(prefix, first, { ...more, sharedVersion: shared.version - age });
   }),
   closeDeleted: kind(3, {}, (_, fields, scene) => {
     const { prefix } = [...scene.books.sequences.values()].findLast(({ isDeleted }) => isDeleted) ?? {};

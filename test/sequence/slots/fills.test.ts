@@ -1,6 +1,6 @@
 import t from "tap";
 import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
-import { batch, configure, NOBODY, NOWHERE, release, reset, takeOver, voided, World } from "../world.js";
+import { batch, configure, importing, NOBODY, NOWHERE, release, reset, voided, World } from "../world.js";
 
 const PLAIN = { template: "{PREFIX}-{SEQ}" } as const;
 const CONFLICT = { code: "CONFLICT" } as const;
@@ -24,16 +24,16 @@ t.test("at feature level 6 and above, importing older numbers fills the gaps lef
   const world = new World();
   world.level = 5;
   world.configured("A", PLAIN);
-  world.apply(takeOver("A", 103, { count: 2 }));
+  world.apply(importing("A", 103, { count: 2 }));
   const rows = await world.rows();
-  const older = takeOver("A", 101, { count: 2 });
+  const older = importing("A", 101, { count: 2 });
   t.equal(world.refused(older).detail, "A-101 comes too late: the counter stands at 104 already");
   t.same(await world.rows(), rows);
   world.level = 6;
   t.match(world.apply(older), { kind: "takenOver", repeated: false });
   await world.restart();
   t.match(world.apply(older), { repeated: true });
-  t.match(world.apply(takeOver("A", 100, { count: 7 })), { count: 3 }, "only 100, 105 and 106 are new");
+  t.match(world.apply(importing("A", 100, { count: 7 })), { count: 3 }, "only 100, 105 and 106 are new");
   world.apply(voided("A", 102));
   t.same(await gapsOf(world), ["1-99 skipped", "102-102 void"]);
   t.equal(world.number("A"), "A-107");
@@ -42,7 +42,7 @@ t.test("at feature level 6 and above, importing older numbers fills the gaps lef
 t.test("a number that is imported after a restore stays a gap when it is released", async (t) => {
   const world = restored();
   const expectedVersion = world.configured("A", { gapPolicy: "reuse" }).definition.version;
-  t.match(world.apply(takeOver("A", 4, { expectedVersion })), { count: 1 });
+  t.match(world.apply(importing("A", 4, { expectedVersion })), { count: 1 });
   t.match(world.apply(release({ prefix: "A", counter: 4, date: "2026-11-20" })), { kind: "released" });
   t.equal(world.number("A"), "A-14", "number 4 isn't reused, because the lost data may have issued it");
 });
@@ -51,7 +51,7 @@ t.test(
   "after a restore from backup, importing the full list of issued numbers reassigns lost numbers to their documents",
   async (t) => {
     const world = restored();
-    const list = [1, 2, 3, 4, 5].map((counter) => takeOver("A", counter, { documentRef: `b${counter}` }));
+    const list = [1, 2, 3, 4, 5].map((counter) => importing("A", counter, { documentRef: `b${counter}` }));
     t.equal(world.number("A"), "A-14");
     t.match(
       world.entry(list).results,
@@ -59,9 +59,9 @@ t.test(
     );
     t.equal(world.number("A", { documentRef: "b4" }), "A-4");
     t.same(await gapsOf(world), ["6-13 skipped"]);
-    t.match(world.refused(takeOver("A", 4, { documentRef: "b6" })), { field: "documentRef" });
-    t.match(world.refused(takeOver("A", 14, { documentRef: "b6" })), { ...CONFLICT, field: "first" });
-    t.match(world.refused(takeOver("A", 6, { documentRef: "b4" })), { detail: /b4 already has the number A-4/ });
+    t.match(world.refused(importing("A", 4, { documentRef: "b6" })), { field: "documentRef" });
+    t.match(world.refused(importing("A", 14, { documentRef: "b6" })), { ...CONFLICT, field: "first" });
+    t.match(world.refused(importing("A", 6, { documentRef: "b4" })), { detail: /b4 already has the number A-4/ });
   },
 );
 
@@ -70,12 +70,12 @@ t.test("after a restore, an import can't claim a number that Folio has drawn sin
   t.equal(world.number("A"), "A-14");
   t.equal(world.number("A", { documentRef: "new" }), "A-15");
   await world.restart();
-  for (const list of [takeOver("A", 14), takeOver("A", 1, { count: 15 })]) {
+  for (const list of [importing("A", 14), importing("A", 1, { count: 15 })]) {
     t.match(world.refused(list), { ...CONFLICT, detail: /^A-14 was already drawn from Folio, so two systems/ });
   }
-  t.match(world.apply(takeOver("A", 15, { documentRef: "new" })), { repeated: true });
+  t.match(world.apply(importing("A", 15, { documentRef: "new" })), { repeated: true });
   t.match(
-    world.apply(takeOver("A", 1, { count: 13 })),
+    world.apply(importing("A", 1, { count: 13 })),
     { count: 10 },
     "numbers from before the restore can be imported without a document",
   );
@@ -83,12 +83,12 @@ t.test("after a restore, an import can't claim a number that Folio has drawn sin
   world.reset("A", 15, { mayBeIssued: true });
   t.equal(world.number("A"), "A-16");
   t.match(
-    world.apply(takeOver("A", 14, { count: 2 })),
+    world.apply(importing("A", 14, { count: 2 })),
     { repeated: true },
     "numbers drawn before the second restore count as already imported",
   );
   t.match(
-    world.refused(takeOver("A", 14, { count: 3 })),
+    world.refused(importing("A", 14, { count: 3 })),
     { detail: /^A-16 was already drawn from Folio/ },
     "a number drawn after a restore that skipped nothing is still rejected",
   );
@@ -98,8 +98,8 @@ t.test(
   "after a restore, importing numbers beyond the range that the restore skipped advances the counter",
   async (t) => {
     const world = restored();
-    t.match(world.apply(takeOver("A", 1, { count: 15 })), { count: 12 });
-    t.match(world.apply(takeOver("A", 18, { behind: 15 })), { count: 1 });
+    t.match(world.apply(importing("A", 1, { count: 15 })), { count: 12 });
+    t.match(world.apply(importing("A", 18, { behind: 15 })), { count: 1 });
     t.same(await gapsOf(world), ["16-17 skipped"]);
     t.equal(world.number("A"), "A-19");
   },
@@ -108,7 +108,7 @@ t.test(
 t.test("importing a released number is rejected, because it may be drawn again", async (t) => {
   const world = restored();
   world.apply(release({ prefix: "A", counter: 2 }));
-  t.match(world.refused(takeOver("A", 1, { count: 5 })).detail, /^A-2 is in the import list, but was released/);
+  t.match(world.refused(importing("A", 1, { count: 5 })).detail, /^A-2 is in the import list, but was released/);
 });
 
 t.test("an import is rejected if another series or epoch may have issued its numbers", async (t) => {
@@ -117,14 +117,14 @@ t.test("an import is rejected if another series or epoch may have issued its num
   floored.apply(batch("A", 5));
   floored.configured("A", { resetRule: "yearly" });
   t.equal(floored.number("A"), "A2026-6");
-  t.match(floored.refused(takeOver("A", 3, { expectedVersion: 2 })).detail, /may have been issued/);
+  t.match(floored.refused(importing("A", 3, { expectedVersion: 2 })).detail, /may have been issued/);
 
   const forced = new World();
   forced.configured("A", PLAIN);
   forced.apply(batch("A", 9));
   forced.reset("A", 5, { force: true });
   t.equal(forced.number("A"), "A-6");
-  t.match(forced.refused(takeOver("A", 3)).detail, /may have been issued/);
+  t.match(forced.refused(importing("A", 3)).detail, /may have been issued/);
 });
 
 t.test(
@@ -135,8 +135,8 @@ t.test(
     world.number("A");
     world.apply({ kind: "delete", prefix: "A", provenance: NOBODY, force: true, reason: "tests" });
     world.configured("A", PLAIN);
-    world.apply(takeOver("A", 5, { expectedVersion: 2 }));
-    t.match(world.apply(takeOver("A", 1, { count: 4, expectedVersion: 2 })), { count: 4 });
+    world.apply(importing("A", 5, { expectedVersion: 2 }));
+    t.match(world.apply(importing("A", 1, { count: 4, expectedVersion: 2 })), { count: 4 });
     t.match(await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 }), {
       series: [{ states: { issued: 5, skipped: 0 }, repeated: [{ fullNumber: "A-1" }] }],
     });
@@ -146,9 +146,9 @@ t.test(
 t.test("importing a number that isn't aligned with the step of an existing range is rejected", async (t) => {
   const world = new World();
   world.configured("A", { ...PLAIN, start: 10, step: 10 });
-  world.apply(takeOver("A", 50, { count: 2 }));
-  t.match(world.refused(takeOver("A", 45, { count: 2 })).detail, /^A-55 is not aligned/);
-  world.apply(takeOver("A", 20, { count: 2 }));
+  world.apply(importing("A", 50, { count: 2 }));
+  t.match(world.refused(importing("A", 45, { count: 2 })).detail, /^A-55 is not aligned/);
+  world.apply(importing("A", 20, { count: 2 }));
   t.same(await gapsOf(world), ["10-10 skipped", "40-40 skipped"]);
 });
 
@@ -158,12 +158,12 @@ t.test(
     const world = new World();
     world.configured("A", PLAIN);
     world.reset("A", 100_000);
-    world.entry(Array.from({ length: FILLS_MAX }, (_, index) => takeOver("A", 2 * index + 1)));
+    world.entry(Array.from({ length: FILLS_MAX }, (_, index) => importing("A", 2 * index + 1)));
     await world.restart();
-    t.match(world.refused(takeOver("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
-    t.match(world.apply(takeOver("A", 2 * FILLS_MAX - 1)), { repeated: true });
+    t.match(world.refused(importing("A", 90_000)), { code: "CONFLICT", detail: /at most 20000 separate ranges/ });
+    t.match(world.apply(importing("A", 2 * FILLS_MAX - 1)), { repeated: true });
     t.match(
-      world.apply(takeOver("A", 1, { count: 4 })),
+      world.apply(importing("A", 1, { count: 4 })),
       { count: 2 },
       "2 and 4 are accepted because they extend existing ranges",
     );
@@ -179,16 +179,16 @@ function offStep(level: number): World {
   world.reset("A", 15);
   world.number("A", { documentRef: "a" });
   world.reset("A", 100);
-  world.apply(takeOver("A", 20));
+  world.apply(importing("A", 20));
   return world;
 }
 
 t.test("an import can't insert a number between two consecutive numbers when the step is greater than 1", async (t) => {
   const world = offStep(7);
-  for (const command of [takeOver("A", 30), takeOver("A", 15), takeOver("A", 22, { count: 2 })]) {
+  for (const command of [importing("A", 30), importing("A", 15), importing("A", 22, { count: 2 })]) {
     t.match(world.refused(command), { code: "CONFLICT", detail: /would lie between two numbers/ });
   }
-  t.match(world.apply(takeOver("A", 40)), { count: 1 });
+  t.match(world.apply(importing("A", 40)), { count: 1 });
   t.equal(world.number("A", { documentRef: "a" }), "A-25");
 });
 
@@ -199,11 +199,11 @@ t.test(
       const world = new World();
       world.level = 6;
       world.configured("A", { ...PLAIN, start: 20, step });
-      world.apply(takeOver("A", 6));
+      world.apply(importing("A", 6));
       const expectedVersion = world.configured("A", { step: 10 }).definition.version;
-      t.match(world.apply(takeOver("A", 0, { count: 2, expectedVersion })), { count: 2 });
+      t.match(world.apply(importing("A", 0, { count: 2, expectedVersion })), { count: 2 });
       world.level = 9;
-      const result = world.apply(takeOver("A", 3, { expectedVersion }));
+      const result = world.apply(importing("A", 3, { expectedVersion }));
       t.match(result, { code: "CONFLICT", detail: /A-3 would fall between two/ });
     }
   },
@@ -214,7 +214,7 @@ t.test(
   async (t) => {
     const states = async (...voids: number[]) => {
       const world = offStep(6);
-      world.apply(takeOver("A", 30));
+      world.apply(importing("A", 30));
       world.level = 9;
       for (const counter of voids) world.apply(voided("A", counter));
       world.reset("A", 0, { force: true });
@@ -234,7 +234,7 @@ t.test(
   "a number that lookups missed after an import at feature level 6 is found with its document after the upgrade",
   async (t) => {
     const world = offStep(6);
-    t.match(world.apply(takeOver("A", 30)), { repeated: false });
+    t.match(world.apply(importing("A", 30)), { repeated: false });
     t.match(world.apply(voided("A", 25)), { code: "NOT_FOUND" }, "level 6 keeps its original behaviour");
     world.level = 7;
     world.apply(voided("A", 30));
@@ -252,7 +252,7 @@ t.test(
     const world = new World();
     world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
     world.level = 6;
-    for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
+    for (const first of [10, 15, 20, 30]) world.apply(importing("A", first));
     world.level = 7;
     for (const counter of [10, 20, 30, 15]) world.apply(release({ prefix: "A", counter }));
     t.same(
@@ -269,12 +269,12 @@ t.test(
     world.configured("A", PLAIN);
     world.reset("A", 100);
     for (const documentRef of ["d1", "d2"]) world.number("A", { documentRef });
-    const list = takeOver("A", 99, { count: 4, documentDate: "2026-10-01" });
+    const list = importing("A", 99, { count: 4, documentDate: "2026-10-01" });
     t.match(world.refused(list), { code: "CONFLICT", detail: /^A-101 was already drawn from Folio/ });
-    t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
+    t.match(world.apply(importing("A", 101, { documentRef: "d1" })), { repeated: true });
     world.apply(voided("A", 101));
-    t.match(world.apply(takeOver("A", 101, { documentRef: "d1" })), { repeated: true });
-    for (const documentRef of ["old", "d2", ""]) t.match(world.refused(takeOver("A", 101, { documentRef })), CONFLICT);
+    t.match(world.apply(importing("A", 101, { documentRef: "d1" })), { repeated: true });
+    for (const documentRef of ["old", "d2", ""]) t.match(world.refused(importing("A", 101, { documentRef })), CONFLICT);
     world.level = 6;
     t.match(world.apply(list), { count: 2 }, "level 6 keeps its original behaviour");
   },
@@ -282,11 +282,11 @@ t.test(
 
 t.test("a voided number can be re-imported only for its original document", async (t) => {
   const world = restored();
-  world.apply(takeOver("A", 4, { documentRef: "b4" }));
+  world.apply(importing("A", 4, { documentRef: "b4" }));
   for (const counter of [3, 4]) {
-    const own = takeOver("A", counter, { documentRef: `b${counter}` });
+    const own = importing("A", counter, { documentRef: `b${counter}` });
     world.apply(voided("A", counter));
-    t.match(world.refused(takeOver("A", counter, { documentRef: "old" })), CONFLICT);
+    t.match(world.refused(importing("A", counter, { documentRef: "old" })), CONFLICT);
     t.match(world.apply(own), { repeated: true });
     world.number("A", { documentRef: own.documentRef });
     t.match(world.apply(own), { repeated: true }, "the import is still accepted after the document draws a new number");
@@ -297,12 +297,12 @@ t.test("an import below the series' first number reports the gaps that it leaves
   const world = new World();
   world.configured("A", { ...PLAIN, start: 4711 });
   world.number("A");
-  for (const first of [4705, 4706, 4709, 4710]) world.apply(takeOver("A", first));
+  for (const first of [4705, 4706, 4709, 4710]) world.apply(importing("A", first));
   t.same(await gapsOf(world), ["4707-4708 skipped"]);
   t.match(await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 9, states: ["skipped"] }), {
     gaps: [{ changes: [{ reason: "from the old system" }] }],
   });
-  world.apply(takeOver("A", 4700, { count: 2 }));
+  world.apply(importing("A", 4700, { count: 2 }));
   t.same(await gapsOf(world), ["4702-4704 skipped", "4707-4708 skipped"]);
   t.equal(world.number("A"), "A-4712");
 });
@@ -312,7 +312,7 @@ function cutPool(more: { readonly date?: string }): World {
   const world = new World();
   world.level = 6;
   world.configured("A", { ...PLAIN, start: 10, step: 10, gapPolicy: "reuse" });
-  for (const first of [10, 15, 20, 30]) world.apply(takeOver("A", first));
+  for (const first of [10, 15, 20, 30]) world.apply(importing("A", first));
   for (const counter of [10, 20, 30]) world.apply(release({ prefix: "A", counter }));
   world.apply(release({ prefix: "A", counter: 15, ...more }));
   world.level = 7;
@@ -342,10 +342,10 @@ t.test("a gap keeps its recorded reason when `start` is changed and a lower numb
     const world = new World();
     world.level = before;
     world.configured("A", PLAIN);
-    world.apply(takeOver("A", 4));
+    world.apply(importing("A", 4));
     world.level = after;
     world.configured("A", { start: 10 });
-    const result = world.apply(takeOver("A", 1, { expectedVersion: 2 }));
+    const result = world.apply(importing("A", 1, { expectedVersion: 2 }));
     t.same(await gapsOf(world), ["2-3 skipped"]);
     return result.kind === "takenOver" ? result.skipped : result;
   };
@@ -407,7 +407,7 @@ t.test(
       world.configured("A", { ...PLAIN, start: 20, step: 2 });
       world.reset("A", 19);
       t.equal(world.number("A"), "A-21");
-      world.apply(takeOver("A", 11));
+      world.apply(importing("A", 11));
       return gapsOf(world);
     };
     t.same(await gapsAt(8), ["13-19 skipped"]);
@@ -435,10 +435,10 @@ t.test(
       world.apply(batch("A", 2));
       world.configured("A", { step: 10 });
       world.reset("A", 47);
-      world.apply(takeOver("A", 0, { count: 3, expectedVersion: 2 }));
+      world.apply(importing("A", 0, { count: 3, expectedVersion: 2 }));
       world.level = level;
       world.reset("A", 147, { mayBeIssued: true });
-      return world.apply(takeOver("A", 1, { count: 2, expectedVersion: 2 }));
+      return world.apply(importing("A", 1, { count: 2, expectedVersion: 2 }));
     };
     t.match(importAt(8), { code: "CONFLICT", detail: /^A-11 lies between two steps/ });
     t.match(importAt(7), { repeated: true }, "level 7 keeps its original behaviour");
@@ -452,7 +452,7 @@ t.test("a lookup finds an imported number in an epoch with no draws or skipped n
   world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: false, reason: "a trial" });
   world.configured("A", PLAIN);
   world.reset("A", 0);
-  t.match(world.apply(takeOver("A", 0, { count: 1, expectedVersion: 2 })), { kind: "takenOver", epoch: 1 });
+  t.match(world.apply(importing("A", 0, { count: 1, expectedVersion: 2 })), { kind: "takenOver", epoch: 1 });
   const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-0" });
   t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: true }] });
   world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
@@ -475,7 +475,7 @@ for (const { after, moves } of [
     t.match(world.apply(reset("INV", 9)), { skipped: { last: 9 } });
     world.level = 9;
     const expectedVersion = moves[0]?.kind === "configure" ? 2 : 1;
-    const result = world.apply(takeOver("INV", 5, { expectedVersion }));
+    const result = world.apply(importing("INV", 5, { expectedVersion }));
     t.same(result.kind === "takenOver" ? result.skipped : result, undefined);
     t.end();
   });

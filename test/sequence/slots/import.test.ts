@@ -1,5 +1,5 @@
 import t from "tap";
-import { draw, release, takeOver, World } from "../world.js";
+import { draw, importing, release, World } from "../world.js";
 
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
 const LAST_YEAR = { documentDate: "2025-12-31" };
@@ -9,9 +9,9 @@ t.test(
   async (t) => {
     const world = new World();
     world.configured("INV", YEARLY);
-    t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, count: 3 })), { kind: "takenOver", repeated: false });
-    t.match(world.apply(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 })), { repeated: false });
-    t.match(world.apply(takeOver("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 })), {
+    t.match(world.apply(importing("INV", 1, { ...LAST_YEAR, count: 3 })), { kind: "takenOver", repeated: false });
+    t.match(world.apply(importing("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 })), { repeated: false });
+    t.match(world.apply(importing("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 })), {
       skipped: { first: 5, last: 6 },
     });
     await world.restart();
@@ -34,48 +34,48 @@ t.test("importing the same numbers again changes nothing", (t) => {
   const world = new World();
   world.configured("INV", YEARLY);
   const commands = [
-    takeOver("INV", 1, { ...LAST_YEAR, count: 3 }),
-    takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 }),
-    takeOver("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 }),
+    importing("INV", 1, { ...LAST_YEAR, count: 3 }),
+    importing("INV", 4, { ...LAST_YEAR, documentRef: "order-4", behind: 3 }),
+    importing("INV", 7, { ...LAST_YEAR, documentRef: "order-7", behind: 4 }),
   ];
   for (const command of commands) t.match(world.apply(command), { repeated: false });
   for (const command of commands) t.match(world.apply(command), { repeated: true });
   t.equal(world.number("INV", LAST_YEAR), "INV2025-0008");
   for (const command of commands) t.match(world.apply(command), { repeated: true });
-  t.match(world.refused(takeOver("INV", 4, { ...LAST_YEAR, documentRef: "order-5" })), {
+  t.match(world.refused(importing("INV", 4, { ...LAST_YEAR, documentRef: "order-5" })), {
     field: "documentRef",
     detail: /INV2025-0004 was already imported, but not for the document order-5/,
   });
-  t.match(world.refused(takeOver("INV", 8, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
-  t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
+  t.match(world.refused(importing("INV", 8, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
+  t.match(world.refused(importing("INV", 9, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
   world.level = 5;
-  t.match(world.refused(takeOver("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
+  t.match(world.refused(importing("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
   t.end();
 });
 
 t.test("an import rejects numbers that would leave a gap, be duplicates or be dated far in the future", (t) => {
   const world = new World();
-  t.match(world.refused(takeOver("INV", 1)), { code: "NOT_FOUND" });
+  t.match(world.refused(importing("INV", 1)), { code: "NOT_FOUND" });
   world.configured("INV", YEARLY);
-  t.match(world.refused(takeOver("INV", 5, { ...LAST_YEAR, behind: 4 })), { code: "CONFLICT", field: "behind" });
-  t.match(world.refused(takeOver("INV", 1, { documentDate: "2205-01-01" })), { field: "documentDate" });
-  t.match(world.refused(takeOver("INV", 1, { ...LAST_YEAR, expectedVersion: 2 })), { code: "PRECONDITION_FAILED" });
-  t.match(world.refused(takeOver("INV", Number.MAX_SAFE_INTEGER, { ...LAST_YEAR, count: 2 })), { field: "first" });
-  t.match(world.apply(takeOver("INV", 1, { ...LAST_YEAR, documentRef: "A" })), { repeated: false });
-  t.match(world.refused(takeOver("INV", 2, { ...LAST_YEAR, documentRef: "A" })), {
+  t.match(world.refused(importing("INV", 5, { ...LAST_YEAR, behind: 4 })), { code: "CONFLICT", field: "behind" });
+  t.match(world.refused(importing("INV", 1, { documentDate: "2205-01-01" })), { field: "documentDate" });
+  t.match(world.refused(importing("INV", 1, { ...LAST_YEAR, expectedVersion: 2 })), { code: "PRECONDITION_FAILED" });
+  t.match(world.refused(importing("INV", Number.MAX_SAFE_INTEGER, { ...LAST_YEAR, count: 2 })), { field: "first" });
+  t.match(world.apply(importing("INV", 1, { ...LAST_YEAR, documentRef: "A" })), { repeated: false });
+  t.match(world.refused(importing("INV", 2, { ...LAST_YEAR, documentRef: "A" })), {
     detail: /the document A already has the number INV2025-0001/,
   });
   world.reset("INV", 10, { period: "2025" });
   world.level = 5;
-  t.match(world.refused(takeOver("INV", 9, LAST_YEAR)), { detail: /the counter stands at 10 already/ });
+  t.match(world.refused(importing("INV", 9, LAST_YEAR)), { detail: /the counter stands at 10 already/ });
   t.end();
 });
 
 t.test("imported numbers of any date don't block chronological draws", (t) => {
   const world = new World();
   world.configured("INV", { template: "{PREFIX}{SEQ:4}", chronological: true });
-  world.apply(takeOver("INV", 1, { documentDate: "2026-11-19" }));
-  t.match(world.apply(takeOver("INV", 2, { documentDate: "1999-12-31", behind: 1 })), { repeated: false });
+  world.apply(importing("INV", 1, { documentDate: "2026-11-19" }));
+  t.match(world.apply(importing("INV", 2, { documentDate: "1999-12-31", behind: 1 })), { repeated: false });
   t.match(world.refused(draw("INV", { documentDate: "2026-11-18" })), { field: "documentDate" });
   t.equal(world.number("INV"), "INV0003");
   t.end();
@@ -86,11 +86,11 @@ t.test(
   async (t) => {
     const world = new World();
     world.configured("A", { template: "OLD-{SEQ}" });
-    t.match(world.apply(takeOver("A", 1, { count: 3, documentRef: "x" })), { kind: "takenOver" });
+    t.match(world.apply(importing("A", 1, { count: 3, documentRef: "x" })), { kind: "takenOver" });
     world.configured("A", { template: "NEW-{SEQ}" });
     world.reset("A", 0);
-    t.match(world.apply(takeOver("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
-    const again = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
+    t.match(world.apply(importing("A", 1, { documentRef: "y", expectedVersion: 2 })), { kind: "takenOver" });
+    const again = importing("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
     t.match(
       world.apply(again),
       { kind: "refused", code: "CONFLICT" },
@@ -104,10 +104,10 @@ t.test(
   async (t) => {
     const world = new World();
     world.configured("A", { template: "A-{SEQ}" });
-    world.apply(takeOver("A", 1, { count: 2 }));
+    world.apply(importing("A", 1, { count: 2 }));
     world.number("A");
     world.reset("A", 13, { mayBeIssued: true });
-    const list = takeOver("A", 1, { count: 3 });
+    const list = importing("A", 1, { count: 3 });
     world.apply(release({ prefix: "A", counter: 2 }));
     t.match(world.apply(list), { kind: "takenOver", repeated: true });
     world.apply(release({ prefix: "A", counter: 3 }));
@@ -124,7 +124,7 @@ t.test("an import is rejected if it has the same bounds as the document's batch 
   world.configured("A", { template: "A-{SEQ}", step: 2 });
   world.drawn(draw("A", { count: 2, batch: true, documentRef: "x" }));
   world.configured("A", { step: 1 });
-  const list = takeOver("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
+  const list = importing("A", 1, { count: 3, documentRef: "x", expectedVersion: 2 });
   t.match(
     world.apply(list),
     { kind: "refused", code: "CONFLICT" },

@@ -1,5 +1,5 @@
 import type { Message } from "../../../lib/messages.js";
-import { phrase } from "../../rejection.js";
+import { phrase } from "../../refusal.js";
 import {
   type Delimiter,
   endsDigits,

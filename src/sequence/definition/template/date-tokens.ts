@@ -1,5 +1,5 @@
 import type { Message } from "../../../lib/messages.js";
-import { phrase } from "../../rejection.js";
+import { phrase } from "../../refusal.js";
 import {
   type CivilDate,
   civilFromDays,
@@ -47,7 +47,7 @@ const ERAS: readonly Era[] = [
   { letter: "S", firstDay: { year: 1926, month: 12, day: 25 } },
 ];
 
-/** Formats a date token. The date must have passed `dateTextProblem`. */
+/** Formats a date token. The date must have passed `dateTextRefusal`. */
 export function dateText(token: DateToken, date: CivilDate, start: FiscalStart): string {
   switch (token) {
     case "YYYY":
@@ -90,7 +90,7 @@ export function dateText(token: DateToken, date: CivilDate, start: FiscalStart):
 }
 
 /** Why a token cannot format the date; undefined if all can. */
-export function dateTextProblem(
+export function dateTextRefusal(
   tokens: ReadonlySet<DateToken>,
   date: CivilDate,
   start: FiscalStart,

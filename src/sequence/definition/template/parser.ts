@@ -1,8 +1,8 @@
 import type { Rule, Rules } from "../../levels.js";
 import { NEWEST_RULES, supports } from "../../levels.js";
 import type { MessageId } from "../../messages.js";
-import type { Said } from "../../rejection.js";
-import { phrase } from "../../rejection.js";
+import type { Said } from "../../refusal.js";
+import { phrase } from "../../refusal.js";
 import { localName } from "../../tenants.js";
 import { isPrintable } from "../../text.js";
 import type { CheckAlgorithm } from "./check-digits.js";

@@ -8,8 +8,8 @@ import type { History, ResultMessage } from "../../command-kind.js";
 import { frozenSentence } from "../../compat/messages.js";
 import type { Rules } from "../../levels.js";
 import { MESSAGES } from "../../messages.js";
-import type { Refused } from "../../rejection.js";
-import { isRefusalCode, messageOf } from "../../rejection.js";
+import type { Refused } from "../../refusal.js";
+import { isRefusalCode, messageOf } from "../../refusal.js";
 
 /** The journal record of a result. Together with the command, it is enough to rebuild the result. */
 export function recordOf(result: CommandResult, command: Command, rules: Rules): ResultMessage {
@@ -53,6 +53,6 @@ export function outcomeOf(
 }
 
 /** A rejection's message as the journal and other machines store it. */
-export function storedText(rejection: Refused, rules: Rules): string {
-  return rules.messageIds ? encodeMessage(messageOf(rejection)) : frozenSentence(rejection, rules);
+export function storedText(refusal: Refused, rules: Rules): string {
+  return rules.messageIds ? encodeMessage(messageOf(refusal)) : frozenSentence(refusal, rules);
 }

@@ -13,7 +13,7 @@ import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
-import { dateProblem, scopeProblem, seriesFloor, validityProblem } from "../../draws/select-series.js";
+import { dateRefusal, scopeRefusal, seriesFloor, validityRefusal } from "../../draws/select-series.js";
 import type { NumberRenderers } from "../../format/render.js";
 import type { Rules } from "../../levels.js";
 import { rulesAt } from "../../levels.js";
@@ -401,8 +401,8 @@ export class SequenceQueries {
   #write(standing: SeriesStatus, count: number, steadyTime: number, tables = this.#tables): string[] {
     const { sequence, date, scope, next } = standing;
     const { definition, template } = sequence;
-    const rejection = dateProblem(definition, template, date) ?? scopeProblem(template, scope);
-    if (rejection !== undefined || rejectsDraws(sequence, date)) return [];
+    const refusal = dateRefusal(definition, template, date) ?? scopeRefusal(template, scope);
+    if (refusal !== undefined || rejectsDraws(sequence, date)) return [];
     if (tables.isSuspended(tenantOf(definition.prefix))) return [];
     const { step } = definition;
     const released = releasedNumbers(tables, standing, count, steadyTime);
@@ -431,7 +431,7 @@ export class SequenceQueries {
 function rejectsDraws({ definition, closings }: Sequence, date: CivilDate): boolean {
   const day = daysFromCivil(date);
   const isClosed = isHardClosed(closings, { first: day, last: day });
-  return !definition.isActive || isClosed || validityProblem(definition, date) !== undefined;
+  return !definition.isActive || isClosed || validityRefusal(definition, date) !== undefined;
 }
 
 /** Released numbers, which are drawn before new ones. */

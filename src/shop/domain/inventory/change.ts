@@ -1,6 +1,6 @@
 import type { Change, Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
 import { recordChange } from "./history.js";
-import { CHANGE_KEY_TTL_MS, findKey, keyedRequest, keyProblem, REFUSAL_KEY_TTL_MS } from "./keyed-request.js";
+import { CHANGE_KEY_TTL_MS, findKey, keyedRequest, keyRefusal, REFUSAL_KEY_TTL_MS } from "./keyed-request.js";
 import { outcomeOf, refused, say, storable, versionConflict } from "./outcome.js";
 import type { Product, StockContext, StockState } from "./state.js";
 import { changeShare, shareInUse } from "./stores.js";
@@ -55,7 +55,7 @@ export function decide(state: StockState, request: ChangeRequest, context: Stock
   const product = state.product(productId);
   if (product === undefined) return refuses(refused("product_not_found", say("stockNoProduct", { productId })));
   if (version !== product.version && !anyVersion) return refuses(versionConflict(product, version));
-  const shelfError = context.rules.shelves ? shelfProblem(state, request.change, product) : undefined;
+  const shelfError = context.rules.shelves ? shelfRefusal(state, request.change, product) : undefined;
   if (shelfError !== undefined) return refuses(shelfError);
   const moves = planMoves(request.change, product);
   const problem = moves.map((move) => checkMove(state, product, move)).find((found) => found !== undefined);
@@ -75,7 +75,7 @@ export function decide(state: StockState, request: ChangeRequest, context: Stock
   return { verdict: "acts", isKeyTaken: false, outcome, effect: { before: product, after, moves } };
 }
 
-function shelfProblem(state: StockState, change: Change, { productId, version }: Product): Outcome | undefined {
+function shelfRefusal(state: StockState, change: Change, { productId, version }: Product): Outcome | undefined {
   const { counted = 0, held, transfer, delta } = change;
   if (held !== undefined && held.version !== version)
     return refused(STALE_COUNT, say("stockStaleCount", { productId }));
@@ -124,7 +124,7 @@ function replayDecision(
   const stored = findKey(state, { key: change.idempotencyKey, storeId, now: steadyTime });
   if (stored === undefined) return undefined;
   const problem = rules.keysMatchRequests
-    ? keyProblem(stored.request, keyedRequest(change, storeId, steadyTime))
+    ? keyRefusal(stored.request, keyedRequest(change, storeId, steadyTime))
     : undefined;
   return problem === undefined
     ? { verdict: "repeats", isKeyTaken: true, outcome: stored.outcome, effect: undefined }

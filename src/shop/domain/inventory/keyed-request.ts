@@ -64,7 +64,7 @@ export function findKey(
 }
 
 /** Rejects a key that belongs to a different request; undefined if this request is a retry. */
-export function keyProblem(first: KeyedRequest | undefined, request: KeyedRequest): Outcome | undefined {
+export function keyRefusal(first: KeyedRequest | undefined, request: KeyedRequest): Outcome | undefined {
   if (first === undefined) return undefined;
   const others = (["storeId", "productId", "delta", "numberSequence", "movement"] as const).filter(
     (field) => first[field] !== request[field],

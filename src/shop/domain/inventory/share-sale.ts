@@ -1,5 +1,5 @@
 import type { Change, Outcome, Sale } from "../../../generated/folio/inventory/v1/inventory.js";
-import { findKey, keyedRequest, keyProblem, requestOfSale } from "./keyed-request.js";
+import { findKey, keyedRequest, keyRefusal, requestOfSale } from "./keyed-request.js";
 import { outcomeOf, readable, refused, say, versionConflict } from "./outcome.js";
 import type { Product, StockState } from "./state.js";
 
@@ -93,14 +93,14 @@ function replayDecision(view: StoreView, change: Change, now: number): Outcome |
   const request = keyedRequest(change, storeId, now);
   const kept = findKey(state, { key: idempotencyKey, storeId, now });
   if (kept !== undefined) {
-    const problem = keyProblem(kept.request, request);
+    const problem = keyRefusal(kept.request, request);
     if (problem !== undefined || kept.outcome.refusal === "") return problem ?? kept.outcome;
   }
   const sale = sales.under(idempotencyKey);
   const product = state.product(productId);
   if (sale === undefined || product === undefined) return undefined;
   const atStore = productAtStore(view, product, sale.number) ?? product;
-  return keyProblem(requestOfSale(sale, storeId), request) ?? outcomeOf(atStore);
+  return keyRefusal(requestOfSale(sale, storeId), request) ?? outcomeOf(atStore);
 }
 
 function refuses(refusal: string, detail: string): ShareSale {

@@ -1,6 +1,6 @@
 import type { Allotment, OpenStore, Outcome, Sale, Settle } from "../../../generated/folio/inventory/v1/inventory.js";
 import { recordChange } from "./history.js";
-import { findKey, keyProblem, requestOfSale } from "./keyed-request.js";
+import { findKey, keyRefusal, requestOfSale } from "./keyed-request.js";
 import { outcomeOf, refused, say } from "./outcome.js";
 import type { KnownStore, StockContext, StockState } from "./state.js";
 
@@ -108,7 +108,7 @@ function settleSale(
   const kept = findKey(state, { key: idempotencyKey, storeId, now: steadyTime });
   // The cluster may already have this sale, if the store went offline before the response. The version is ignored: a
   // store never sells anything else under a key it knows, and may not have seen the newest version.
-  const isOther = request !== undefined && keyProblem(kept?.request, { ...request, version: undefined }) !== undefined;
+  const isOther = request !== undefined && keyRefusal(kept?.request, { ...request, version: undefined }) !== undefined;
   if (kept?.outcome.refusal === "" && !isOther) return kept.outcome;
   const product = state.product(productId);
   if (product === undefined) return refused("product_not_found", say("stockNoProduct", { productId }));

@@ -20,7 +20,7 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
     return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order } };
   }
   if (order.revision !== revision) return changedMeanwhile(id);
-  const problem = creditProblem(order, lines, context.rules);
+  const problem = creditRefusal(order, lines, context.rules);
   if (problem !== undefined) return refuses("conflict", problem);
   const { time, by, earlierOutputs } = context;
   const note = {
@@ -50,12 +50,12 @@ export function uncreditedLines({ cart, creditNotes, quantity: ordered }: Order)
   return left.filter(({ quantity }) => quantity > 0);
 }
 
-function creditProblem(order: Order, lines: CreditOrder["lines"], rules: Rules) {
+function creditRefusal(order: Order, lines: CreditOrder["lines"], rules: Rules) {
   const { id, cart, status, invoiceNumber, creditNotes } = order;
   if (cart === undefined && !rules.creditsWithoutLines) return say("creditNeedsLines", { id });
   if (status === "cancelled") return say("creditOfCancelled", { id });
   if (invoiceNumber === "") return say("creditNeedsInvoice", { id });
-  if (cart === undefined) return fullCreditProblem(order, lines);
+  if (cart === undefined) return fullCreditRefusal(order, lines);
   if (creditNotes.length >= CREDIT_NOTES_MAX) return say("creditLimit", { id, max: CREDIT_NOTES_MAX });
   // Line numbers are checked first, because they are used as indexes below.
   const unknown = lines.find(({ line }) => cart.lines[line - 1] === undefined);
@@ -71,7 +71,7 @@ function creditProblem(order: Order, lines: CreditOrder["lines"], rules: Rules) 
 }
 
 /** An order without lines has no currency or unit price, so the amount for some of its pieces is unknown. */
-function fullCreditProblem({ id, quantity, creditNotes }: Order, lines: CreditOrder["lines"]) {
+function fullCreditRefusal({ id, quantity, creditNotes }: Order, lines: CreditOrder["lines"]) {
   if (creditNotes.length > 0) return say("creditNothingLeft", { id });
   const isFull = lines.length === 1 && lines[0]?.line === 1 && lines[0].quantity === quantity;
   return isFull ? undefined : say("creditOnlyInFull", { id });

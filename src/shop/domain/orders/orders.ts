@@ -88,7 +88,7 @@ export function planChangeOrder(state: OrdersState, change: ChangeOrder, context
   const order = liveOrder(state, change.id);
   if (order === undefined) return noOrder(change.id);
   if (order.revision !== change.revision) return changedMeanwhile(order.id);
-  const problem = statusProblem(order, change, context);
+  const problem = statusRefusal(order, change, context);
   if (problem !== undefined) return refuses("conflict", problem);
   const { time, by } = context;
   const isRevived = order.status === CANCELLED && change.status !== CANCELLED;
@@ -126,7 +126,7 @@ function isHeld(status: string): boolean {
 }
 
 /** Explains why the status can't change. Orders without lines may change to any status, unless they were credited. */
-function statusProblem(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, rules }: OrdersContext) {
+function statusRefusal(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, rules }: OrdersContext) {
   const { id, cart, hold, creditNotes } = order;
   if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime)) return say("orderHoldNotExpired", { id });
   if (cart === undefined)

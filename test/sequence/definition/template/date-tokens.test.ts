@@ -9,7 +9,7 @@ import {
 } from "../../../../src/sequence/definition/civil-date.js";
 import type { Definition, DefinitionChange, ResetRule } from "../../../../src/sequence/definition/definition.js";
 import { periodOf } from "../../../../src/sequence/definition/period.js";
-import { dateText, dateTextProblem } from "../../../../src/sequence/definition/template/date-tokens.js";
+import { dateText, dateTextRefusal } from "../../../../src/sequence/definition/template/date-tokens.js";
 import {
   assembleTemplate,
   DATE_WIDTHS,
@@ -19,7 +19,7 @@ import { changeDefinition } from "../../../../src/sequence/definition-checks/val
 import { readNumber } from "../../../../src/sequence/format/parse.js";
 import { numberRenderer } from "../../../../src/sequence/format/render.js";
 import { MESSAGES } from "../../../../src/sequence/messages.js";
-import { seriesProblem } from "../../../../src/sequence/state/series-identity.js";
+import { seriesRefusal } from "../../../../src/sequence/state/series-identity.js";
 import { holds } from "../../holds.js";
 import { NOWHERE } from "../../world.js";
 
@@ -93,7 +93,7 @@ t.test("a template that is valid for a reset rule renders a different date part 
           tokens.map((token) => ({ kind: "date", token })),
           [],
         );
-        if (seriesProblem(identity, template) !== undefined) {
+        if (seriesRefusal(identity, template) !== undefined) {
           rejected++;
           return;
         }
@@ -101,7 +101,7 @@ t.test("a template that is valid for a reset rule renders a different date part 
         const periods = new Map<string, string>();
         for (let day = from; day < from + 5000; day++) {
           const date = civilFromDays(day);
-          if (dateTextProblem(template.dateTokens, date, first) !== undefined) continue;
+          if (dateTextRefusal(template.dateTokens, date, first) !== undefined) continue;
           const text = tokens.map((token) => dateText(token, date, first)).join("|");
           const period = periodOf(date, identity);
           if ((periods.get(text) ?? period) !== period)
@@ -156,7 +156,7 @@ t.test("numbers that contain date tokens parse back to their period and counter"
 t.test("two-digit years cover a single 100-year window", (t) => {
   const date = (year: number): CivilDate => ({ year, month: 4, day: 5 });
   const problem = (token: DateToken, year: number) => {
-    const message = dateTextProblem(new Set([token]), date(year), APRIL_6);
+    const message = dateTextRefusal(new Set([token]), date(year), APRIL_6);
     return message && renderMessage(MESSAGES, message);
   };
   for (const token of ["YY", "BB", "IY", "FYYY"] as const) {

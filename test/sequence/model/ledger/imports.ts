@@ -1,6 +1,6 @@
 /** Imports (docs/taking-over.md). */
 import { isDeepStrictEqual } from "node:util";
-import type { TakeOver } from "../../../../src/sequence/command.js";
+import type { Import } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,
@@ -34,7 +34,7 @@ import {
 } from "./numbers.js";
 
 /** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
-export function planImport(books: Books, given: TakeOver) {
+export function planImport(books: Books, given: Import) {
   const target = findTarget(books, given);
   const drawn = drawnMeanwhile(books, given, target);
   const wasLeftOut = target.series !== undefined && target.sequence.leftOut.has(entryName(target.series, given));
@@ -79,7 +79,7 @@ export function planImport(books: Books, given: TakeOver) {
 }
 
 /** The number that a listed document drew after its import had begun. The list is then imported without the document. */
-function drawnMeanwhile(books: Books, command: TakeOver, target: Target) {
+function drawnMeanwhile(books: Books, command: Import, target: Target) {
   const { prefix, documentRef, first, count } = command;
   const end = listEndOf(target);
   const document = documentRef === "" ? undefined : books.document(prefix, documentRef);
@@ -99,12 +99,12 @@ function drawnMeanwhile(books: Books, command: TakeOver, target: Target) {
   return isListed && run.at(-1)?.counter === last ? undefined : document.holdings[0];
 }
 
-function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count, documentRef }: TakeOver): string {
+function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count, documentRef }: Import): string {
   return [period, scopeKey, epoch, first, first + (count - 1) * sequence.settings.step, documentRef.trim()].join("/");
 }
 
 /** An accepted import notes where its list ends, in each series where it could be imported. */
-function noteEnds(books: Books, call: Call<TakeOver>): void {
+function noteEnds(books: Books, call: Call<Import>): void {
   const { prefix, ends = [] } = call.command;
   for (const { counter, scope, documentDate } of ends) {
     const target = findTarget(books, { prefix, scope, documentDate });
@@ -131,19 +131,19 @@ function noteEnds(books: Books, call: Call<TakeOver>): void {
   }
 }
 
-function isParsedOtherwise(books: Books, { prefix, sharedVersion }: TakeOver): boolean {
+function isParsedOtherwise(books: Books, { prefix, sharedVersion }: Import): boolean {
   if (sharedVersion === undefined) return false;
   const shared = books.sharedDefinition(prefix);
   const copy = { ...shared?.settings, perTenant: false, tenantRequired: false };
   return shared?.version !== sharedVersion || !isDeepStrictEqual(copy, books.sequenceOrNew(prefix).settings);
 }
 
-export function judgeImport(books: Books, call: Call<TakeOver>): void {
+export function judgeImport(books: Books, call: Call<Import>): void {
   judgeNumbers(books, call);
   if (call.result.kind !== "refused") noteEnds(books, call);
 }
 
-function judgeNumbers(books: Books, call: Call<TakeOver>): void {
+function judgeNumbers(books: Books, call: Call<Import>): void {
   const { result } = call;
   const { command, drawn, target, added, known, otherText, must, may } = planImport(books, call.command);
   const byText: Reasons = {
@@ -192,7 +192,7 @@ function judgeNumbers(books: Books, call: Call<TakeOver>): void {
 }
 
 /** Whether the document has a batch with the list's first and last counter, but another step. */
-function hasSameEnds(books: Books, { prefix, documentRef, first, count }: TakeOver, target: Target): boolean {
+function hasSameEnds(books: Books, { prefix, documentRef, first, count }: Import, target: Target): boolean {
   const { step } = target.sequence.settings;
   const holdings = books.document(prefix, documentRef)?.holdings ?? [];
   const [head] = holdings;
@@ -202,7 +202,7 @@ function hasSameEnds(books: Books, { prefix, documentRef, first, count }: TakeOv
 }
 
 /** The counters that the list lacks: before its numbers, or after them if they precede the whole series. */
-function holeBeside(target: Target, { first, count }: TakeOver): number[] {
+function holeBeside(target: Target, { first, count }: Import): number[] {
   const { series, sequence } = target;
   const { step } = sequence.settings;
   const next = nextCounter(target);
@@ -213,7 +213,7 @@ function holeBeside(target: Target, { first, count }: TakeOver): number[] {
 }
 
 /** Why the list contradicts what the ledger knows about numbers and documents. */
-function holderReasons(books: Books, { prefix, documentRef, count }: TakeOver, known: readonly Holding[]): Reasons {
+function holderReasons(books: Books, { prefix, documentRef, count }: Import, known: readonly Holding[]): Reasons {
   const document = books.document(prefix, documentRef);
   const last = books.documents.get(`${prefix} ${documentRef.trim()}`);
   const isOwn = (holding: Holding) =>

@@ -21,7 +21,7 @@ export class World {
   level: number;
   #index = 0;
 
-  constructor(disk = new MemoryDisk(), senderProblem?: SenderCheck, level = NEWEST_LEVEL) {
+  constructor(disk = new MemoryDisk(), senderRefusal?: SenderCheck, level = NEWEST_LEVEL) {
     this.level = level;
     this.#disk = disk;
     // Scans complete by themselves, and checkpoints when the test says so.
@@ -30,7 +30,7 @@ export class World {
       queueMicrotask(() => this.#settle());
     };
     this.#state = openMemoryStateStore({ disk, nodeId: 1, storeId: "0".repeat(32), defer });
-    this.machine = new InventoryMachine(this.#state, senderProblem);
+    this.machine = new InventoryMachine(this.#state, senderRefusal);
     this.queries = new InventoryQueries(this.#state, this.machine, () => Promise.resolve());
   }
 

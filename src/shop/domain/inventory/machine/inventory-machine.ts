@@ -31,18 +31,18 @@ export class InventoryMachine implements Machine {
   readonly tables: StockTables;
   /** Called after an entry that added events. */
   onEvents: (() => void) | undefined;
-  readonly #senderProblem: SenderCheck;
+  readonly #senderRefusal: SenderCheck;
   readonly #catalog: Catalog;
   readonly #writer = new BinaryWriter();
   #announcedEvents: number;
 
   /**
-   * @param senderProblem checks a command's sender; by default everyone is allowed
+   * @param senderRefusal checks a command's sender; by default everyone is allowed
    * @param otherMessages the wording of other machines' rejections, which this one passes on
    */
-  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
+  constructor(state: StateStore, senderRefusal: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
     this.#catalog = { ...otherMessages, ...MESSAGES };
-    this.#senderProblem = senderProblem;
+    this.#senderRefusal = senderRefusal;
     this.tables = new StockTables(state);
     this.#announcedEvents = this.tables.eventCount;
   }
@@ -75,7 +75,7 @@ export class InventoryMachine implements Machine {
   }
 
   #problemOf({ author }: StockCommand, { steadyTime, level }: CommandContext): string | undefined {
-    return author && this.#senderProblem(author, steadyTime, level);
+    return author && this.#senderRefusal(author, steadyTime, level);
   }
 
   #applied(decided: readonly Outcome[], { level }: CommandContext): Applied {

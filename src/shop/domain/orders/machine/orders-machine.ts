@@ -35,16 +35,16 @@ export class OrdersMachine implements Machine {
   /** The newest applied state, for queries. */
   readonly tables: OrdersTables;
 
-  readonly #senderProblem: SenderCheck;
+  readonly #senderRefusal: SenderCheck;
   readonly #catalog: Catalog;
 
   /**
-   * @param senderProblem checks a command's sender; by default everyone is allowed
-   * @param otherMessages the wording of `senderProblem`'s rejections
+   * @param senderRefusal checks a command's sender; by default everyone is allowed
+   * @param otherMessages the wording of `senderRefusal`'s rejections
    */
-  constructor(state: StateStore, senderProblem: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
+  constructor(state: StateStore, senderRefusal: SenderCheck = () => undefined, otherMessages: Catalog = {}) {
     this.#catalog = { ...otherMessages, ...MESSAGES };
-    this.#senderProblem = senderProblem;
+    this.#senderRefusal = senderRefusal;
     this.tables = new OrdersTables(state);
   }
 
@@ -69,7 +69,7 @@ export class OrdersMachine implements Machine {
   }
 
   #checkSender({ author }: OrdersCommand, { steadyTime, level }: CommandContext): Decision | undefined {
-    const problem = author && this.#senderProblem(author, steadyTime, level);
+    const problem = author && this.#senderRefusal(author, steadyTime, level);
     return problem === undefined ? undefined : refuses("unauthorized", problem);
   }
 

@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { invalid, type Refused } from "../rejection.js";
+import { invalid, type Refused } from "../refusal.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
@@ -19,19 +19,19 @@ export interface BackupNoted {
   readonly time: number;
 }
 
-function applyNote(state: SequenceState, command: NoteBackup, context: CommandContext): BackupNoted | Refused {
+function applyNoteBackup(state: SequenceState, command: NoteBackup, context: CommandContext): BackupNoted | Refused {
   const { index, bytes } = command;
   if (index >= context.index) return invalid("index", "futureBackup", { index });
   state.putLastBackup({ time: context.time, index, bytes });
   return { kind: "backupNoted", time: context.time };
 }
 
-export const RECORD_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
+export const NOTE_BACKUP: CommandKind<NoteBackup, BackupNoted, never> = {
   result: "backupNoted",
   needs: "clusterRecords",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "noteBackup", provenance, ...message }),
-  apply: applyNote,
+  apply: applyNoteBackup,
   toRecord: (noted) => noted,
   fromRecord: (record) => ({ kind: "backupNoted", ...record }),
   audit: undefined,

@@ -6,7 +6,7 @@ import { periodOf } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { dateOf } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../rejection.js";
+import { invalid, type Refused, refused } from "../refusal.js";
 import { parseFingerprint } from "../retries/earlier-draw.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { type ChangePosition, markOf } from "../slots/slots.js";
@@ -94,7 +94,7 @@ const AUDIT_FIELDS = {
   lastFullNumber: "text",
 } as const;
 
-export const ANNOTATE: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
+export const EXPLAIN: CommandKind<Explain, Explained, typeof AUDIT_FIELDS> = {
   result: "explained",
   needs: "explanations",
   fieldsNeed: ({ number }) => [number && "explainsNumbers"],

@@ -19,7 +19,7 @@ export interface MemberChanged {
   readonly kind: "memberChanged";
 }
 
-function applyNote(state: SequenceState, _command: NoteMember, { index }: CommandContext): MemberChanged {
+function applyNoteMember(state: SequenceState, _command: NoteMember, { index }: CommandContext): MemberChanged {
   state.indexAudit(CLUSTER, index);
   return { kind: "memberChanged" };
 }
@@ -31,7 +31,7 @@ export const NOTE_MEMBER: CommandKind<NoteMember, MemberChanged, typeof AUDIT_FI
   needs: "clusterRecords",
   toMessage: (command) => command,
   fromMessage: (message, provenance) => ({ kind: "noteMember", provenance, ...message }),
-  apply: applyNote,
+  apply: applyNoteMember,
   toRecord: () => ({}),
   fromRecord: () => ({ kind: "memberChanged" }),
   audit: {
