@@ -7,7 +7,6 @@ import { caughtUp, type MemberReport, type Replica, STOPPING } from "../raft/hos
 import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
 import { drawForOlderMembers } from "../sequence/compat/keys.js";
 import { rulesAt } from "../sequence/levels.js";
-import type { Pause } from "../sequence/machine/audit/reader.js";
 import { encodeCommand } from "../sequence/machine/codec/commands.js";
 import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
@@ -233,7 +232,7 @@ export class NodeBackend implements Backend {
 }
 
 /** Extends `pause` so that a long read ends when its caller disconnects. */
-function pauseWhile(pause: Pause, isAborted: (() => boolean) | undefined): Pause {
+function pauseWhile(pause: () => Promise<void>, isAborted: (() => boolean) | undefined): () => Promise<void> {
   if (isAborted === undefined) return pause;
   return async () => {
     await pause();

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import type { PeriodClosed } from "../../sequence/commands/close-period.js";
 import { dayText } from "../../sequence/definition/closed-periods.js";
+import type { PeriodClosed } from "../../sequence/result.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

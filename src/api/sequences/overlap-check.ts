@@ -1,10 +1,10 @@
 import { Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
-import type { Configured } from "../../sequence/commands/configure.js";
 import { FORMAT_CHANGES_FIELD } from "../../sequence/commands/configure.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
 import { changeDefinition } from "../../sequence/definition-checks/validate.js";
+import type { Configured } from "../../sequence/result.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

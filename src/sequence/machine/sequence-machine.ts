@@ -31,6 +31,8 @@ import { KnownNumbers } from "./tables/overlap-cache.js";
 import { SEQUENCES_KEPT } from "./tables/sequence-cache.js";
 import { SequenceTables } from "./tables/tables.js";
 
+export { SEQUENCES_KEPT };
+
 /** Tags sequence commands in the log. It must never change. */
 export const SEQUENCE_MACHINE_ID = 1;
 
