@@ -117,18 +117,18 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchDraws(metrics, inner, logger));
   registerViews(metrics, options, { backend, host, sequence });
   reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
-  const { administration } = host;
+  const administration = host.createAdministration();
   const keys = createKeys(sequence, replica);
   const forPlugins = { mounted, stores: host, replica, numbers: inner };
   const servers = await buildServers(options, { ...forPlugins, backend, administration, metrics, tracing, keys });
   const parts: Parts = { ...servers, host, backend: inner, archiver, tracing };
-  archiver?.start(replica);
-  await host
-    .start(() => listen(servers, options))
-    .catch(async (error: unknown) => {
-      await stopParts(parts, 0);
-      throw error;
-    });
+  try {
+    archiver?.start(replica);
+    await host.start(() => listen(servers, options));
+  } catch (error) {
+    await stopParts(parts, 0);
+    throw error;
+  }
   logListening(options, host.storeId, servers, keys);
   logSecurityWarnings(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
@@ -144,8 +144,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
       stopping.abort();
       founding.stop();
       await Promise.all([host.stopTasks(), upkeep.stop(), zones]);
-      await stopParts(parts, graceMs);
-      security.close();
+      await stopParts(parts, graceMs).finally(() => security.close());
     },
   };
 }

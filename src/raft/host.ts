@@ -1,8 +1,7 @@
-// The way in for running a replica (README.md).
+// The entry point for running a replica (README.md).
 
 export { majority } from "./core/quorum.js";
 export type { Transition } from "./core/types.js";
-export { claimIdentity } from "./host/admission.js";
 export { caughtUp, propose } from "./host/calls.js";
 export { type ClaimedIdentity, Interrupted } from "./host/join.js";
 export { askCluster } from "./host/leader-client.js";
@@ -10,6 +9,7 @@ export type { ReplicaEvents } from "./host/logging-observer.js";
 export { type FormerMember, type LostMember, removeLostMember } from "./host/lost-member.js";
 export type { HostOptions, MemberOptions } from "./host/options.js";
 export { ReplicaHost } from "./host/replica-host.js";
+export { claimIdentity } from "./host/startup.js";
 export type { MemberReport } from "./replica/health/report.js";
 export { STOPPING } from "./replica/lifecycle.js";
 export type { StartedMemberChange } from "./replica/ports.js";

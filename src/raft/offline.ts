@@ -1,8 +1,8 @@
-// The way in for working on a stopped node's data, and on backups (README.md). Nothing here touches a file or knows the
+// The entry point for working on a stopped node's data, and on backups (README.md). Nothing here touches a file or knows the
 // time: data-dir/local-folders.ts opens the stores.
 
 export type { Configuration, Entry, LogIndex, Position } from "./core/types.js";
-export { Backup } from "./offline/backup.js";
+export { BackupReader } from "./offline/backup.js";
 export {
   DATA_DIR,
   type DataFolders,

@@ -49,7 +49,7 @@ export function hasQuorumContact(state: CoreState, leader: Leader): boolean {
 }
 
 /**
- * @returns whether the host needs a turn. Most replies only show that the peer is alive, or has entries that already
+ * @returns whether the replica needs a turn. Most replies only show that the peer is alive, or has entries that already
  * committed.
  */
 export function receiveAppendReply(state: CoreState, leader: Leader, reply: AppendReply): boolean {

@@ -33,7 +33,7 @@ function indexed(index: LogIndex, configuration: Configuration): IndexedConfigur
 }
 
 /**
- * The log as the core sees it: each entry's term and size, and the configurations. The host keeps the payloads, because
+ * The log as the core sees it: each entry's term and size, and the configurations. The replica keeps the payloads, because
  * the core only compares terms (Log Matching, §3.5). Entries up to the base have been compacted into the state (§5.1).
  */
 export class RaftLog {

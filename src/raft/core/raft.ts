@@ -61,7 +61,7 @@ import type {
  * One Raft server, as a synchronous function of its inputs. It has no I/O, no clock (`now` is an input, in monotonic
  * ms), no randomness other than its seed, and no logger.
  *
- * In each turn the host feeds it inputs, calls `takeEffects`, and calls `takeWrite` if no write is in flight. Committed
+ * In each turn the replica feeds it inputs, calls `takeEffects`, and calls `takeWrite` if no write is in flight. Committed
  * entries up to `applicableIndex` may be applied.
  */
 export class RaftCore {
@@ -222,7 +222,7 @@ export class RaftCore {
     this.#end();
   }
 
-  /** @returns whether the host's turn may have something to do */
+  /** @returns whether the replica's turn may have something to do */
   receive(message: RaftMessage, now: number): boolean {
     this.#begin(now);
     const isAccepted = message.to === this.id && message.from !== this.id && this.#passesTermRule(message);
@@ -324,7 +324,7 @@ export class RaftCore {
 
   /**
    * Requests a read index (§6.4), on any node. The result arrives among the effects, under the same id. If messages are
-   * lost it never arrives, and the host retries. An id must never be reused, even after a restart.
+   * lost it never arrives, and the replica retries. An id must never be reused, even after a restart.
    */
   readIndex(readId: number, now: number): void {
     this.#begin(now);
@@ -342,7 +342,7 @@ export class RaftCore {
   }
 
   /**
-   * Removes the entries up to `index` with the next write (§5.1). The host's state must be durable up to there. Does
+   * Removes the entries up to `index` with the next write (§5.1). The replica's state must be durable up to there. Does
    * nothing if they are already removed.
    */
   compact(index: LogIndex, now: number): void {
@@ -352,8 +352,8 @@ export class RaftCore {
   }
 
   /**
-   * Installs a snapshot that the host has fetched and built durably. It takes effect with the next write. Until then,
-   * its acknowledgement is held back and the host applies nothing.
+   * Installs a snapshot that the replica has fetched and built durably. It takes effect with the next write. Until then,
+   * its acknowledgement is held back and the replica applies nothing.
    */
   installSnapshot(snapshot: InstalledSnapshot, now: number): InstallOutcome {
     this.#begin(now);

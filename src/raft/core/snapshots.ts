@@ -42,7 +42,7 @@ export function receiveInstallSnapshot(state: CoreState, message: InstallSnapsho
   else sendWhenDurable(state, reply);
 }
 
-/** Installs a state that the host has durably built up to `snapshot.position`. It takes effect with the next write. */
+/** Installs a state that the replica has durably built up to `snapshot.position`. It takes effect with the next write. */
 export function installSnapshot(state: CoreState, snapshot: InstalledSnapshot): InstallOutcome {
   const { position, term, configuration, stateGeneration } = snapshot;
   invariant(position.term <= term, "a snapshot's last term must not exceed the sender's term");

@@ -107,7 +107,7 @@ export interface PendingWrite {
 
 export interface InFlightWrite {
   readonly ticket: number;
-  /** Monotonic ms at which the host took it. */
+  /** Monotonic ms at which the replica took it. */
   readonly takenAt: number;
   readonly hardStateChanged: boolean;
   readonly movesBase: boolean;
@@ -116,7 +116,7 @@ export interface InFlightWrite {
   readonly after: OutgoingMessage[];
 }
 
-/** Work for the host, collected until it calls `takeEffects`. */
+/** Work for the replica, collected until it calls `takeEffects`. */
 export interface Effects {
   /** Messages that may be sent at once. */
   send: OutgoingMessage[];
@@ -124,7 +124,7 @@ export interface Effects {
   appended: Entry[];
   reads: ReadOutcome[];
   transitions: Transition[];
-  /** The host should fetch the leader's snapshot. Repeated until one is installed. */
+  /** The replica should fetch the leader's snapshot. Repeated until one is installed. */
   snapshotWanted: { readonly from: NodeId; readonly least: LogIndex } | undefined;
 }
 
@@ -153,7 +153,7 @@ export interface CoreState {
   deferredInTerm: Term;
   /** The node started with a term on disk, and hasn't heard a leader, granted a PreVote, or changed its term or vote since. */
   hasJustRestarted: boolean;
-  /** The host doesn't want this node to lead. It still votes. */
+  /** The replica doesn't want this node to lead. It still votes. */
   abstains: boolean;
   /** How long the last write took; 0 before the first. */
   writeMs: number;
@@ -272,7 +272,7 @@ function supersedes(later: OutgoingMessage, earlier: OutgoingMessage): boolean {
   );
 }
 
-/** Appends an entry to the log and to the next write, and reports it to the host, which keeps the payloads. */
+/** Appends an entry to the log and to the next write, and reports it to the replica, which keeps the payloads. */
 export function appendEntry(state: CoreState, entry: Entry): void {
   state.log.append(entry);
   state.pending.entries.push(entry);

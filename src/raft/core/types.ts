@@ -114,7 +114,7 @@ export interface LogWrite {
 }
 
 /**
- * A write for the host. Once it is durable, the host calls `persisted(ticket)`, which releases the messages that
+ * A write for the replica. Once it is durable, the replica calls `persisted(ticket)`, which releases the messages that
  * waited.
  */
 export interface Write {
@@ -214,7 +214,7 @@ export type RaftMessage =
 
 /**
  * An AppendRequest as it leaves the core: the range of entries to send instead of the entries.
- * The core keeps terms and sizes only; the host fills in the bytes from its cache or its log.
+ * The core keeps terms and sizes only; the replica fills in the bytes from its cache or its log.
  */
 export interface OutgoingAppend extends Omit<AppendRequest, "entries"> {
   /** First entry to send: prevLogIndex + 1. */
@@ -237,7 +237,7 @@ export type Transition =
   | { readonly kind: "truncated"; readonly from: LogIndex; readonly to: LogIndex }
   | { readonly kind: "transferEnded"; readonly target: NodeId; readonly outcome: "handedOver" | "timedOut" };
 
-/** A snapshot that the host has fetched and stored durably, but that hasn't taken effect yet. */
+/** A snapshot that the replica has fetched and stored durably, but that hasn't taken effect yet. */
 export interface InstalledSnapshot {
   /** The last entry that the snapshot contains. */
   readonly position: Position;
@@ -303,5 +303,5 @@ export type MemberChangeResult =
 /** The result of `readIndex`. */
 export type ReadOutcome =
   | { readonly readId: number; readonly kind: "ready"; readonly readIndex: LogIndex }
-  /** No leader took the read, so the host must retry it. */
+  /** No leader took the read, so the replica must retry it. */
   | { readonly readId: number; readonly kind: "refused" };

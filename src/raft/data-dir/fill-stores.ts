@@ -9,7 +9,7 @@ import { isClaim } from "../storage/leveldb/process-lock.js";
 import { storesIn } from "./identity.js";
 import { ownNames } from "./known-files.js";
 import { isBeingRestored, markRestoring, unmarkRestoring } from "./markers.js";
-import { LOG, openOrCreate, runOn, type StoresLocation } from "./stores.js";
+import { LOG, openOrCreate, runOn, type StoresLocation } from "./open-stores.js";
 
 /** LevelDB's lock file. A process holds the log's lock while it creates, opens or removes a directory's stores. */
 const LOCK = "LOCK";

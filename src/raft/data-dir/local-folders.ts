@@ -11,7 +11,7 @@ import { readClaim, storesIn } from "./identity.js";
 import { findReplacedData, ownNames } from "./known-files.js";
 import { isBeingRestored, planKeeperIn } from "./markers.js";
 import { onMirror } from "./mirror.js";
-import { checkStores, openToRecover, runOn } from "./stores.js";
+import { checkStores, openToRecover, runOn } from "./open-stores.js";
 
 // The files behind ../offline.ts, which itself touches none.
 

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Administration, Consistency, MembershipChange, MembershipOutcome } from "../../lib/administration.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Configuration } from "../core/types.js";
-import { Backup } from "../offline/backup.js";
+import { BackupReader } from "../offline/backup.js";
 import { isDisplaced } from "../replica/membership/identities.js";
 import {
   type Asker,
@@ -47,7 +47,7 @@ const VIEW_LAG_MS = 500;
 const VIEW_PAUSE_MS = 20;
 const CATCH_UP_MS = 2000;
 
-interface NodeAdministrationOptions {
+interface ClusterAdministrationOptions {
   readonly node: AdministeredNode;
   readonly calls: PeerCalls;
   /** The time limit for one change, on any node. Callers can set a shorter one. */
@@ -55,10 +55,10 @@ interface NodeAdministrationOptions {
 }
 
 /** Forwards an operator's requests to the leader, from any node. */
-export class NodeAdministration implements Administration {
-  readonly #options: NodeAdministrationOptions;
+export class ClusterAdministration implements Administration {
+  readonly #options: ClusterAdministrationOptions;
 
-  constructor(options: NodeAdministrationOptions) {
+  constructor(options: ClusterAdministrationOptions) {
     this.#options = options;
   }
 
@@ -206,7 +206,7 @@ export class NodeAdministration implements Administration {
       if (consistency === "linearizable") throw error;
       mayBeStale = true;
     }
-    const backup = await Backup.open(this.#options.node);
+    const backup = await BackupReader.open(this.#options.node);
     if (typeof backup === "string")
       throw new OperatingFailure("NOT_EXECUTED", `Cannot take a backup now: ${backup}.`, 1000);
     try {

@@ -4,7 +4,7 @@ import type { ReplicaObserver, SnapshotTransferred, StateDivergence } from "../r
 
 export type ReplicaEvents = Omit<ReplicaObserver, "notice">;
 
-/** Logs what an operator should read of the replica's events, and passes all of them on to be counted. */
+/** Logs the replica's events that matter to operators, and passes all of them on to be counted. */
 export class LoggingObserver implements ReplicaObserver {
   readonly #metrics: ReplicaEvents | undefined;
   readonly #logger: Logger;

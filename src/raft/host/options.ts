@@ -32,7 +32,7 @@ export interface MemberOptions {
   readonly logger: Logger;
   /** Ends the attempts to join, which then reject with Interrupted. */
   readonly stopping?: AbortSignal | undefined;
-  /** Runs `wait`, which lasts until the cluster has answered. The wait reports why it takes time. */
+  /** Runs `wait`, which lasts until the cluster has answered. `report` receives the reason for the delay. */
   readonly whileJoining?: <Result>(wait: (report: (reason: string) => void) => Promise<Result>) => Promise<Result>;
 }
 
@@ -58,7 +58,7 @@ export interface HostHooks
   extends Pick<ReplicaOptions, "sequencesHash">,
     Pick<ReplicaPorts, "memberChangeStarted" | "bootstrapVeto"> {
   readonly metrics?: ReplicaEvents;
-  /** Adds what a message for the log leaves out because responses show it too. */
+  /** Fills in placeholders, such as paths, that the log may show but responses must not. */
   readonly forLog?: (message: string) => string;
   /** A check of a store's files found no damage. */
   readonly scrubbed?: (bytes: number) => void;

@@ -5,7 +5,7 @@ import { systemClock, systemRandomness, systemTimers } from "../../lib/system-cl
 import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
 import { clearDirectory, writeClaim } from "../data-dir/identity.js";
 import { replacedDataVeto } from "../data-dir/known-files.js";
-import { closeStores, directoriesOf, openStores } from "../data-dir/stores.js";
+import { closeStores, directoriesOf, openStores } from "../data-dir/open-stores.js";
 import type { Stores } from "../offline/stores.js";
 import { Replica } from "../replica/replica.js";
 import type { Machine } from "../state-machine/state-machine.js";
@@ -14,14 +14,14 @@ import { PeerClient } from "../transport/grpc/client.js";
 import { type PeerSecurity, peerSecurity } from "../transport/grpc/tls.js";
 import { GrpcTransport } from "../transport/grpc/transport.js";
 import type { PeerAddress, PeerCalls, TransportStats } from "../transport/transport.js";
-import { type AdministeredNode, NodeAdministration } from "./administration.js";
-import { joinCluster, joinOptions } from "./admission.js";
+import { type AdministeredNode, ClusterAdministration } from "./administration.js";
 import { caughtUp } from "./calls.js";
 import { LoggingObserver } from "./logging-observer.js";
 import { type Defaulted, type HostHooks, type HostOptions, withDefaults } from "./options.js";
 import { OwnMembership } from "./own-membership.js";
 import { namedPeers, probeNamedPeers } from "./peers.js";
 import { startScrub } from "./scrub.js";
+import { joinCluster, joinOptions } from "./startup.js";
 
 const UINT32_RANGE = 0x1_0000_0000;
 const POLL_MS = 10;
@@ -41,7 +41,7 @@ export class ReplicaHost {
   readonly #stores: Stores;
   readonly #transport: GrpcTransport;
   readonly #calls: PeerCalls;
-  /** The members, if the cluster has added this node in this start. */
+  /** The members, if the cluster has added this node during this startup. */
   #contacts: readonly PeerAddress[] = [];
   #mounted: Mounted | undefined;
   #tasks: readonly { stop(): unknown }[] | undefined;
@@ -146,7 +146,7 @@ export class ReplicaHost {
   }
 
   /** Changes the members and takes backups, on any node. */
-  get administration(): Administration {
+  createAdministration(): Administration {
     const { replica } = this.#requireMounted();
     const { address, requestDeadlineMs: deadlineMs } = this.#options;
     const node: AdministeredNode = {
@@ -157,7 +157,7 @@ export class ReplicaHost {
       caughtUp: (withinMs) => caughtUp(replica, withinMs),
       openSnapshot: (done) => replica.openSnapshot(done),
     };
-    return new NodeAdministration({ node, calls: this.#calls, deadlineMs });
+    return new ClusterAdministration({ node, calls: this.#calls, deadlineMs });
   }
 
   /**
@@ -187,9 +187,9 @@ export class ReplicaHost {
   /**
    * The optional second step: takes no more commands, transfers leadership, and waits for pending calls.
    * @param graceMs the limit for both waits
-   * @param isIdle whether the program has no calls left; default: the replica has none
+   * @param isIdle whether the program has no calls left
    */
-  async handOver(graceMs: number, isIdle?: () => boolean): Promise<void> {
+  async handOver(graceMs: number, isIdle: () => boolean): Promise<void> {
     const { replica } = this.#requireMounted();
     const deadline = systemClock.monotonic() + graceMs;
     const until = async (isDone: () => boolean) => {
@@ -198,7 +198,7 @@ export class ReplicaHost {
     replica.drain();
     // A successor that doesn't take over in time must not use up the grace period of the calls in flight.
     if (replica.transferLeadership()) await until(() => !replica.isHandingOver);
-    await until(isIdle ?? (() => replica.waitingCount === 0));
+    await until(isIdle);
   }
 
   /**
@@ -213,7 +213,7 @@ export class ReplicaHost {
     await replica.stop();
     await Promise.all([closeServers?.(), this.#transport.stop()]);
     await this.close();
-    // After a failed start, the next one clears it.
+    // After a failed start, the next start clears the directory.
     if (hasLeft && this.#tasks !== undefined) await clearDirectory(this.#options.dataDir);
   }
 

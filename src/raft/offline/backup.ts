@@ -5,8 +5,8 @@ import type { SnapshotHeader } from "../storage/snapshot/header.js";
 import { markedStale, SnapshotDecoder } from "../storage/snapshot/stream.js";
 import { chunksOf, type SnapshotResponse, type SnapshotSource } from "../transport/transport.js";
 
-/** A consistent copy of a running node's state. It is read lazily, and must be closed. */
-export class Backup {
+/** Reads a consistent copy of a running node's state, lazily. It must be closed. */
+export class BackupReader {
   /** The bytes of rows that `file` has read so far. */
   bytes = 0;
   readonly #source: SnapshotSource;
@@ -18,10 +18,10 @@ export class Backup {
     this.#chunks = chunksOf(source);
   }
 
-  /** @returns why none can be taken now, as a clause, or the backup */
-  static async open(replica: Pick<Replica, "openSnapshot">): Promise<Backup | string> {
+  /** @returns why none can be taken now, as a clause, or the reader */
+  static async open(replica: Pick<Replica, "openSnapshot">): Promise<BackupReader | string> {
     const response = await new Promise<SnapshotResponse>((resolve) => replica.openSnapshot(resolve));
-    return "refusal" in response ? response.refusal : new Backup(response.source);
+    return "refusal" in response ? response.refusal : new BackupReader(response.source);
   }
 
   /** Call it at most once, and before `file`. */

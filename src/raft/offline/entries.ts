@@ -6,7 +6,7 @@ import type { CommandPart } from "../state-machine/state-machine.js";
 import { checkRecord, decodeEntry, encodeRecord } from "../storage/log/record.js";
 import type { StateStore } from "../storage/state-store.js";
 
-// What it takes to keep a copy of the log elsewhere, and to recognise it later.
+// Encodes entries for an archive, and identifies a history.
 
 /** Identifies a block of the journal, and with it the whole history up to there. */
 export interface JournalMark {

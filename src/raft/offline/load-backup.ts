@@ -5,22 +5,26 @@ import type { SnapshotHeader } from "../storage/snapshot/header.js";
 import type { SnapshotPart } from "../storage/snapshot/stream.js";
 import type { StateBuilder, StateRow, StateStore } from "../storage/state-store.js";
 import { Replay } from "./replay.js";
-import type { Mount } from "./stores.js";
+import type { MachineFactory } from "./stores.js";
 
 /**
  * Fills an empty state from a backup.
  * @param parts as from `readSnapshotFile`
- * @returns the backup's header and size, and what applies later entries
+ * @returns the backup's header and size, and a `Replay` for later entries
  * @throws RecoveryRefused, SnapshotDamaged and errors of the source; StorageFailure if the store fails
  */
-export async function loadBackup(state: StateStore, parts: AsyncIterable<SnapshotPart>, mount: Mount) {
+export async function loadBackup(
+  state: StateStore,
+  parts: AsyncIterable<SnapshotPart>,
+  createMachines: MachineFactory,
+) {
   const builder = await beginBuild(state);
   const built = await build(builder, parts).catch(async (error: unknown) => {
     await new Promise<void>((resolve) => builder.abandon(resolve));
     throw error;
   });
   state.adopt(builder);
-  const replay = new Replay(state, mount);
+  const replay = new Replay(state, createMachines);
   requireAt(replay.replicated.applied, built.header);
   return { ...built, replay };
 }

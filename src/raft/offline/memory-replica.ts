@@ -27,11 +27,11 @@ export class MemoryReplica<Machines extends Record<string, Machine>> {
   readonly #replicated: ReplicatedState;
   readonly #own = new LoneSession("memory");
 
-  constructor(mount: (state: StateStore) => Machines, { now, level = NEWEST_LEVEL, defer }: MemoryOptions) {
+  constructor(createMachines: (state: StateStore) => Machines, { now, level = NEWEST_LEVEL, defer }: MemoryOptions) {
     const { NODE_ID: nodeId, STORE_ID: storeId } = MemoryReplica;
     this.#now = now;
     this.state = openMemoryStateStore({ disk: new MemoryDisk(), nodeId, storeId, defer });
-    this.machines = mount(this.state);
+    this.machines = createMachines(this.state);
     this.#replicated = new ReplicatedState(this.state, Object.values(this.machines));
     this.#append(this.#own.registration({ nodeId, storeId }, now()));
     if (level > 1) this.#append(this.#own.levelRaise(level, now()));

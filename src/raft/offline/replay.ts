@@ -1,20 +1,20 @@
 import type { Entry } from "../core/types.js";
 import { type OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
 import type { StateStore } from "../storage/state-store.js";
-import { CHECKPOINT_BYTES, checkpoint, type Mount } from "./stores.js";
+import { CHECKPOINT_BYTES, checkpoint, type MachineFactory } from "./stores.js";
 
 const NO_SESSION: OwnOutcomes = { session: -1, nonce: "", registered: () => undefined, settled: () => undefined };
 
 /** Applies committed entries to a state that has no log yet. */
 export class Replay {
   readonly #state: StateStore;
-  readonly #mount: Mount;
+  readonly #createMachines: MachineFactory;
   readonly #replicated: ReplicatedState;
 
-  constructor(state: StateStore, mount: Mount) {
+  constructor(state: StateStore, createMachines: MachineFactory) {
     this.#state = state;
-    this.#mount = mount;
-    this.#replicated = new ReplicatedState(state, mount(state));
+    this.#createMachines = createMachines;
+    this.#replicated = new ReplicatedState(state, createMachines(state));
   }
 
   /** How far the state has got. */
@@ -33,7 +33,7 @@ export class Replay {
   draft(entries: readonly Entry[]): Pick<StateStore, "get"> {
     this.#replicated.flush();
     const draft = draftOf(this.#state);
-    const trial = new ReplicatedState(draft, this.#mount(draft));
+    const trial = new ReplicatedState(draft, this.#createMachines(draft));
     for (const entry of entries) trial.apply(entry, NO_SESSION);
     return draft;
   }

@@ -30,7 +30,7 @@ export function endOf({ base, terms }: LogRecovery): Position {
 }
 
 /** Creates all state machines of the cluster on a state. Whatever applies entries needs every one of them. */
-export type Mount = (state: StateStore) => readonly Machine[];
+export type MachineFactory = (state: StateStore) => readonly Machine[];
 
 export const ENTRIES_PER_READ = 256;
 export const CHECKPOINT_BYTES = 8 * 1024 * 1024;

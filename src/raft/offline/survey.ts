@@ -4,7 +4,7 @@ import type { Configuration, LogIndex, Member, NodeId, Position, Term } from "..
 import { savedSuspicion } from "../replica/health/state-check.js";
 import { ReplicatedState } from "../state-machine/replicated-state.js";
 import type { LogRecovery } from "../storage/log-store.js";
-import { ENTRIES_PER_READ, endOf, type Mount, type Stores } from "./stores.js";
+import { ENTRIES_PER_READ, endOf, type MachineFactory, type Stores } from "./stores.js";
 
 /** What one node knows of its cluster, without asking its peers. */
 export interface Survey {
@@ -36,13 +36,13 @@ export interface Survey {
  * Reads the stores and changes nothing.
  * @throws RecoveryRefused when they never belonged to a cluster, or contradict each other
  */
-export function survey({ log, state }: Stores, nodeId: NodeId, mount: Mount): Survey {
+export function survey({ log, state }: Stores, nodeId: NodeId, createMachines: MachineFactory): Survey {
   const { recovery, storeId } = log;
   const configuration = configurationsIn(recovery).at(-1);
   if (configuration === undefined) {
     throw new RecoveryRefused("This directory never belonged to a cluster: there is nothing to recover.");
   }
-  const { applied, time } = new ReplicatedState(state, mount(state));
+  const { applied, time } = new ReplicatedState(state, createMachines(state));
   const logEnd = endOf(recovery);
   assertConsistent(recovery, applied);
   const own = configuration.members.find((member) => member.id === nodeId && member.storeId === storeId);

@@ -23,7 +23,7 @@ import { assertLogHoldsState } from "./storage/log.js";
 import { Storage } from "./storage/storage.js";
 
 /**
- * Hosts the core with five subsystems, which the ready loop drives. All effects go through ports, so the simulator runs
+ * Runs the core with five subsystems, which the ready loop drives. All effects go through ports, so the simulator runs
  * the same code.
  */
 export class Replica {

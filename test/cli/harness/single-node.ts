@@ -5,7 +5,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { allMachines } from "../../../src/node/state-machines.js";
-import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";

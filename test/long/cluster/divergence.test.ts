@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { checkpoint } from "../../../src/raft/offline/stores.js";
 import { scanRows } from "../../../src/raft/state-machine/row-scan.js";
 import { folio } from "../../cli/harness/command-line.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
-import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { once } from "../../cluster/harness/wait.js";
 import { FILLED_TERM, type Order, type Report } from "../../node/recovery/folder-process.js";
 

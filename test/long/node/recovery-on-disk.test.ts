@@ -7,7 +7,7 @@ import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores
 import { allMachines } from "../../../src/node/state-machines.js";
 import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
 import { planKeeperIn } from "../../../src/raft/data-dir/markers.js";
-import { openStores as openNodeStores, openToRecover } from "../../../src/raft/data-dir/stores.js";
+import { openStores as openNodeStores, openToRecover } from "../../../src/raft/data-dir/open-stores.js";
 import { checkpoint, writeLog } from "../../../src/raft/offline/stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.js";

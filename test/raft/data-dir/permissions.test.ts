@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, lstatSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 
 function modes(folder: string): Set<string> {
   const names = ["", ...readdirSync(folder, { recursive: true, encoding: "utf8" })];

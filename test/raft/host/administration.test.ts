@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import t from "tap";
-import { NodeAdministration } from "../../../src/raft/host/administration.js";
+import { ClusterAdministration } from "../../../src/raft/host/administration.js";
 import {
   type ChangeMembersReply,
   type ChangeMembersRequest,
@@ -55,7 +55,7 @@ function administration(
       return (answers.length > 1 ? answers.shift() : answers[0]) ?? reply("done");
     },
   };
-  const subject = new NodeAdministration({
+  const subject = new ClusterAdministration({
     node: {
       address: OWN,
       clusterId: () => "c",

@@ -4,7 +4,7 @@ import { pino } from "pino";
 import t, { type Test } from "tap";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { clearDirectory, readClaim, writeClaim } from "../../../src/raft/data-dir/identity.js";
-import { closeStores, openStores } from "../../../src/raft/data-dir/stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import {
   becomeVoter,
   Interrupted,

@@ -1,5 +1,5 @@
 import t from "tap";
-import { withReminders } from "../../../src/raft/host/admission.js";
+import { withReminders } from "../../../src/raft/host/startup.js";
 
 t.test("a node waiting to join periodically logs its JOIN addresses and why it is still waiting", async (t) => {
   const notices: string[] = [];

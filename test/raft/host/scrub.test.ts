@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import { closeStores, directoriesOf, openStores } from "../../../src/raft/data-dir/stores.js";
+import { closeStores, directoriesOf, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { startScrub } from "../../../src/raft/host/scrub.js";
 import type { Stores } from "../../../src/raft/offline/stores.js";
 import type { StorageFailure } from "../../../src/raft/storage/log-store.js";

@@ -2,7 +2,7 @@ import { invariant } from "../../../lib/assert.js";
 import type { Clock } from "../../../lib/clock.js";
 import type { Replica } from "../../../raft/host.js";
 import type { StateStore } from "../../../raft/machine.js";
-import { Backup, type Entry, type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
+import { BackupReader, type Entry, type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
 import { Backoff } from "./backoff.js";
 import { FullBackupLost, Inspector } from "./inspector.js";
 import {
@@ -246,7 +246,7 @@ export class Writer {
   async #writeFull(): Promise<void> {
     const { replica, state, target, nodeId, mayWrite, notice } = this.#options;
     if (markUpTo(state, replica.appliedIndex) === undefined) return;
-    const backup = await Backup.open(replica);
+    const backup = await BackupReader.open(replica);
     if (typeof backup === "string") throw new Error(`cannot write a full backup: ${backup}`);
     try {
       const { clusterId, position, time: takenAt } = await backup.readHeader();
