@@ -11,7 +11,7 @@ import type { Findings, Parameters, Scenario } from "./scenario.js";
 const MEBIBYTE = 1_048_576;
 const LOG_LIMIT_BYTES = 4 * MEBIBYTE;
 /**
- * A log exceeds its limit by the entries that arrive until the next checkpoint, which takes seconds on a busy machine.
+ * A log exceeds its limit by the entries that arrive until the next flush, which takes seconds on a busy machine.
  */
 const ENTRIES_BESIDE_MAX = 2000;
 /**
@@ -68,7 +68,7 @@ async function drawEnough(
   return tally;
 }
 
-/** Checks that every log shrinks to its limit once the draws stop and a checkpoint is written. */
+/** Checks that every log shrinks to its limit once the draws stop and the state is flushed. */
 async function checkLogsAtRest(cluster: LocalCluster, dataDir: string, limit: number): Promise<string[]> {
   let entries: readonly number[] = [];
   const isCut = async () => {

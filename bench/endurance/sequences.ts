@@ -17,7 +17,7 @@ const COST_RATIO_MAX = 1.5;
 const MEBIBYTES_MAX = 500;
 /** Larger log entries make the preparation faster. */
 const FILL_IN_FLIGHT = 512;
-/** A node writes its last checkpoint within half a second after a load. That work counts too. */
+/** A node flushes for the last time within half a second after a load. That work counts too. */
 const SETTLE_MS = 700;
 
 /** A cluster with a fixed number of sequences. It checks that each one counts without a gap. */

@@ -48,7 +48,7 @@ export interface RunningNode {
   replaceKeys(keys: KeySettings): void;
   /**
    * Shuts down gracefully: reports not ready, transfers leadership, finishes calls for up to `graceMs` and fails the
-   * rest, writes a checkpoint, and closes listeners and stores.
+   * rest, flushes the state, and closes listeners and stores.
    */
   stop(graceMs: number): Promise<void>;
 }

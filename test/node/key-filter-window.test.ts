@@ -53,7 +53,7 @@ t.test("a node serves while its key filter loads, and every document keeps its n
   const isLoaded = () => filter.isAbsent(documentKey("INV", "never drawn"));
 
   t.same(await drawAll([...before, ...during]), [1, 2, 3, 4]);
-  await until(() => store.overlayBytes === 0 && !store.checkpointing);
+  await until(() => store.overlayBytes === 0 && !store.flushing);
   t.notOk(isLoaded(), "the new rows have reached the disk during the load");
   release();
   await until(isLoaded);

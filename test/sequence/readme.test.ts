@@ -113,10 +113,10 @@ class Example {
 /** Goes back to a backup, and runs the code of `folio restore`. */
 async function restore(world: World, backup: World, distance: number): Promise<void> {
   await world.install(backup);
-  const node: Pick<OfflineNode, "machine" | "end" | "checkpoint" | "run"> = {
+  const node: Pick<OfflineNode, "machine" | "end" | "flush" | "run"> = {
     machine: world.machine,
     end: { index: world.index, term: 1 },
-    checkpoint: () => world.checkpoint(),
+    flush: () => world.flush(),
     run: async (commands) => world.entry(commands).results,
   };
   const window = { from: world.time, to: world.time, now: world.time };

@@ -280,23 +280,23 @@ export class World {
 
   /** A snapshot of the other one is installed: its rows take the place of this one's. */
   async install(other: World): Promise<void> {
-    await other.checkpoint();
+    await other.flush();
     // What was only in memory goes with the rest.
-    await this.checkpoint();
+    await this.flush();
     const every = { gte: '"', lt: "\x7f" };
     // Through the store, whose key filter must see every row.
     for (const [key] of this.#disk.rows(every)) this.#state.delete(key);
     for (const [key, row] of other.#disk.rows(every)) this.#state.put(key, rowValue(row));
-    await new Promise((resolve) => this.#state.checkpoint(resolve));
+    await new Promise((resolve) => this.#state.flush(resolve));
     this.#machine.reload();
     this.#journal = new Journal(this.#state, other.#journal.headHash);
     this.index = other.index;
     this.time = other.time;
   }
 
-  /** Flushes, makes a checkpoint and comes back from it, as after a restart. */
+  /** Flushes the state and opens it again, as after a restart. */
   async restart(): Promise<void> {
-    await this.checkpoint();
+    await this.flush();
     const { headHash } = this.#journal;
     await this.#state.close();
     this.#state = this.#open();
@@ -304,16 +304,16 @@ export class World {
     this.#journal = new Journal(this.#state, headHash);
   }
 
-  checkpoint(): Promise<void> {
-    this.#machine.flush();
+  flush(): Promise<void> {
+    this.#machine.writeBack();
     return new Promise((resolve, reject) => {
-      this.#state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+      this.#state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));
     });
   }
 
   /** Every row of the state that is not a journal block, flushed. */
   async rows(): Promise<{ key: string; value: string }[]> {
-    this.#machine.flush();
+    this.#machine.writeBack();
     const rows = await this.scan("m1/", "m10");
     return rows.map(({ key, value }) => ({ key, value: Buffer.from(value).toString("hex") }));
   }

@@ -212,7 +212,7 @@ export interface Config extends ShopConfig {
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
   readonly maxClockSkewMs: number;
-  /** The log is compacted when it has more entries or bytes than this below the durable checkpoint. */
+  /** The log is compacted when it has more entries or bytes than this below the last flush. */
   readonly logEntriesMax: number;
   readonly logBytesMax: number;
   /** How many entries compaction keeps for slow followers. */

@@ -38,7 +38,7 @@ async function readNode(
       // Entries that hadn't committed count too: skipping their numbers does no harm.
       const node = new OfflineNode(stores, { nodeId, nonce: "" });
       await node.applyLog();
-      await node.checkpoint();
+      await node.flush();
       const reaches = await readReaches(stores.state);
       const issued = await readReaches(stores.state, { after, last: node.end.index }).catch((error: unknown) => {
         if (!isDamage(error)) throw error;

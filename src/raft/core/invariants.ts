@@ -4,7 +4,7 @@ import type { CoreState, Leader } from "./state.js";
 import type { Configuration, LogIndex, NodeId, RoleName, Term } from "./types.js";
 
 /** The values that the next invariant check compares with. */
-export interface CoreCheckpoint {
+export interface CoreBaseline {
   readonly term: Term;
   readonly votedFor: NodeId | undefined;
   readonly commitIndex: LogIndex;
@@ -16,7 +16,7 @@ export interface CoreCheckpoint {
   readonly peerCount: number;
 }
 
-export function checkpointOf(state: CoreState): CoreCheckpoint {
+export function baselineOf(state: CoreState): CoreBaseline {
   const { term, votedFor, commitIndex, log, role } = state;
   return {
     term,
@@ -39,7 +39,7 @@ function peerCountOf({ role }: CoreState): number {
  * states (delta), modelled on raft.tla and raftscope. Each takes a few comparisons. Checks over all peers only run when
  * a peer may have changed.
  */
-export function assertInvariants(state: CoreState, before: CoreCheckpoint): CoreCheckpoint {
+export function assertInvariants(state: CoreState, before: CoreBaseline): CoreBaseline {
   checkBasic(state);
   checkDelta(state, before);
   const { log, role } = state;
@@ -55,7 +55,7 @@ export function assertInvariants(state: CoreState, before: CoreCheckpoint): Core
     state.votedFor === before.votedFor &&
     state.commitIndex === before.commitIndex &&
     log.lastIndex === before.lastIndex;
-  return unchanged ? before : checkpointOf(state);
+  return unchanged ? before : baselineOf(state);
 }
 
 function checkBasic(state: CoreState): void {
@@ -87,7 +87,7 @@ function checkBasic(state: CoreState): void {
   }
 }
 
-function checkDelta(state: CoreState, before: CoreCheckpoint): void {
+function checkDelta(state: CoreState, before: CoreBaseline): void {
   invariant(state.term >= before.term, "the term must not decrease");
   invariant(
     state.term > before.term || before.votedFor === undefined || state.votedFor === before.votedFor,

@@ -13,7 +13,7 @@ import {
   suspectLeader,
 } from "./election.js";
 import { receiveAppendRequest, receiveReadReply } from "./follower.js";
-import { assertInvariants, type CoreCheckpoint, checkpointOf } from "./invariants.js";
+import { assertInvariants, baselineOf, type CoreBaseline } from "./invariants.js";
 import {
   beginTransfer,
   commitByMajority,
@@ -66,7 +66,7 @@ import type {
  */
 export class RaftCore {
   readonly #state: CoreState;
-  #checked: CoreCheckpoint;
+  #checked: CoreBaseline;
 
   constructor(
     options: CoreOptions,
@@ -74,7 +74,7 @@ export class RaftCore {
     now: number,
   ) {
     this.#state = initialState(options, recovered, now);
-    this.#checked = checkpointOf(this.#state);
+    this.#checked = baselineOf(this.#state);
   }
 
   get id(): NodeId {

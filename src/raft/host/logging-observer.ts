@@ -33,9 +33,9 @@ export class LoggingObserver implements ReplicaObserver {
     this.#metrics?.entryApplied(applied);
   }
 
-  checkpointWritten(checkpoint: { readonly bytes: number; readonly durationMs: number }): void {
-    this.#metrics?.checkpointWritten(checkpoint);
-    this.#logger.debug({ checkpoint }, "checkpoint written");
+  flushWritten(flush: { readonly bytes: number; readonly durationMs: number }): void {
+    this.#metrics?.flushWritten(flush);
+    this.#logger.debug({ checkpoint: flush }, "checkpoint written");
   }
 
   logCut(cut: { readonly baseIndex: LogIndex; readonly entries: number }): void {

@@ -13,7 +13,7 @@ import { NEWEST_LEVEL } from "../state-machine/feature-levels.js";
 import { ReplicatedState } from "../state-machine/replicated-state.js";
 import type { Machine } from "../state-machine/state-machine.js";
 import { LoneSession } from "./lone-session.js";
-import { CHECKPOINT_BYTES, checkpoint, ENTRIES_PER_READ, endOf, type Stores, writeLog } from "./stores.js";
+import { ENTRIES_PER_READ, endOf, FLUSH_BYTES, flush, type Stores, writeLog } from "./stores.js";
 
 export interface OfflineOptions {
   readonly nodeId: NodeId;
@@ -114,9 +114,9 @@ export class OfflineReplica {
   }
 
   /** Makes everything that was applied durable in the state. */
-  async checkpoint(): Promise<void> {
-    this.#replicated.flush();
-    await checkpoint(this.#stores.state);
+  async flush(): Promise<void> {
+    this.#replicated.writeBack();
+    await flush(this.#stores.state);
   }
 
   /** Applies the entries that the state doesn't have yet, whether they committed or not. */
@@ -126,7 +126,7 @@ export class OfflineReplica {
       const first = this.#replicated.applied.index + 1;
       const last = Math.min(this.#end.index, first + ENTRIES_PER_READ - 1);
       for (const entry of log.read(first, last)) this.#replicated.apply(entry, this.#own);
-      if (state.overlayBytes >= CHECKPOINT_BYTES) await this.checkpoint();
+      if (state.overlayBytes >= FLUSH_BYTES) await this.flush();
     }
   }
 

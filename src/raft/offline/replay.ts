@@ -1,7 +1,7 @@
 import type { Entry } from "../core/types.js";
 import { type OwnOutcomes, ReplicatedState } from "../state-machine/replicated-state.js";
 import type { StateStore } from "../storage/state-store.js";
-import { CHECKPOINT_BYTES, checkpoint, type MachineFactory } from "./stores.js";
+import { FLUSH_BYTES, flush, type MachineFactory } from "./stores.js";
 
 const NO_SESSION: OwnOutcomes = { session: -1, nonce: "", registered: () => undefined, settled: () => undefined };
 
@@ -25,13 +25,13 @@ export class Replay {
   async apply(entries: readonly Entry[]): Promise<void> {
     for (const entry of entries) {
       this.#replicated.apply(entry, NO_SESSION);
-      if (this.#state.overlayBytes >= CHECKPOINT_BYTES) await this.checkpoint();
+      if (this.#state.overlayBytes >= FLUSH_BYTES) await this.flush();
     }
   }
 
   /** The rows as they would be after these entries. The state itself stays as it is. */
   draft(entries: readonly Entry[]): Pick<StateStore, "get"> {
-    this.#replicated.flush();
+    this.#replicated.writeBack();
     const draft = draftOf(this.#state);
     const trial = new ReplicatedState(draft, this.#createMachines(draft));
     for (const entry of entries) trial.apply(entry, NO_SESSION);
@@ -39,9 +39,9 @@ export class Replay {
   }
 
   /** Makes everything that was applied durable. */
-  checkpoint(): Promise<void> {
-    this.#replicated.flush();
-    return checkpoint(this.#state);
+  flush(): Promise<void> {
+    this.#replicated.writeBack();
+    return flush(this.#state);
   }
 }
 

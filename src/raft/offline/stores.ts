@@ -17,9 +17,9 @@ export function writeLog(log: LogStore, write: LogWrite): Promise<void> {
 }
 
 /** @throws StorageFailure WRITE_FAILED */
-export function checkpoint(state: StateStore): Promise<void> {
+export function flush(state: StateStore): Promise<void> {
   return new Promise((resolve, reject) => {
-    state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+    state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));
   });
 }
 
@@ -33,4 +33,4 @@ export function endOf({ base, terms }: LogRecovery): Position {
 export type MachineFactory = (state: StateStore) => readonly Machine[];
 
 export const ENTRIES_PER_READ = 256;
-export const CHECKPOINT_BYTES = 8 * 1024 * 1024;
+export const FLUSH_BYTES = 8 * 1024 * 1024;

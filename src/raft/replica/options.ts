@@ -46,7 +46,7 @@ export interface ReplicaOptions {
   readonly maxClockSkewMs: number;
   /** The maximum time that a command may wait. */
   readonly requestDeadlineMs: number;
-  /** The log is compacted when it exceeds either limit below the durable checkpoint; absent: DEFAULTS. */
+  /** The log is compacted when it exceeds either limit below the last flush; absent: DEFAULTS. */
   readonly logEntriesMax?: number;
   readonly logBytesMax?: number;
   /** The entries that compaction keeps for peers that lag a little. */
@@ -111,9 +111,9 @@ export const LIMITS = {
   applyEntriesPerReadMax: 8,
   /** Recent entries kept in memory for peers and for apply. */
   cacheBytesMax: 33_554_432,
-  /** A checkpoint is written when the overlay holds this much, or when the newest is this old. */
-  checkpointBytes: 8_388_608,
-  checkpointIntervalMs: 500,
+  /** The state is flushed when the overlay holds this much, or when the last flush is this old. */
+  flushBytes: 8_388_608,
+  flushIntervalMs: 500,
   /** The interval for checking deadlines, retries and status reports. */
   housekeepingMs: 100,
   /** The housekeeping interval while the node is idle. */

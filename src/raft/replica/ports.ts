@@ -41,7 +41,7 @@ export interface ReplicaObserver {
   /** One synced write of the log ended. */
   logWritten(write: { readonly entries: number; readonly bytes: number; readonly durationMs: number }): void;
   entryApplied(applied: { readonly index: LogIndex; readonly commands: number }): void;
-  checkpointWritten(checkpoint: { readonly bytes: number; readonly durationMs: number }): void;
+  flushWritten(flush: { readonly bytes: number; readonly durationMs: number }): void;
   /** The log on disk now starts after this entry. */
   logCut(cut: { readonly baseIndex: LogIndex; readonly entries: number }): void;
   snapshotTransferred(moved: SnapshotTransferred): void;

@@ -229,12 +229,12 @@ export class Replica {
     this.#context.lifecycle.drain();
   }
 
-  /** Writes a last checkpoint, fails pending calls, and stops. The caller closes the ports. */
+  /** Flushes the state, fails pending calls, and stops. The caller closes the ports. */
   stop(): Promise<void> {
     const { snapshots, storage } = this.#subsystems;
     return this.#context.lifecycle.stop((done) => {
       snapshots.stop(STOPPING);
-      storage.applier.checkpoint(done);
+      storage.applier.flush(done);
     });
   }
 }

@@ -102,9 +102,9 @@ export class ReplicatedState {
     for (const machine of this.#machines.values()) machine.reload();
   }
 
-  /** Moves all changes that are only in caches into the store's overlay, for a checkpoint or a savepoint. */
-  flush(): void {
-    for (const machine of this.#machines.values()) machine.flush();
+  /** Moves all changes that are only in caches into the store's overlay, for a flush or a savepoint. */
+  writeBack(): void {
+    for (const machine of this.#machines.values()) machine.writeBack();
     writeHeader(this.#state, this.#header);
     this.#redo = { attempts: [], commands: 0, bytes: 0 };
   }
@@ -193,7 +193,7 @@ export class ReplicatedState {
     redo.attempts.push(attempt);
     redo.commands += Math.max(1, commands);
     if (entry.body.kind === "command") redo.bytes += entry.body.payload.length;
-    if (redo.commands >= REDO_COMMANDS_MAX || redo.bytes >= REDO_BYTES_MAX) this.flush();
+    if (redo.commands >= REDO_COMMANDS_MAX || redo.bytes >= REDO_BYTES_MAX) this.writeBack();
     for (const [request, result] of this.#settled.splice(0)) own.settled(request, result);
     return commands;
   }
@@ -232,7 +232,7 @@ export class ReplicatedState {
     for (const attempt of attempts) runToEnd(this.#applyEntry(attempt, ALREADY_REPORTED));
     this.#settled = [];
     // Take a savepoint, so that another failure in this entry doesn't apply the earlier entries again.
-    this.flush();
+    this.writeBack();
     this.#state.savepoint();
   }
 

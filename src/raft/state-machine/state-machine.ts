@@ -85,7 +85,7 @@ export interface Machine {
   /** The audit links that the last `endEntry` added; "" if none. They cover what records leave out, such as issued texts. */
   readonly lastLinks?: string;
   /** Moves all changes that are only in caches into the state store. */
-  flush(): void;
+  writeBack(): void;
   /** Drops all caches, because a snapshot or a rollback replaced the store's content. */
   reload(): void;
   /** Rebuilds exactly the result that `apply` returned from the journal's record, whatever was applied since. */

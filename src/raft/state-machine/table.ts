@@ -1,8 +1,8 @@
 import type { StateStore } from "../storage/state-store.js";
 
 /**
- * A write-back cache of decoded rows, which are changed in place. Only `flush` encodes them, so a busy row costs one
- * write per flush. It holds `capacity` rows plus any dirty ones, and evicts those that weren't used in the last
+ * A write-back cache of decoded rows, which are changed in place. Only `writeBack` encodes them, so a busy row costs one
+ * write per write-back. It holds `capacity` rows plus any dirty ones, and evicts those that weren't used in the last
  * generation.
  */
 export class Table<Row extends object> {
@@ -62,7 +62,7 @@ export class Table<Row extends object> {
     this.#dirty.delete(key);
   }
 
-  flush(): void {
+  writeBack(): void {
     for (const [key, row] of this.#dirty) this.#store(key, row);
     // A cleared map would hold on to its old tables until the next full garbage collection.
     this.#dirty = new Map();

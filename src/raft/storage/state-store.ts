@@ -15,7 +15,7 @@ export interface StateRange {
 }
 
 /**
- * The rows of one durable checkpoint in key order, unaffected by later writes. Close it promptly: it pins the disk
+ * The rows of one flushed state in key order, unaffected by later writes. Close it promptly: it pins the disk
  * space of rows that have changed since.
  */
 export interface StateView {
@@ -47,8 +47,8 @@ export interface StateBuilder {
 }
 
 /**
- * The state of one node: an overlay in memory over a durable checkpoint. Apply reads and changes
- * the overlay synchronously; `checkpoint` makes everything in it durable as one synced batch.
+ * The state of one node: an overlay in memory over the rows on disk. Apply reads and changes
+ * the overlay synchronously; `flush` makes everything in it durable as one synced batch.
  *
  * Keys are printable ASCII (asserted), so that JavaScript's string order is the order on disk.
  */
@@ -58,16 +58,16 @@ export interface StateStore {
    * Until it is loaded, lookups go to the disk.
    */
   loadFilter(): void;
-  /** Overlay first, then a checkpoint in flight, then disk (synchronously). */
+  /** Overlay first, then a flush in flight, then disk (synchronously). */
   get(key: string): Uint8Array | undefined;
   put(key: string, value: Uint8Array): void;
   delete(key: string): void;
-  /** Marks the state that `rollBack` returns to. Every checkpoint does so, too. */
+  /** Marks the state that `rollBack` returns to. Every flush does so, too. */
   savepoint(): void;
   /** Undoes all changes since the newest savepoint. */
   rollBack(): void;
   /**
-   * From the next checkpoint on, versions without levels (src/raft/state-machine/feature-levels.ts) refuse this state
+   * From the next flush on, versions without levels (src/raft/state-machine/feature-levels.ts) refuse this state
    * as written by a newer version.
    */
   requireLevels(): void;
@@ -76,21 +76,21 @@ export interface StateStore {
    * and undefined if none was ever written.
    */
   readNote(): Uint8Array | undefined;
-  /** Replaces the note as part of the next checkpoint. */
+  /** Replaces the note as part of the next flush. */
   writeNote(note: Uint8Array): void;
-  /** Bytes of keys and values in the overlay that no checkpoint has taken yet. */
+  /** Bytes of keys and values in the overlay that no flush has taken yet. */
   readonly overlayBytes: number;
-  readonly checkpointing: boolean;
+  readonly flushing: boolean;
   /**
    * Freezes the overlay and writes it atomically and durably; calls `done` once, never
    * synchronously. At most one in flight (asserted). After a failure every later one fails too.
    */
-  checkpoint(done: (failure: StorageFailure | undefined) => void): void;
+  flush(done: (failure: StorageFailure | undefined) => void): void;
   /** Reads a page of the current rows, including the overlay. For queries only, never for apply. */
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void;
   /** Increases with each installed snapshot. The log records the current generation. */
   readonly generation: number;
-  /** The rows of the last durable checkpoint, all or those of a range; asserted: no checkpoint is in flight. */
+  /** The rows of the last completed flush, all or those of a range; asserted: no flush is in flight. */
   openView(range?: Pick<StateRange, "gte" | "lt">): StateView;
   /**
    * Starts building a later generation, after removing any leftovers of an earlier attempt. One build at a time
@@ -101,7 +101,7 @@ export interface StateStore {
     done: (failure: StorageFailure | undefined, builder: StateBuilder | undefined) => void,
   ): void;
   /**
-   * Switches to the finished builder's rows and drops the overlay. No checkpoint may be in flight (asserted). Open
+   * Switches to the finished builder's rows and drops the overlay. No flush may be in flight (asserted). Open
    * scans and views finish on the old rows, which are then removed in the background.
    */
   adopt(builder: StateBuilder): void;

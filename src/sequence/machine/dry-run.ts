@@ -16,7 +16,7 @@ export const NO_ROWS: Pick<Rows, "get"> = { get: () => undefined };
 
 /**
  * Applies the commands in order to scratch rows, by the same rules as apply, and discards the changes.
- * @param state the current state, flushed
+ * @param state the current state, with its caches written back
  * @param nextNumbers previews a sequence's next numbers after a command
  */
 export function dryRun(

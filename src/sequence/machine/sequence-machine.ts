@@ -143,7 +143,7 @@ export class SequenceMachine implements Machine {
 
   /** Tries the command on scratch rows, which are discarded. */
   prepare(payload: Uint8Array, context: CommandContext): PrepareResult {
-    this.tables.flush();
+    this.tables.writeBack();
     const result = applyCommand(
       new SequenceTables(scratchOver(this.#state)),
       decodeCommand(payload),
@@ -175,9 +175,9 @@ export class SequenceMachine implements Machine {
     return this.chain.lastLinks;
   }
 
-  flush(): void {
-    this.tables.flush();
-    this.chain.flush();
+  writeBack(): void {
+    this.tables.writeBack();
+    this.chain.writeBack();
   }
 
   reload(): void {

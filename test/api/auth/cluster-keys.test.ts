@@ -60,7 +60,7 @@ t.test("a retry doesn't draw a second number after its API key is rotated and re
   );
   const listed = await request("GET", "/keys");
   t.match(listed.body["callers"], [{ name: "erp-emea", former_names: ["erp"], role: "drawer", prefixes: [] }]);
-  world.machine.flush();
+  world.machine.writeBack();
   const row = Buffer.from(world.state.get("m1/callers") ?? []).toString("latin1");
   t.match(row, createHash("sha256").update(second).digest("hex"));
   for (const text of [row, listed.text]) t.notMatch(text, second);
@@ -98,7 +98,7 @@ t.test("once API keys are mandatory, no later key change makes them optional aga
     { kind: "refused", code: "UNAUTHENTICATED" },
     "apply rejects an anonymous draw that a lagging node accepted",
   );
-  world.machine.flush();
+  world.machine.writeBack();
   const stored = world.state.get("m1/callers");
   t.equal(decodeKeyRing(stored).isClosed, true, "the stored state records that keys are mandatory");
 });

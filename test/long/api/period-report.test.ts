@@ -178,7 +178,7 @@ t.test(
     drawMany(100, "2026-10-30");
     world.apply(voided("I", 101, { date: "2026-09-30" }));
     drawMany(100, "2026-10-31");
-    await world.checkpoint();
+    await world.flush();
     drawMany(100, "2026-11-01");
     t.has(
       await report("2026-09"),

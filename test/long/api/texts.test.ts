@@ -193,7 +193,7 @@ t.test(
       status: 409,
       body: { detail: /B and an earlier format of INV .* RE-/ },
     });
-    world.machine.flush();
+    world.machine.writeBack();
     world.machine.reload();
     t.equal(
       (await define("RE-{SEQ:4}", {}, "B")).status,

@@ -191,7 +191,7 @@ async function nodeWithoutRoom(t: Test, dataDir: string) {
   return { origin: `http://${host}:${ports.rest}`, ended };
 }
 
-/** With 600 bytes per draw, the log is full before the first checkpoint is due. */
+/** With 600 bytes per draw, the log is full before the first flush is due. */
 const LONG = "€".repeat(200);
 
 interface Draw {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
-import { checkpoint } from "../../../src/raft/offline/stores.js";
+import { flush } from "../../../src/raft/offline/stores.js";
 import { scanRows } from "../../../src/raft/state-machine/row-scan.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
@@ -38,7 +38,7 @@ async function damagedCluster(t: Parameters<typeof realClusterIn>[0]) {
   const rows = await scanRows(stores.state, { gte: "m1/v/INV/", lt: "m1/v/INV0", limit: 10 });
   t.equal(rows.length, 1);
   for (const { key } of rows) stores.state.delete(key);
-  await checkpoint(stores.state);
+  await flush(stores.state);
   await closeStores(stores);
   await cluster.restart(wrong);
   return { cluster, leader, wrong, third };

@@ -8,7 +8,7 @@ import { allMachines } from "../../../src/node/state-machines.js";
 import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
 import { planKeeperIn } from "../../../src/raft/data-dir/markers.js";
 import { openStores as openNodeStores, openToRecover } from "../../../src/raft/data-dir/open-stores.js";
-import { checkpoint, writeLog } from "../../../src/raft/offline/stores.js";
+import { flush, writeLog } from "../../../src/raft/offline/stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.js";
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
@@ -57,8 +57,8 @@ async function backedUp(directory: string): Promise<SnapshotPart[]> {
   await writeLog(stores.log, { hardState: { term: 1, votedFor: 1 }, entries: log.entries });
   const node = replicatedOf(stores);
   for (const entry of log.entries) node.apply(entry);
-  node.replicated.flush();
-  await checkpoint(stores.state);
+  node.replicated.writeBack();
+  await flush(stores.state);
   const encoder = new SnapshotEncoder();
   const chunks = [
     encoder.header({

@@ -108,7 +108,7 @@ t.test(
   },
 );
 
-// The program lifts its limit before the restart. Otherwise the first checkpoint may hit it again.
+// The program lifts its limit before the restart. Otherwise the first flush may hit it again.
 const hasPrlimit = spawnSync("prlimit", ["--version"], { timeout: WAIT_MS }).status === 0;
 const skip = hasPrlimit || process.env["FOLIO_TEST_ALL"] === "1" ? false : "prlimit(1) of util-linux is missing";
 

@@ -65,7 +65,7 @@ for (const level of [1, 6, 7]) {
       );
       node.apply(log.one(SESSION, 5, doomed(draw("B"))));
       t.same(logged, ["draw A: a bug", "draw B: a bug"], "each failure is logged once");
-      node.checkpoint();
+      node.flush();
       const copy = nodeFromSnapshot(node);
       t.match(
         copy.replicated.recall(SESSION, 3),
@@ -85,7 +85,7 @@ t.test("the cluster's audit trail names a failed command and who sent it", async
   for (let request = 2; request < 100; request++) node.apply(log.one(SESSION, request, draw("A")));
   const reading = { pause: async () => {}, appliedIndex: () => node.replicated.applied.index, setBackMs: () => 0 };
   const query = { kind: "audit", after: "", limit: 10, filter: { kinds: ["commandFailed"] } } as const;
-  const delivering = setInterval(() => node.checkpoint());
+  const delivering = setInterval(() => node.flush());
   t.teardown(() => clearInterval(delivering));
   t.match(await new SequenceQueries(node.state, node.machine, reading).run(query, log.time), {
     records: [{ kind: "commandFailed", messageId: "3-0", action: "draw A", clientId: "doomed" }],
@@ -156,17 +156,17 @@ const step = fc.record({
   hasShelfPart: fc.boolean(),
 });
 const entries = fc.array(
-  fc.record({ steps: fc.array(step, { minLength: 1, maxLength: 60, size: "max" }), checkpoint: fc.boolean() }),
+  fc.record({ steps: fc.array(step, { minLength: 1, maxLength: 60, size: "max" }), flush: fc.boolean() }),
   { minLength: 25, maxLength: 25 },
 );
 
-t.test("a failed command leaves no changes in stored rows, regardless of checkpoint timing", async (t) => {
+t.test("a failed command leaves no changes in stored rows, regardless of flush timing", async (t) => {
   let failures = 0;
   const property = fc.property(entries, (list) => {
     const [eager, lazy, reference] = [buggyNode(), buggyNode(), buggyNode(() => undefined)];
     const [log] = [eager, lazy, reference].map((node) => started(node));
     let request = 0;
-    for (const [place, { steps, checkpoint }] of list.entries()) {
+    for (const [place, { steps, flush }] of list.entries()) {
       const parts = steps.map(({ command, isDoomed, hasShelfPart }): readonly TaggedCommand[] => {
         const payload = encodeCommand(isDoomed ? doomed(command) : command);
         const numbers = { request: ++request, machine: SEQUENCE_MACHINE_ID, payload };
@@ -184,9 +184,9 @@ t.test("a failed command leaves no changes in stored rows, regardless of checkpo
       failures += parts.flat().filter(hasFailed).length;
       // Request 0 is below the low-water mark, so it keeps its ordinal and does nothing.
       reference.apply(entryOf(parts.flat().map((part) => (hasFailed(part) ? { ...part, request: 0 } : part))));
-      if (checkpoint) eager.checkpoint();
+      if (flush) eager.flush();
     }
-    for (const node of [eager, lazy, reference]) node.checkpoint();
+    for (const node of [eager, lazy, reference]) node.flush();
     const rowsOf = (node: SequenceNode, pattern: RegExp) =>
       JSON.stringify(node.rows().filter(([key]) => pattern.test(key)));
     const ofMachines = /^m\d\/(?!a\/\/)/;

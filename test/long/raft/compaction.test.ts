@@ -14,7 +14,7 @@ t.test("the log size stays bounded under sustained load, on both the leader and 
   }
   load.untilAnswered();
   t.ok(cluster.nodes.every((node) => (node.replica?.core?.baseIndex ?? 0) > 1800));
-  t.ok(most < 60 + 200, `the log peaked at ${most} entries, including those between two checkpoints`);
+  t.ok(most < 60 + 200, `the log peaked at ${most} entries, including those between two flushes`);
   for (const node of cluster.nodes) {
     await node.crash();
     await node.start();

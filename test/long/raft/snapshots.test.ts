@@ -261,7 +261,7 @@ t.test(
     await away.start();
     const lag = () => (cluster.leader.replica?.appliedIndex ?? 0) - (away.replica?.appliedIndex ?? 0);
     let most = 0;
-    // After the snapshot, its disk is so slow that the leader checkpoints and compacts during one write.
+    // After the snapshot, its disk is so slow that the leader flushes and compacts during one write.
     cluster.filter = (_from, _to, messages) => {
       if (fetched(away) > 0) away.syncMs = 300;
       return messages;

@@ -110,7 +110,7 @@ export async function leave(
   await writeLog(stores.log, { hardState: { term, votedFor: 2 }, entries: history.entries });
   const node = replicatedOf(stores);
   for (const entry of history.entries.slice(0, history.applied)) node.apply(entry);
-  await node.checkpoint();
+  await node.flush();
   await close(stores);
 }
 
@@ -123,12 +123,12 @@ export function replicatedOf({ state }: OpenStores) {
     machine,
     replicated,
     apply: (entry: Entry) => replicated.apply(entry, own),
-    checkpoint: () => {
-      replicated.flush();
+    flush: () => {
+      replicated.writeBack();
       return within(
-        "a checkpoint",
+        "a flush",
         new Promise<void>((resolve, reject) => {
-          state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+          state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));
         }),
       );
     },

@@ -70,7 +70,7 @@ export class Cluster {
   }
 
   async backUp(): Promise<Backup> {
-    await this.#node.checkpoint();
+    await this.#node.flush();
     const rows: StateRow[] = [];
     for await (const row of eachRow(this.#stores.state, { gte: "", lt: "\x7f" })) rows.push(row);
     return { cluster: this, position: this.#node.end, time: this.#node.time, rows };

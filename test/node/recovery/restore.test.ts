@@ -56,7 +56,7 @@ function oldCluster(commands: readonly Command[], level = 1) {
     if (result === undefined) throw new Error("the command has no result");
     return result;
   });
-  node.checkpoint();
+  node.flush();
   const rows: StateRow[] = [];
   for (const [key] of node.rows()) rows.push({ key, value: node.state.get(key) ?? new Uint8Array() });
   return { log, results, rows };

@@ -76,7 +76,7 @@ t.test("per-entry events are counted but not logged", async (t) => {
   telemetry.logWritten({ entries: 1, bytes: 1, durationMs: 1 });
   telemetry.entryApplied({ index: 1, commands: 1 });
   t.same(lines, []);
-  telemetry.checkpointWritten({ bytes: 1, durationMs: 1 });
+  telemetry.flushWritten({ bytes: 1, durationMs: 1 });
   t.equal(lines.length, 1);
 });
 

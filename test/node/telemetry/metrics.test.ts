@@ -135,7 +135,7 @@ t.test("the replica's events are exported as raft_ and storage_ metrics", async 
   replica.entryPacked({ index: 2, commands: 5, bytes: 50 });
   replica.logWritten({ entries: 2, bytes: 150, durationMs: 4 });
   replica.entryApplied({ index: 1, commands: 3 });
-  replica.checkpointWritten({ bytes: 1000, durationMs: 10 });
+  replica.flushWritten({ bytes: 1000, durationMs: 10 });
   replica.transition({ kind: "leaderChanged", leader: 1, term: 2 });
   replica.entryApplied({ index: 2, commands: 0 });
   t.equal(await sample(registry, "raft_entry_duration_seconds_count"), 1, "an entry from another leader isn't timed");

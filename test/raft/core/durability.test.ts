@@ -69,7 +69,7 @@ t.test("a commit received in a term that isn't on disk yet is not applied", (t) 
   // Node 5 hears of the commit in a term that its disk does not know yet.
   for (const message of cluster.take(2, 5)) cluster.deliver(message);
   t.ok(bystander.core.commitIndex >= 3);
-  bystander.checkpoint();
+  bystander.flush();
   cluster.crash(bystander, "lost");
   cluster.start(bystander);
   t.ok(bystander.core.term < leader.core.term, "the crash lost the new term");

@@ -118,7 +118,7 @@ t.test(
       cluster.propose(leader, `entry ${entry}`);
       cluster.settle();
     }
-    leader.checkpoint();
+    leader.flush();
     cluster.compact(leader, leader.core.commitIndex - 1);
     cluster.settle();
     const behind = cluster.node(3);

@@ -21,7 +21,7 @@ async function storesWithTables(t: Test): Promise<readonly string[]> {
   const stores = await opened(dataDir);
   for (let row = 0; row < 1000; row++) stores.state.put(`a/${row}`, new Uint8Array(100).fill(row));
   await new Promise<void>((resolve, reject) => {
-    stores.state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+    stores.state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));
   });
   await closeStores(stores);
   // Opening moves what the write-ahead log holds into a table.

@@ -28,7 +28,7 @@ function slowApplier(t: Pick<typeof import("tap").t, "fail">, list: readonly Ent
       return { result: now, record: new Uint8Array(1) };
     },
     prepare: () => ({ verdict: "acts", output: "" }),
-    flush: () => undefined,
+    writeBack: () => undefined,
     reload: () => undefined,
     outcomeOf: () => undefined,
   };
@@ -55,11 +55,11 @@ function slowApplier(t: Pick<typeof import("tap").t, "fail">, list: readonly Ent
     replicated,
     state,
     clock: { monotonic: () => now, wall: () => now },
-    observer: { entryApplied: ({ index }) => applied.push(index), checkpointWritten: () => undefined },
+    observer: { entryApplied: ({ index }) => applied.push(index), flushWritten: () => undefined },
     applyObserver: {
       applied: () => false,
-      checkpointedAt: () => undefined,
-      checkpointing: () => undefined,
+      flushedAt: () => undefined,
+      flushing: () => undefined,
       isUnsaved: false,
     },
     failed: (failure) => t.fail(failure.message),
@@ -119,7 +119,7 @@ t.test("a slow entry is applied incrementally, with the same result as applying 
   for (const one of list) runToEnd.world.apply(one);
   t.same(world.replicated.digest, runToEnd.world.replicated.digest);
   for (const { replicated, state } of [world, runToEnd.world]) {
-    replicated.flush();
+    replicated.writeBack();
     t.ok(state.get("h/header"));
   }
   t.same(world.state.get("h/header"), runToEnd.world.state.get("h/header"));
@@ -153,13 +153,13 @@ t.test("readers of the full state never see a half-applied entry", async (t) => 
   const late = slowApplier(t, list);
   t.equal(late.turn(), true);
   let isWritten = false;
-  late.applier.checkpoint(() => {
+  late.applier.flush(() => {
     isWritten = true;
   });
-  t.same(late.applied, [1, 2], "a checkpoint first finishes the entry in progress");
+  t.same(late.applied, [1, 2], "a flush first finishes the entry in progress");
   late.world.settleWrites();
   t.ok(isWritten);
-  t.equal(late.applier.checkpointed.position.index, 2);
+  t.equal(late.applier.flushed.position.index, 2);
   t.equal(late.turn(), true);
   late.applier.hold(() => t.same(late.applied, [1, 2, 3], "a snapshot install first finishes the entry in progress"));
   t.same(world.replicated.digest, late.world.replicated.digest);

@@ -39,12 +39,12 @@ t.test("a failed log write halts all activity on the node and requires the proce
   }
 });
 
-t.test("a failed checkpoint stops the node, just as a failed log write does", async (t) => {
+t.test("a failed flush stops the node, just as a failed log write does", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
   node?.stateDisks.failWrites(FULL);
-  const answer = node?.propose("applied, but its checkpoint fails");
+  const answer = node?.propose("applied, but its flush fails");
   cluster.time.until(() => node?.failure !== undefined);
   t.match(node?.failure, { code: "WRITE_FAILED" });
   t.equal(node?.failures.length, 1);
@@ -53,7 +53,7 @@ t.test("a failed checkpoint stops the node, just as a failed log write does", as
   t.equal(cluster.leader.replica?.view().healthy, true);
 });
 
-t.test("shutdown waits until everything applied is checkpointed, even with a checkpoint in flight", async (t) => {
+t.test("shutdown waits until everything applied is flushed, even with a flush in flight", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
@@ -71,11 +71,11 @@ t.test("shutdown waits until everything applied is checkpointed, even with a che
   t.equal(node.replica.appliedIndex, appliedIndex);
 });
 
-t.test("shutdown completes and reports the error when the last checkpoint fails", async (t) => {
+t.test("shutdown completes and reports the error when the last flush fails", async (t) => {
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const [node] = cluster.followers;
-  const answer = node?.propose("not in any checkpoint");
+  const answer = node?.propose("not in any flush");
   cluster.time.until(() => answer?.result !== undefined);
   node?.stateDisks.failWrites(FULL);
   const stopped = node?.replica?.stop();
@@ -108,7 +108,7 @@ t.test("a state machine that throws stops the node at once, without a retry or a
   t.same(
     cluster.settledLines(),
     ["harmless", "poison", "behind it"],
-    "once the fault is fixed, the node resumes from its checkpoint",
+    "once the fault is fixed, the node resumes from its flushed state",
   );
 });
 

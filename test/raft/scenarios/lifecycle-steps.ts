@@ -51,7 +51,7 @@ export const LIFE_SENTENCES: readonly (readonly [RegExp, Step])[] = [
   [
     /^(\d) compacts to (\d+)$/,
     (stage, [, id, index]) => {
-      stage.node(id).checkpoint();
+      stage.node(id).flush();
       stage.cluster.compact(stage.node(id), Number(index));
       equal(stage.node(id).core.baseIndex, Number(index), `base of ${id}`);
     },

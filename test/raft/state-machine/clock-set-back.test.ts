@@ -92,9 +92,9 @@ t.test(
     const { node: swept } = cluster;
     const lazy = new SequenceNode();
     for (const entry of cluster.entries) lazy.apply(entry);
-    swept.checkpoint();
+    swept.flush();
     const sweeping = swept.machine.sweep(100);
-    swept.checkpoint();
+    swept.flush();
     t.match(await sweeping, { examined: 2, deleted: 1 });
 
     cluster.clock = PRESENT + 1000;
@@ -123,7 +123,7 @@ t.test("after the clock is set back, record ordering survives a restart and a sn
   cluster.drawn("P", "ahead");
   cluster.clock = PRESENT;
   cluster.run(SET_BACK);
-  cluster.node.checkpoint();
+  cluster.node.flush();
   const copy = nodeFromSnapshot(cluster.node);
   const applied = cluster.entries.length;
   t.equal(copy.replicated.time, PRESENT);
@@ -131,8 +131,8 @@ t.test("after the clock is set back, record ordering survives a restart and a sn
   cluster.clock += DAY_MS + 1;
   t.equal(cluster.drawn("P", "ahead").replayed, false);
   for (const entry of cluster.entries.slice(applied)) copy.apply(entry);
-  cluster.node.checkpoint();
-  copy.checkpoint();
+  cluster.node.flush();
+  copy.flush();
   t.same(copy.rows(), cluster.node.rows());
 });
 

@@ -41,16 +41,16 @@ t.test(
 
 t.test("a digest is the same after a restart, and on a node that installed a snapshot", async (t) => {
   const straight = digests(history());
-  for (let checkpointAt = 1; checkpointAt <= 5; checkpointAt++) {
+  for (let flushAt = 1; flushAt <= 5; flushAt++) {
     const first = new World();
-    for (const each of history().slice(0, checkpointAt)) first.apply(each);
-    first.checkpoint();
+    for (const each of history().slice(0, flushAt)) first.apply(each);
+    first.flush();
     const newcomer = new World();
     newcomer.install(first);
     const restarted = first.reopened();
     for (const world of [restarted, newcomer]) {
-      t.equal(hex(world), straight[checkpointAt - 1]);
-      for (const each of history().slice(checkpointAt)) world.apply(each);
+      t.equal(hex(world), straight[flushAt - 1]);
+      for (const each of history().slice(flushAt)) world.apply(each);
       t.equal(hex(world), straight[4]);
     }
   }
@@ -112,7 +112,7 @@ t.test(
         level === 8,
         `level ${level}`,
       );
-      right.checkpoint();
+      right.flush();
       t.same(nodeFromSnapshot(right).replicated.digest, right.replicated.digest, "a snapshot preserves the digest");
     }
   },

@@ -16,7 +16,7 @@ function witness(): { readonly machine: Machine; readonly levels: number[] } {
       levels.push(level);
       return { result: undefined, record };
     },
-    flush: () => undefined,
+    writeBack: () => undefined,
     reload: () => undefined,
     outcomeOf: () => undefined,
   };
@@ -41,16 +41,16 @@ t.test("a feature level change takes effect at the next command, even within the
 t.test("a restarted node replays each log entry at its original feature level", async (t) => {
   const before = new World();
   before.apply(entry(1, 100, registrationOf(1, "this life")));
-  before.checkpoint();
+  before.flush();
   before.apply(entry(2, 100, levelRaise(2)));
   const { machine, levels } = witness();
   before.disk.crash("lost");
   const after = new World({ disk: before.disk, machines: [machine] });
-  t.equal(after.replicated.level, FIRST_LEVEL, "the level change is lost if it wasn't checkpointed");
+  t.equal(after.replicated.level, FIRST_LEVEL, "the level change is lost if it wasn't flushed");
   after.apply(entry(2, 100, levelRaise(2)));
   after.apply(entry(3, 100, draw(1, 1)));
-  after.checkpoint();
-  t.equal(after.reopened().replicated.level, 2, "the level change survives once it is checkpointed");
+  after.flush();
+  t.equal(after.reopened().replicated.level, 2, "the level change survives once it is flushed");
   t.same(levels, [2]);
 });
 
@@ -68,7 +68,7 @@ t.test("a node that doesn't support the cluster's feature level stops, and repor
   );
   const world = new World();
   world.apply(entry(1, 100, levelRaise(NEWEST_LEVEL)));
-  world.checkpoint();
+  world.flush();
   const { disk } = world;
   disk.crash("lost");
   const refusal = new RegExp(`is at feature level ${NEWEST_LEVEL}.*supports levels up to 1: upgrade to the version`);
@@ -78,10 +78,10 @@ t.test("a node that doesn't support the cluster's feature level stops, and repor
 t.test("versions that predate feature levels can open the state only while it is at feature level 1", async (t) => {
   const world = new World();
   world.apply(entry(1, 100, registrationOf(1, "this life")));
-  world.checkpoint();
+  world.flush();
   t.match(identityText(world.disk), /format=1 /);
   world.apply(entry(2, 100, levelRaise(2)));
-  world.checkpoint();
+  world.flush();
   t.match(identityText(world.disk), /format=2 /, "level 2 writes format 2, which those versions can't open");
   t.equal(world.reopened().replicated.level, 2);
 });

@@ -52,7 +52,7 @@ t.test(
     world.apply(entry(1, 100, registrationOf(1, "this life")));
     world.apply({ index: 2, term: 1, body: { kind: "noop" } });
     world.apply(entry(3, 100, group(1, 1, [[1, "one"]])));
-    world.checkpoint();
+    world.flush();
     world = world.reopened();
     world.apply(entry(4, 100, group(1, 1, [[2, "two"]])));
     let previous: Uint8Array = new Uint8Array();

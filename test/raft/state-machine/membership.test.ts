@@ -24,7 +24,7 @@ function founded(): World {
 t.test("the newest applied configuration survives a restart", async (t) => {
   const world = founded();
   t.same(world.replicated.configuration, { clusterId: "c", members: FOUNDERS });
-  world.checkpoint();
+  world.flush();
   t.same(world.reopened().replicated.configuration, { clusterId: "c", members: FOUNDERS });
 });
 
@@ -80,7 +80,7 @@ t.test(
   async (t) => {
     const world = founded();
     world.apply(configuration(5, [member(1)]));
-    world.checkpoint();
+    world.flush();
     const again = world.reopened();
     t.same(
       [2, 3, 4].map((session) => again.replicated.isSessionOpen(session)),

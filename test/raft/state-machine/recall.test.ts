@@ -42,7 +42,7 @@ t.test(
 
 t.test("looking up past results gives the same results after a restart or a reload", async (t) => {
   const world = told();
-  world.checkpoint();
+  world.flush();
   const again = world.reopened();
   const recalled = () =>
     [
@@ -68,13 +68,13 @@ t.test("looking up past results gives the same results after a restart or a relo
 
 t.test("a cached journal block isn't returned after a snapshot has replaced that block", async (t) => {
   const world = told();
-  world.checkpoint();
+  world.flush();
   t.same(world.replicated.recall(1, 4), { kind: "acted", result: 5 });
   const other = new World();
   other.apply(entry(1, 100, registrationOf(1, "this life")));
   for (let index = 2; index < 5; index++) other.apply({ index, term: 1, body: { kind: "noop" } });
   other.apply(entry(5, 100, group(1, 1, [[4, "the only one"]])));
-  other.checkpoint();
+  other.flush();
   world.install(other);
   t.same(world.replicated.recall(1, 4), { kind: "acted", result: 1 });
 });

@@ -98,7 +98,7 @@ t.test("two state machines cannot share an id", async (t) => {
     id: 7,
     name: "a second tally",
     apply: () => ({ result: undefined, record: Uint8Array.of(1) }),
-    flush: () => undefined,
+    writeBack: () => undefined,
     reload: () => undefined,
     outcomeOf: () => undefined,
     localRanges: [],
@@ -147,25 +147,25 @@ function history(): Entry[] {
 
 /** A node's whole state, as bytes. */
 function contentOf(world: World): unknown {
-  world.checkpoint();
+  world.flush();
   return world.disk.rows({ gte: '"', lt: "\x7f" }).map(([key, value]) => [key, value.toString("hex")]);
 }
 
-t.test("after a crash at any point, replay from the checkpoint reaches the same state", async (t) => {
+t.test("after a crash at any point, replay from the flush reaches the same state", async (t) => {
   const entries = history();
   const straight = new World();
   for (const each of entries) straight.apply(each);
   const expected = contentOf(straight);
-  for (let checkpointAt = 0; checkpointAt < entries.length; checkpointAt += 3) {
+  for (let flushAt = 0; flushAt < entries.length; flushAt += 3) {
     const first = new World();
-    for (const each of entries.slice(0, checkpointAt)) first.apply(each);
-    if (checkpointAt > 0) first.checkpoint();
-    // These entries are applied but not checkpointed, so the crash loses them all.
-    for (const each of entries.slice(checkpointAt, checkpointAt + 5)) first.apply(each);
+    for (const each of entries.slice(0, flushAt)) first.apply(each);
+    if (flushAt > 0) first.flush();
+    // These entries are applied but not flushed, so the crash loses them all.
+    for (const each of entries.slice(flushAt, flushAt + 5)) first.apply(each);
     const second = first.reopened();
-    t.equal(second.replicated.applied.index, checkpointAt);
-    for (const each of entries.slice(checkpointAt)) second.apply(each);
+    t.equal(second.replicated.applied.index, flushAt);
+    for (const each of entries.slice(flushAt)) second.apply(each);
     t.same(second.tally.lines, straight.tally.lines);
-    t.same(contentOf(second), expected, `checkpoint at ${checkpointAt}`);
+    t.same(contentOf(second), expected, `flush at ${flushAt}`);
   }
 });

@@ -106,30 +106,30 @@ export class SequenceNode {
     return results;
   }
 
-  checkpoint(): void {
-    this.replicated.flush();
-    this.#writeCheckpoint();
+  flush(): void {
+    this.replicated.writeBack();
+    this.#writeFlush();
   }
 
-  #writeCheckpoint(): void {
-    this.state.checkpoint((failure) => {
+  #writeFlush(): void {
+    this.state.flush((failure) => {
       if (failure !== undefined) throw failure;
     });
     for (const run of this.#deferred.splice(0)) run();
   }
 
-  /** Replaces this node's state with another's newest checkpoint, without a restart. */
+  /** Replaces this node's state with another's flushed state, without a restart. */
   install(other: SequenceNode): void {
-    // The checkpoint moves cached rows to the disk, where they are deleted too.
-    this.checkpoint();
+    // The flush moves cached rows to the disk, where they are deleted too.
+    this.flush();
     // Through the store, whose key filter must see every row.
     for (const [key] of this.rows()) this.state.delete(key);
     for (const [key, row] of other.rows()) this.state.put(key, rowValue(row));
-    this.#writeCheckpoint();
+    this.#writeFlush();
     this.replicated.reload();
   }
 
-  /** Every row of the newest checkpoint, as bytes. */
+  /** Every row of the flushed state, as bytes. */
   rows(): DiskRow[] {
     return this.disk.rows(EVERY_ROW);
   }
@@ -138,7 +138,7 @@ export class SequenceNode {
 /** All rows except the store's own. */
 const EVERY_ROW = { gte: '"', lt: "\x7f" };
 
-/** Creates a node from nothing but another's newest checkpoint. */
+/** Creates a node from nothing but another's flushed state. */
 export function nodeFromSnapshot(node: SequenceNode): SequenceNode {
   const fresh = new SequenceNode();
   fresh.disk.crash("lost");

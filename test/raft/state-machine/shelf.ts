@@ -61,7 +61,7 @@ export class ShelfMachine implements Machine {
     return "shelf";
   }
 
-  flush(): void {
+  writeBack(): void {
     this.#state.put(LEFT_KEY, written(this.#left));
   }
 

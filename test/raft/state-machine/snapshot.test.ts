@@ -26,7 +26,7 @@ type Three = readonly [SequenceNode, SequenceNode, SequenceNode];
 function three(entries: readonly Entry[]): Three {
   const node = new SequenceNode();
   for (const entry of entries) node.apply(entry);
-  node.checkpoint();
+  node.flush();
   const behind = new SequenceNode();
   for (const entry of entries.slice(0, -1)) behind.apply(entry);
   behind.install(node);
@@ -101,7 +101,7 @@ t.test("a snapshot includes settings, definitions, time, members, sessions and t
   t.match(same(nodes, log.one(2, 6, reset("INV", 40)), 2).get(6), { kind: "reset" });
   for (const copy of copies) t.equal(copy.replicated.time, log.time + 10_000);
   t.match(same(nodes, log.one(2, 7, draw("INV")), 2).get(7), { definition: { version: 2, padding: 7 } });
-  for (const each of nodes) each.checkpoint();
+  for (const each of nodes) each.flush();
   for (const copy of copies) t.same(copy.rows(), node.rows(), "the copy has the same rows, including the journal");
 });
 
@@ -121,7 +121,7 @@ t.test("a node restored from a snapshot taken at any point behaves like the orig
       const cut = Math.floor(where * entries.length);
       const nodes = three([...log.entries.slice(0, -entries.length), ...entries.slice(0, cut)]);
       for (const entry of entries.slice(cut)) same(nodes, entry, 2);
-      for (const node of nodes) node.checkpoint();
+      for (const node of nodes) node.flush();
       const [node, ...copies] = nodes;
       for (const copy of copies) {
         deepEqual(copy.rows(), node.rows());

@@ -19,7 +19,7 @@ function tableOf(capacity: number) {
 test("a table caches rows up to its capacity", async (t) => {
   const { table, loaded } = tableOf(100);
   for (let key = 0; key < 100; key++) table.put(String(key), { value: key });
-  table.flush();
+  table.writeBack();
   for (let round = 0; round < 3; round++) {
     for (let key = 0; key < 100; key++) t.equal(table.get(String(key))?.value, key);
   }
@@ -30,7 +30,7 @@ test("beyond its capacity, a table evicts unused rows and reloads them on demand
   const { table, loaded } = tableOf(10);
   for (let key = 0; key < 200; key++) {
     table.put(String(key), { value: key });
-    table.flush();
+    table.writeBack();
     t.equal(table.get("0")?.value, 0);
   }
   t.ok(loaded.length <= 20, "a frequently used row is evicted at most once per round");
@@ -39,12 +39,12 @@ test("beyond its capacity, a table evicts unused rows and reloads them on demand
   t.same(loaded, ["1"]);
 });
 
-test("a dirty row is never evicted before it is flushed", async (t) => {
+test("a dirty row is never evicted before it is written back", async (t) => {
   const { table, stored, loaded } = tableOf(2);
   for (let key = 0; key < 50; key++) table.put(String(key), { value: key });
   for (let key = 0; key < 50; key++) t.equal(table.get(String(key))?.value, key);
   t.same(loaded, []);
-  table.flush();
+  table.writeBack();
   t.equal(stored.size, 50);
 });
 
@@ -52,7 +52,7 @@ test("a deleted row can't be read, and clearing a table's cache makes it reload 
   const { table, stored, loaded } = tableOf(10);
   table.put("a", { value: 1 });
   table.put("b", { value: 2 });
-  table.flush();
+  table.writeBack();
   stored.delete("a");
   table.remove("a");
   t.equal(table.get("a"), undefined);

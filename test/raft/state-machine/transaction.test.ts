@@ -52,20 +52,20 @@ class Node {
     return settled;
   }
 
-  checkpoint(): void {
-    this.replicated.flush();
-    this.state.checkpoint(() => undefined);
+  flush(): void {
+    this.replicated.writeBack();
+    this.state.flush(() => undefined);
     for (const run of this.#deferred.splice(0)) run();
   }
 
   restarted(): Node {
-    this.checkpoint();
+    this.flush();
     this.disk.crash("lost");
     return new Node(this.disk);
   }
 
   rows() {
-    this.checkpoint();
+    this.flush();
     return this.disk.rows({ gte: '"', lt: "\x7f" });
   }
 }

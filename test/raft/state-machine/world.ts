@@ -55,9 +55,9 @@ export class World {
   }
 
   /** Makes everything applied so far durable. */
-  checkpoint(): void {
-    this.replicated.flush();
-    this.state.checkpoint((failure) => {
+  flush(): void {
+    this.replicated.writeBack();
+    this.state.flush((failure) => {
       if (failure !== undefined) throw failure;
     });
     this.settleWrites();
@@ -68,17 +68,17 @@ export class World {
     for (const run of this.#deferred.splice(0)) run();
   }
 
-  /** Installs another node's newest checkpoint as a snapshot. */
+  /** Installs another node's flushed state as a snapshot. */
   install(other: World): void {
     const every = { gte: '"', lt: "\x7f" };
-    // The checkpoint moves cached rows to the disk, where they are deleted too.
-    this.checkpoint();
+    // The flush moves cached rows to the disk, where they are deleted too.
+    this.flush();
     this.disk.apply(this.disk.rows(every).map(([key]) => ({ type: "delete", key })));
     this.disk.apply(other.disk.rows(every).map(([key, value]) => ({ type: "put", key, value })));
     this.replicated.reload();
   }
 
-  /** Restarts the node from its newest checkpoint. */
+  /** Restarts the node from its flushed state. */
   reopened(nonce = "next life"): World {
     this.disk.crash("lost");
     return new World({ disk: this.disk, nonce });

@@ -59,8 +59,8 @@ export function noNotice(message: string): never {
   throw new Error(`unexpected notice: ${message}`);
 }
 
-export function checkpoint(store: StateStore): Promise<void> {
-  return settled((done) => store.checkpoint(done));
+export function flush(store: StateStore): Promise<void> {
+  return settled((done) => store.flush(done));
 }
 
 export function put(store: StateStore, key: string, text: string): void {

@@ -4,18 +4,7 @@ import { recordKey } from "../../../src/raft/storage/log/record.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
-import {
-  checkpoint,
-  command,
-  failureOf,
-  fillLog,
-  page,
-  put,
-  STORE_ID,
-  textOf,
-  thrownBy,
-  writeLog,
-} from "./fixtures.js";
+import { command, failureOf, fillLog, flush, page, put, STORE_ID, textOf, thrownBy, writeLog } from "./fixtures.js";
 
 const randomId = () => STORE_ID;
 
@@ -53,21 +42,21 @@ t.test("after a log write fails, none of it is on disk and all later writes fail
   t.same(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.terms, [1, 1]);
 });
 
-t.test("a failed checkpoint's changes remain readable, but all later checkpoints fail", async (t) => {
+t.test("a failed flush's changes remain readable, but all later flushes fail", async (t) => {
   const disk = new MemoryDisk();
   const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID });
   put(store, "a", "1");
   disk.failWrites(new Error("no space left on device"));
-  const failure = await failureOf(checkpoint(store));
+  const failure = await failureOf(flush(store));
   t.equal(failure.code, "WRITE_FAILED");
   t.match(failure.message, /no space left on device/);
   disk.failWrites(undefined);
-  t.equal(store.checkpointing, false);
+  t.equal(store.flushing, false);
   t.equal(textOf(store.get("a")), "1");
   put(store, "b", "2");
   let within = true;
   const later = new Promise((resolve) => {
-    store.checkpoint((again) => resolve([within, again]));
+    store.flush((again) => resolve([within, again]));
   });
   within = false;
   t.same(await later, [false, failure]);

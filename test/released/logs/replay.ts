@@ -101,12 +101,12 @@ export class Replayer {
 
   /** Writes all cached rows and reads them afresh, as a restart does. */
   reload(): void {
-    this.#replicated.flush();
+    this.#replicated.writeBack();
     this.#replicated.reload();
   }
 
   async finish(): Promise<Outcome> {
-    this.#replicated.flush();
+    this.#replicated.writeBack();
     // Keys before the quotation mark are the store's own, and aren't replicated.
     const range = { gte: '"', lt: "\x7f", limit: 1_000_000 };
     const found = await within(

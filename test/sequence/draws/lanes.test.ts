@@ -119,7 +119,7 @@ t.test(
     world.apply(seed({ keysMax: 1 }));
     world.number("SG", key(1, 1));
     world.number("SG", key(1, 2));
-    await world.checkpoint();
+    await world.flush();
     world.time += 25 * HOUR_MS;
     t.equal(world.machine.idempotencyKeys(world.time).count, 0);
     t.match(

@@ -8,13 +8,13 @@ import { arbitraryEntry } from "../arbitrary-entries.js";
 import { holds } from "../holds.js";
 import { batch, DAY_MS, draw, NOWHERE, seed, World } from "../world.js";
 
-const entry = fc.tuple(arbitraryEntry, fc.constantFrom("nothing", "nothing", "flush", "restart", "sweep"));
+const entry = fc.tuple(arbitraryEntry, fc.constantFrom("nothing", "nothing", "writeBack", "restart", "sweep"));
 
 const rowsWithoutKeys = async (world: World) =>
   (await world.rows()).filter(({ key: name }) => !name.startsWith("m1/k/"));
 
 t.test(
-  "two state machines that apply the same entries agree, regardless of when they flush, restart or sweep",
+  "two state machines that apply the same entries agree, regardless of when they write back, restart or sweep",
   async (t) => {
     let restarts = 0;
     const property = fc.asyncProperty(fc.array(entry, { maxLength: 25, size: "max" }), async (entries) => {
@@ -26,7 +26,7 @@ t.test(
         const one = steady.entry(commands);
         const other = shaken.entry(commands);
         deepEqual(other, one);
-        if (after === "flush") shaken.machine.flush();
+        if (after === "writeBack") shaken.machine.writeBack();
         if (after === "sweep") await shaken.machine.sweep(2);
         if (after !== "restart") continue;
         restarts++;
@@ -40,7 +40,7 @@ t.test(
 );
 
 t.test(
-  "repeated draws from one series write its record only once per flush, and only one index row per log entry",
+  "repeated draws from one series write its record only once per write-back, and only one index row per log entry",
   async (t) => {
     const world = new World();
     const draws = Array.from({ length: 50 }, () => draw("SG"));
@@ -125,12 +125,12 @@ interface Row {
   value: number;
 }
 
-t.test("a table's cache never evicts unflushed rows", (t) => {
+t.test("a table's cache never evicts dirty rows", (t) => {
   holds(
     t,
     fc.property(
       fc.integer({ min: 1, max: 6 }),
-      fc.array(fc.tuple(fc.constantFrom("get", "put", "flush"), fc.nat(9)), { maxLength: 100, size: "max" }),
+      fc.array(fc.tuple(fc.constantFrom("get", "put", "writeBack"), fc.nat(9)), { maxLength: 100, size: "max" }),
       (capacity, operations) => {
         const stored = new Map<string, number>();
         const model = new Map<string, number>();
@@ -143,14 +143,14 @@ t.test("a table's cache never evicts unflushed rows", (t) => {
           const name = String(at);
           const row = table.get(name);
           if (row?.value !== model.get(name)) throw new Error(`row ${name} is ${row?.value}, not ${model.get(name)}`);
-          if (operation === "flush") table.flush();
+          if (operation === "writeBack") table.writeBack();
           if (operation !== "put") continue;
           const changed = row ?? { value: 0 };
           changed.value++;
           table.put(name, changed);
           model.set(name, changed.value);
         }
-        table.flush();
+        table.writeBack();
         return JSON.stringify([...stored].sort()) === JSON.stringify([...model].sort());
       },
     ),

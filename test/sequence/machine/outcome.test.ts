@@ -31,7 +31,7 @@ t.test("the journal returns each command's original result, regardless of later 
       told.push(world.entry(commands).results);
       if (after === "restart") await world.restart();
       else if (after === "reload") {
-        world.machine.flush();
+        world.machine.writeBack();
         world.machine.reload();
       }
     }

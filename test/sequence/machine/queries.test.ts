@@ -178,7 +178,7 @@ t.test("the audit trail lists who did what, in order, and omits commands that ha
   ]);
 });
 
-t.test("audit trail pagination neither skips nor repeats records, even across checkpoints", async (t) => {
+t.test("audit trail pagination neither skips nor repeats records, even across flushes", async (t) => {
   const world = new World();
   for (let entry = 0; entry < 70; entry++) {
     world.time += DAY_MS;

@@ -22,14 +22,14 @@ const entry = fc.oneof(
 );
 
 t.test("a node with warm caches produces the same results and rows as a freshly restarted node", async (t) => {
-  const steps = fc.tuple(entry, fc.constantFrom("nothing", "nothing", "checkpoint"));
+  const steps = fc.tuple(entry, fc.constantFrom("nothing", "nothing", "flush"));
   const property = fc.asyncProperty(fc.array(steps, { maxLength: 25, size: "max" }), async (history) => {
     const steady = new World();
     const restarted = new World();
     for (const [{ commands, waitMs }, then] of history) {
       for (const world of [steady, restarted]) world.time += waitMs;
       deepEqual(steady.entry(commands), restarted.entry(commands));
-      if (then === "checkpoint") await steady.checkpoint();
+      if (then === "flush") await steady.flush();
       await restarted.restart();
     }
     deepEqual(await steady.rows(), await restarted.rows());

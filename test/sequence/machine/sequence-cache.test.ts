@@ -13,7 +13,7 @@ function sequenceOf(prefix: string, settings: Partial<Definition> = {}): Sequenc
   return { definition, template, ledger: emptyLedger(prefix, template.width), closings: [], series: undefined };
 }
 
-/** A flushed cache over rows that hold these sequences, without their series. */
+/** A clean cache over rows that hold these sequences, without their series. */
 function cacheOf(sequences: readonly Sequence[], capacity = 10_000) {
   const rows = new Map<string, Sequence>();
   const loaded: string[] = [];
@@ -25,7 +25,7 @@ function cacheOf(sequences: readonly Sequence[], capacity = 10_000) {
     store: (sequence) => rows.set(sequence.definition.prefix, structuredClone({ ...sequence, series: undefined })),
   });
   for (const sequence of sequences) cache.put(sequence.definition.prefix, sequence);
-  cache.flush();
+  cache.writeBack();
   return { cache, loaded, get: (prefix: string) => cache.get(prefix) as Sequence };
 }
 
@@ -60,20 +60,20 @@ test("tenants with equal settings share one template and one table of zone trans
   t.equal(get("acme:INV").definition.zoneTransitions, get("globex:INV").definition.zoneTransitions);
 });
 
-test("changes to a sequence survive a flush, and don't reach one that shares its settings", async (t) => {
+test("changes to a sequence survive a write-back, and don't reach one that shares its settings", async (t) => {
   const { cache, get } = cacheOf([sequenceOf("acme:INV", YEARLY), sequenceOf("globex:INV", YEARLY)]);
   const changed = get("acme:INV");
   changed.ledger.issued = 3;
   changed.closings = [{ first: 1, last: 2, mode: "hard" }];
   changed.series = newSeries("acme:INV", "2026", "");
   cache.put("acme:INV", changed);
-  cache.flush();
+  cache.writeBack();
   t.strictSame(get("acme:INV"), changed);
 
   const redefined = sequenceOf("acme:INV", { version: 2 });
   cache.remove("acme:INV");
   cache.put("acme:INV", redefined);
-  cache.flush();
+  cache.writeBack();
   t.strictSame(get("acme:INV"), redefined);
   t.strictSame(get("globex:INV"), sequenceOf("globex:INV", YEARLY));
 });
@@ -88,7 +88,7 @@ test("beyond its capacity, the cache reads evicted sequences again and loses no 
     const sequence = get(prefixes[draw % prefixes.length] as string);
     sequence.ledger.issued++;
     cache.put(sequence.definition.prefix, sequence);
-    if (draw % 7 === 0) cache.flush();
+    if (draw % 7 === 0) cache.writeBack();
   }
   t.same(
     prefixes.map((prefix) => get(prefix).ledger.issued),

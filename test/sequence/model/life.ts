@@ -142,7 +142,7 @@ export class LifeRun {
     const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
     const distance = archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
     const isArchived = archiveDistance !== undefined;
-    await world.checkpoint();
+    await world.flush();
     const { index, state } = backup.world;
     const after = {
       time: backup.world.time,
@@ -154,10 +154,10 @@ export class LifeRun {
     world.time = time;
     const known = beyond(archived, await readReaches(world.state));
     this.books = restoreBooks(this.books, backup.callCount, isArchived);
-    const node: Pick<OfflineNode, "machine" | "end" | "checkpoint" | "run"> = {
+    const node: Pick<OfflineNode, "machine" | "end" | "flush" | "run"> = {
       machine: world.machine,
       end: { index: world.index, term: 1 },
-      checkpoint: () => world.checkpoint(),
+      flush: () => world.flush(),
       run: async (commands) => {
         this.#entry = [...commands];
         return this.#applyEntry();
@@ -170,9 +170,9 @@ export class LifeRun {
     await backup.world.state.close();
   }
 
-  /** Like an idle node, writes a checkpoint and loads the store's key filter, which takes a turn per page. */
+  /** Like an idle node, flushes the state and loads the store's key filter, which takes a turn per page. */
   async #idle(): Promise<void> {
-    await this.world.checkpoint();
+    await this.world.flush();
     for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
   }
 

@@ -274,7 +274,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "state.isSuspended(tenant)",
     "state.isSuspended(tenant) && known",
   ),
-  mutant("suspension-lost", "a restart forgets a suspension", "machine/tables/tables", "this.#tenants.flush();", ""),
+  mutant(
+    "suspension-lost",
+    "a restart forgets a suspension",
+    "machine/tables/tables",
+    "this.#tenants.writeBack();",
+    "",
+  ),
   mutant(
     "foreign-suggestion",
     "a suggestion for a tenant's prefix drops the tenant",

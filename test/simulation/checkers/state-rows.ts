@@ -14,14 +14,14 @@ export class StateRows {
   readonly #report: ReportViolation;
   /** The header row by its applied index: sessions, time, the journal's head. */
   readonly #headers = new Map<number, Uint8Array>();
-  /** The hash of all rows, by the checkpoint's applied index. */
+  /** The hash of all rows, by the flush's applied index. */
   readonly #hashes = new Map<number, string>();
 
   constructor(report: ReportViolation) {
     this.#report = report;
   }
 
-  /** A node is about to checkpoint; its header sums up what came before. */
+  /** A node is about to flush; its header sums up what came before. */
   header({ id, appliedIndex }: { readonly id: NodeId; readonly appliedIndex: number }, value: Uint8Array): void {
     const known = this.#headers.get(appliedIndex);
     if (known === undefined) this.#headers.set(appliedIndex, value);
@@ -33,26 +33,26 @@ export class StateRows {
     }
   }
 
-  /** Checks that all checkpoints at one index have the same rows. */
-  checkpoint(id: NodeId, rows: readonly DiskRow[]): void {
+  /** Checks that all flushes at one index have the same rows. */
+  flush(id: NodeId, rows: readonly DiskRow[]): void {
     const index = appliedIndexIn(rows);
     const hash = hashOf(rows);
     const known = this.#hashes.get(index);
     if (known === undefined) this.#hashes.set(index, hash);
     else if (known !== hash) {
-      this.#report("same state everywhere", `n${id}'s rows differ from the other nodes' at checkpoint ${index}`);
+      this.#report("same state everywhere", `n${id}'s rows differ from the other nodes' at entry ${index}`);
     }
   }
 
   /** A state was opened: where its rows are known by their index, they are those. */
   opened(id: NodeId, rows: readonly DiskRow[]): void {
-    if (this.#hashes.has(appliedIndexIn(rows))) this.checkpoint(id, rows);
+    if (this.#hashes.has(appliedIndexIn(rows))) this.flush(id, rows);
   }
 
-  /** Checks that a snapshot's rows are exactly those of some node's checkpoint. Returns its index. */
+  /** Checks that a snapshot's rows are exactly those of some node's flushed state. Returns its index. */
   installed(id: NodeId, rows: readonly DiskRow[]): number {
     const index = appliedIndexIn(rows);
-    if (this.#hashes.has(index)) this.checkpoint(id, rows);
+    if (this.#hashes.has(index)) this.flush(id, rows);
     else this.#report("same state everywhere", `n${id} installed a snapshot at entry ${index} that no node sent`);
     return index;
   }

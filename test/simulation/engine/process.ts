@@ -68,7 +68,7 @@ export function startProcess(world: World, node: ProcessOwner): Process {
   };
   const queries = new SequenceQueries(state, machines.sequence, reading);
   if (node.integrity === "logRolledBack") {
-    world.report("damage refused", `${node.name} started on a log that ends before its state's checkpoint`);
+    world.report("damage refused", `${node.name} started on a log that ends before its flushed state`);
   }
   return { replica, queries, stock: machines.inventory };
 }
@@ -107,10 +107,10 @@ function openState(world: World, node: ProcessOwner, log: LogStore): StateStore 
   world.divergence.opened(node, generation);
   const { stateRows, name } = node;
   // The write that was in flight may have reached the disk, whatever else is damaged there.
-  if (hasSoundHeader(stateRows)) node.checkpointIndex = appliedIndexIn(stateRows);
+  if (hasSoundHeader(stateRows)) node.flushedIndex = appliedIndexIn(stateRows);
   if (node.integrity === "sound") {
-    if (node.checkpointIndex < recovery.base.index) {
-      const text = `${name} opened a state at entry ${node.checkpointIndex}, but its log starts at ${recovery.base.index}`;
+    if (node.flushedIndex < recovery.base.index) {
+      const text = `${name} opened a state at entry ${node.flushedIndex}, but its log starts at ${recovery.base.index}`;
       world.report("recovery", text);
     }
     world.stateRows.opened(node.id, stateRows);
@@ -234,7 +234,7 @@ function observerOf(world: World, node: ProcessOwner): ReplicaObserver {
       trace?.note(name, `applies ${index} (${commands} commands)`);
       if (node.integrity !== "faulty") world.entryApplied(index);
     },
-    checkpointWritten: () => trace?.note(name, `disk: checkpoint at ${node.checkpointIndex}`),
+    flushWritten: () => trace?.note(name, `disk: flush at ${node.flushedIndex}`),
     logCut: ({ baseIndex, entries }) =>
       trace?.note(name, `disk: log compacted to ${baseIndex}, ${entries} entries removed`),
     snapshotTransferred: ({ direction, peer, index, bytes, failure }) => {

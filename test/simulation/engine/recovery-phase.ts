@@ -324,10 +324,10 @@ async function settle(simulation: Simulation, limitMs: number): Promise<void> {
   }
 }
 
-/** Every node writes its last checkpoint; then the rows must be equal. */
+/** Every node flushes for the last time; then the rows must be equal. */
 async function compareStates(simulation: Simulation, nodes: readonly SimulatedNode[]): Promise<void> {
   // Wait for slow writes first. A node that is still writing when the others stop would start an election.
-  const areWritten = () => nodes.every(({ checkpointIndex, appliedIndex }) => checkpointIndex === appliedIndex);
+  const areWritten = () => nodes.every(({ flushedIndex, appliedIndex }) => flushedIndex === appliedIndex);
   await simulation.runUntil(simulation.queue.nowMs + ENDING_MS, areWritten);
   if (simulation.violation !== undefined) return;
   const indices = new Set(nodes.map(({ appliedIndex }) => appliedIndex));
@@ -342,12 +342,9 @@ async function compareStates(simulation: Simulation, nodes: readonly SimulatedNo
   }
   await simulation.runUntil(simulation.queue.nowMs + ENDING_MS, () => running.size === 0);
   if (simulation.violation !== undefined) return;
-  if (running.size > 0 || nodes.some(({ checkpointIndex }) => checkpointIndex !== index)) {
+  if (running.size > 0 || nodes.some(({ flushedIndex }) => flushedIndex !== index)) {
     const names = [...running].map(({ name }) => name).join(" ");
-    simulation.report(
-      "same state everywhere",
-      `not every node has a final checkpoint to compare; still running: ${names}`,
-    );
+    simulation.report("same state everywhere", `not every node has a final flush to compare; still running: ${names}`);
     return;
   }
   const sound = nodes

@@ -29,7 +29,7 @@ export class SimulatedNode implements ProcessOwner {
   #process: Process | undefined;
   status: NodeStatus = "down";
   integrity: Integrity = "sound";
-  checkpointIndex = 0;
+  flushedIndex = 0;
   extraSyncMs = 0;
   isEnding = false;
   dieAt: WorldNode["dieAt"] = undefined;
@@ -102,7 +102,7 @@ export class SimulatedNode implements ProcessOwner {
       const { lastIndex, base, stateGeneration } = this.durable;
       this.#world.trace?.note(
         this.name,
-        `starts, log from ${base.index} to ${lastIndex}, checkpoint ${this.checkpointIndex} of state ${stateGeneration}`,
+        `starts, log from ${base.index} to ${lastIndex}, flushed up to ${this.flushedIndex} of state ${stateGeneration}`,
       );
       await this.#process.replica.start();
     } catch (error) {
@@ -213,7 +213,7 @@ export class SimulatedNode implements ProcessOwner {
     this.stateDisks = new MemoryStateDisks("state");
     this.durable = new DurableLog();
     this.storeId = "";
-    this.checkpointIndex = 0;
+    this.flushedIndex = 0;
     this.dieAt = undefined;
   }
 }

@@ -21,15 +21,15 @@ export function whyNotConverged(members: readonly SimulatedNode[], { log }: Pick
 }
 
 function unrestAt(node: SimulatedNode, leader: RaftCore, entriesMax: number): string | undefined {
-  const { core, appliedIndex, replica, checkpointIndex, durable } = node;
+  const { core, appliedIndex, replica, flushedIndex, durable } = node;
   if (core === undefined) return "is not a member";
   if (core.leader !== leader.id) return `follows ${core.leader === undefined ? "nobody" : `n${core.leader}`}`;
   if (!core.hasQuorum) return "reports that it has no quorum";
   if (core.lastIndex !== leader.lastIndex) return `has ${core.lastIndex} of the leader's ${leader.lastIndex} entries`;
   if (appliedIndex !== core.lastIndex) return `has applied ${appliedIndex} of ${core.lastIndex} entries`;
   if (replica?.waitingCount !== 0) return `has ${replica?.waitingCount} pending requests`;
-  const spare = checkpointIndex - durable.base.index;
+  const spare = flushedIndex - durable.base.index;
   return spare > entriesMax
-    ? `keeps ${spare} entries below its checkpoint, but only ${entriesMax} are allowed`
+    ? `keeps ${spare} entries below its flushed state, but only ${entriesMax} are allowed`
     : undefined;
 }

@@ -69,14 +69,14 @@ function checkNewcomer(world: World, { name, storeId }: WorldNode, { entries }: 
 
 /** A log is cut below what has committed, and below what the state holds without it; it never begins earlier again. */
 function checkCut(world: World, node: WorldNode, { position, configuration, stateGeneration }: LogCut): void {
-  const { name, durable, checkpointIndex } = node;
+  const { name, durable, flushedIndex } = node;
   const cut = `${name} compacted its log to entry ${position.index} of term ${position.term}`;
   if (position.index <= durable.base.index)
     world.report("compaction", `${cut}, but it already started at ${durable.base.index}`);
   if (world.committed.termAt(position.index) !== position.term)
     world.report("compaction", `${cut}, which has not committed`);
-  if (stateGeneration === undefined && position.index > checkpointIndex) {
-    world.report("compaction", `${cut}, but its state is only durable up to ${checkpointIndex}`);
+  if (stateGeneration === undefined && position.index > flushedIndex) {
+    world.report("compaction", `${cut}, but its state is only durable up to ${flushedIndex}`);
   }
   const inForce = world.committed.configurationAt(position.index);
   if (JSON.stringify(inForce?.members) !== JSON.stringify(configuration.members)) {

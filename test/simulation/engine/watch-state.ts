@@ -25,22 +25,22 @@ export function watchState(world: World, node: WorldNode, state: StateStore): vo
       world.awaited(Promise.resolve());
     });
   };
-  watchCheckpoints(world, node, state);
+  watchFlushes(world, node, state);
   watchInstalls(world, node, state);
 }
 
-function watchCheckpoints(world: World, node: WorldNode, state: StateStore): void {
-  const checkpoint = state.checkpoint.bind(state);
-  state.checkpoint = (done) => {
+function watchFlushes(world: World, node: WorldNode, state: StateStore): void {
+  const flush = state.flush.bind(state);
+  state.flush = (done) => {
     const index = node.appliedIndex;
     if (index > node.durable.lastIndex) {
       world.report(
         "apply within the durable log",
-        `${node.name} checkpointed entry ${index}, but its log is only durable up to ${node.durable.lastIndex}`,
+        `${node.name} flushed entry ${index}, but its log is only durable up to ${node.durable.lastIndex}`,
       );
     }
-    checkpoint((failure) => {
-      if (failure === undefined) node.checkpointIndex = index;
+    flush((failure) => {
+      if (failure === undefined) node.flushedIndex = index;
       done(failure);
     });
   };
@@ -54,14 +54,14 @@ function watchCheckpoints(world: World, node: WorldNode, state: StateStore): voi
 
 function watchSnapshot(world: World, node: WorldNode): void {
   if (node.integrity === "faulty") {
-    world.divergence.answered(node, node.checkpointIndex);
+    world.divergence.answered(node, node.flushedIndex);
     // Damage that hasn't shown yet would be copied, and two wrong nodes can be a majority. The run assumes only one.
     world.later(0, () => node.retire());
     return;
   }
   const rows = node.stateRows;
   // A damaged row may have been rewritten meanwhile.
-  if (rows.every(([key, row]) => hasValidChecksum(key, row))) world.stateRows.checkpoint(node.id, rows);
+  if (rows.every(([key, row]) => hasValidChecksum(key, row))) world.stateRows.flush(node.id, rows);
 }
 
 /** A state that is built aside and put in force: every step is a place to die at. */
@@ -82,7 +82,7 @@ function watchInstalls(world: World, node: WorldNode, state: StateStore): void {
     }
     adopt(builder);
     if (node.integrity === "faulty") node.integrity = "sound";
-    node.checkpointIndex = world.stateRows.installed(node.id, node.stateRows);
+    node.flushedIndex = world.stateRows.installed(node.id, node.stateRows);
     node.reaches("adopted");
   };
 }

@@ -56,8 +56,8 @@ export interface WorldNode extends WatchedNode {
   readonly stateDisks: MemoryStateDisks;
   /** The current state's rows on disk. */
   readonly stateRows: readonly DiskRow[];
-  /** Up to where the state's last checkpoint reaches. */
-  checkpointIndex: number;
+  /** Up to where the state's last flush reaches. */
+  flushedIndex: number;
   /** Slows every write of this node down. */
   extraSyncMs: number;
   /** The node was asked to stop gracefully. */

@@ -29,8 +29,8 @@ export const DAMAGED_DISK: FaultKind = {
         const rollBack = (): void => {
           if (!world.isChaos || node.status !== "running" || node.integrity !== "sound") return;
           if (node.durable !== durable) return;
-          // A node only notices the loss of entries that its checkpoint covers.
-          if (node.checkpointIndex <= lastIndex) {
+          // A node only notices the loss of entries that its flushed state covers.
+          if (node.flushedIndex <= lastIndex) {
             world.later(100, rollBack);
             return;
           }

@@ -1,6 +1,6 @@
 import { type FaultKind, numberOf, planTarget, targetOf } from "./fault-kind.js";
 
-/** A graceful restart: drain, transfer leadership, checkpoint, stop, start. Sometimes the node is killed halfway. */
+/** A graceful restart: drain, transfer leadership, flush, stop, start. Sometimes the node is killed halfway. */
 export const RESTART: FaultKind = {
   name: "restart",
   weight: 3,

@@ -6,7 +6,7 @@ import { type FaultKind, type FaultSettings, numberOf, planTarget, targetOf } fr
 /** The fault's target, if it is a member that the cluster can do without, and no other node is faulty. */
 function victimOf(world: World, settings: FaultSettings): WorldNode | undefined {
   const node = targetOf(world, settings);
-  if (node?.status !== "running" || node.integrity !== "sound" || node.checkpointIndex < 2) return undefined;
+  if (node?.status !== "running" || node.integrity !== "sound" || node.flushedIndex < 2) return undefined;
   const isAlone = world.nodes.every(({ integrity }) => integrity !== "faulty");
   return isAlone && world.members().includes(node) && world.isSafeWithout(node) ? node : undefined;
 }

@@ -185,12 +185,12 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "early cut",
-    name: "the log is compacted past the durable checkpoint",
+    name: "the log is compacted past the last flush",
     patches: [
       {
         file: "src/raft/replica/storage/log.js",
-        find: "compactIfDue(core, checkpointIndex, now, pins) {",
-        replace: "compactIfDue(core, checkpointIndex, now, pins) {\n        checkpointIndex = core.applicableIndex;",
+        find: "compactIfDue(core, flushedIndex, now, pins) {",
+        replace: "compactIfDue(core, flushedIndex, now, pins) {\n        flushedIndex = core.applicableIndex;",
       },
     ],
   },

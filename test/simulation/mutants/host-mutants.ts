@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.js";
 export const HOST_MUTANTS: readonly Mutant[] = [
   {
     bug: "17",
-    name: "a checkpoint omits its lastApplied",
+    name: "a flush omits its lastApplied",
     patches: [
       {
         file: "src/raft/state-machine/header.js",
@@ -176,7 +176,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "lost log",
-    name: "a log that ends before the state's checkpoint is accepted",
+    name: "a log that ends before the flushed state is accepted",
     patches: [
       {
         file: "src/raft/replica/storage/log.js",

@@ -25,7 +25,7 @@ export class DigestMismatch extends Error {
   }
 }
 
-/** Applies an archive's entries, checks each digest, and checkpoints the state. @throws DigestMismatch */
+/** Applies an archive's entries, checks each digest, and flushes the state. @throws DigestMismatch */
 export async function applyArchived(
   state: StateStore,
   replay: Replay,
@@ -39,7 +39,7 @@ export async function applyArchived(
     await replay.apply(wanted);
     if (cut === undefined && !hasBlock(state, expected)) throw new DigestMismatch(expected, intact);
   }
-  await replay.checkpoint();
+  await replay.flush();
 }
 
 function pointOf({ replicated: { applied, time } }: Replay): Point {

@@ -139,9 +139,9 @@ export async function continueAlone(
   if (cluster.holdsLevel !== true) await node.raiseLevel();
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
-  // Series are found by scanning rows, which needs a checkpoint.
+  // Series are found by scanning rows, which needs a flush.
   const isCompared = later !== undefined || replaced.length > 0;
-  if (isCompared) await node.checkpoint();
+  if (isCompared) await node.flush();
   const restored = isCompared ? await readReaches(state) : [];
   // The state knows its own cluster's skips better than a node that is behind, which may have missed their end.
   const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
@@ -166,7 +166,7 @@ export async function continueAlone(
     window,
   });
   const revoked = revokesKeys ? await revokeKeys(node, provenance, window.to) : [];
-  await node.checkpoint();
+  await node.flush();
   const lastCursor = await new EventCursors(state).lastUpTo(end.index);
   const firstUseDistance = node.machine.skipping?.distance;
   return { configuration, end: node.end, series, firstUseDistance, revoked, lastCursor };

@@ -75,7 +75,7 @@ export interface Skipping extends Pick<Restore, "skips"> {
   readonly restoredIndexes: ReadonlyMap<string, number>;
 }
 
-/** @param state checkpointed @returns undefined if it skips nothing */
+/** @param state flushed @returns undefined if it skips nothing */
 export async function readSkipping(state: StateStore): Promise<Skipping | undefined> {
   const restore = new SequenceMachine(state).tables.restore();
   if (!isSkipping(restore)) return undefined;
@@ -92,7 +92,7 @@ export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
 }
 
 /**
- * Reads every series of a checkpointed state, including those of deleted sequences.
+ * Reads every series of a flushed state, including those of deleted sequences.
  * @param journal draws after this point count even if a forced reset or a deletion has since made the state forget them
  */
 export async function readReaches(

@@ -27,7 +27,7 @@ interface Knowledge {
   readonly known: readonly Reach[];
 }
 
-/** @param state checkpointed */
+/** @param state flushed */
 export async function propose(state: StateStore, { rate, elapsedMs, shortfall, known }: Knowledge): Promise<Proposal> {
   const distanceAfter = (ms: number) => Math.min(DISTANCE_MAX, shortfall + proposeDistance(rate, ms));
   const distance = distanceAfter(elapsedMs);

@@ -218,7 +218,7 @@ function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, 
 }
 
 /**
- * Fills an empty state from a backup and the entries after it, and checkpoints it.
+ * Fills an empty state from a backup and the entries after it, and flushes it.
  * @throws RecoveryRefused, SnapshotDamaged, DigestMismatch and errors of the source; StorageFailure if the store fails
  */
 export async function loadState(state: StateStore, { parts, log }: RestoreSource) {

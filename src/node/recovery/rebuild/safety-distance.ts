@@ -108,7 +108,7 @@ export async function skipAhead(
   const skip = { since, distance: options.distance + earlier.distance, lost: [...lost.values()] };
   // A cluster that is held at an older level rejects this.
   await node.run([{ kind: "noteRestore", provenance, predecessors, ends, skip, reason }], window.to);
-  await node.checkpoint();
+  await node.flush();
   return report;
 }
 
@@ -134,8 +134,8 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
   const report: SkippedSeries[] = [];
   const advanced = new Set<string>();
   if (distance === 0 && known.length + passed.length + options.inherited.length === 0) return { report, advanced };
-  // Series are found by scanning rows, which needs a checkpoint.
-  await node.checkpoint();
+  // Series are found by scanning rows, which needs a flush.
+  await node.flush();
   const [knownOf, passedOf] = [byPrefix(known), byPrefix(passed)];
   for await (const definition of definitionsOf(state)) {
     const plans: Plan[] = [];

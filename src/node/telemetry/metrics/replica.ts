@@ -49,9 +49,9 @@ export function replicaMetrics(registry: Registry): ReplicaEvents {
       metrics.entriesApplied.inc();
       metrics.commandsApplied.inc(applied.commands);
     },
-    checkpointWritten(checkpoint) {
-      metrics.checkpointDuration.observe(checkpoint.durationMs / 1000);
-      metrics.checkpointBytes.inc(checkpoint.bytes);
+    flushWritten(flush) {
+      metrics.flushDuration.observe(flush.durationMs / 1000);
+      metrics.flushBytes.inc(flush.bytes);
     },
     logCut(cut) {
       metrics.entriesCut.inc(cut.entries);
@@ -96,12 +96,12 @@ function register(registry: Registry) {
     writtenBytes: counter("storage_log_written_bytes_total", "Bytes written to the log."),
     entriesApplied: counter("raft_entries_applied_total", "Entries applied to the state."),
     commandsApplied: counter("raft_commands_applied_total", "Commands applied to the state."),
-    checkpointDuration: histogram(
+    flushDuration: histogram(
       "storage_checkpoint_duration_seconds",
       "Duration of state checkpoints.",
       WRITE_BUCKETS_SECONDS,
     ),
-    checkpointBytes: counter("storage_checkpoint_bytes_total", "Bytes written by checkpoints."),
+    flushBytes: counter("storage_checkpoint_bytes_total", "Bytes written by checkpoints."),
     transitions: new Counter({
       name: "raft_transitions_total",
       help: "Raft state transitions (role, leader, term, configuration and log changes), by kind.",

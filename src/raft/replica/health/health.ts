@@ -72,12 +72,12 @@ export class Health implements ApplyObserver {
     return this.#rows.isDue(entry);
   }
 
-  checkpointing(): void {
+  flushing(): void {
     this.isUnsaved = false;
     this.#check.save();
   }
 
-  checkpointedAt(index: LogIndex): void {
+  flushedAt(index: LogIndex): void {
     this.#rows.take(index);
   }
 

@@ -19,7 +19,7 @@ interface Range {
   readonly lt: string;
 }
 
-/** Hashes a checkpoint's rows in the background, rate-limited and one checkpoint at a time. */
+/** Hashes the flushed rows in the background, rate-limited and one state at a time. */
 export class RowsDigest {
   readonly #context: ReplicaContext;
   readonly #taken: (digest: StateDigest) => void;
@@ -36,18 +36,18 @@ export class RowsDigest {
     this.#local = context.ports.machines.flatMap((machine) => machine.localRanges);
   }
 
-  /** Whether every node hashes its rows at this entry. One that is still hashing an earlier checkpoint skips it. */
+  /** Whether every node hashes its rows at this entry. One that is still hashing earlier rows skips it. */
   isDue({ index, previousTime }: AppliedEntry): boolean {
     const { options, replicated } = this.#context;
     const interval = options.rowsDigestIntervalEntries ?? DEFAULTS.rowsDigestIntervalEntries;
     return (index % interval === 0 || isNextDay(previousTime, replicated.time)) && this.#views.length === 0;
   }
 
-  /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
+  /** The state store holds exactly the state at `index`, with no flush in flight. */
   take(index: LogIndex): void {
     if (this.#views.length > 0 || this.#isStopped) return;
     const { state } = this.#context.ports;
-    // Open both views now, so that neither sees a later checkpoint.
+    // Open both views now, so that neither sees a later flush.
     this.#views = [
       state.openView({ gte: FIRST_KEY, lt: JOURNAL.gte }),
       state.openView({ gte: JOURNAL.lt, lt: AFTER_LAST_KEY }),

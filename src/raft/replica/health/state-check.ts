@@ -17,9 +17,9 @@ interface Digest {
   readonly hash: string;
 }
 
-/** What this node knows about its own state. It is stored as JSON with every checkpoint, and is in no snapshot. */
+/** What this node knows about its own state. It is stored as JSON with every flush, and is in no snapshot. */
 interface Note {
-  /** The digest at the checkpoint that the note was written with. */
+  /** The digest at the flush that the note was written with. */
   readonly applied: Digest;
   readonly rowsDigest: Digest | undefined;
   readonly entries: SavedComparison;
@@ -59,7 +59,7 @@ export class StateCheck {
   #reason = "";
   #isRejecting = false;
 
-  /** @param changed the peers should hear of a change at once, and a checkpoint should save it */
+  /** @param changed the peers should hear of a change at once, and a flush should save it */
   constructor(context: ReplicaContext, changed: () => void) {
     this.#context = context;
     this.#changed = changed;
@@ -275,7 +275,7 @@ export class StateCheck {
     return undefined;
   }
 
-  /** Puts the note into the checkpoint that is about to be written. */
+  /** Puts the note into the flush that is about to start. */
   save(): void {
     const { index, hash } = this.#context.replicated.digest;
     const saved = (what: Kind) => ({

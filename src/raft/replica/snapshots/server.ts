@@ -36,8 +36,8 @@ export class SnapshotServer {
   /** Shared by all snapshots that this node sends. */
   readonly #rateLimiter: ByteRateLimiter;
   /** The open sources and their receivers; undefined: a backup. */
-  readonly #open = new Map<CheckpointSource, NodeId | undefined>();
-  /** Requests that wait for their checkpoint, of each kind. */
+  readonly #open = new Map<FlushedSource, NodeId | undefined>();
+  /** Requests that wait for their flush, of each kind. */
   readonly #preparing = { peer: 0, backup: 0 };
   #pins: readonly Pin[] = [];
 
@@ -64,9 +64,9 @@ export class SnapshotServer {
     }
     this.#preparing[kind]++;
     this.#context.lifecycle.guarded(() =>
-      this.#applier.checkpoint(() => {
+      this.#applier.flush(() => {
         this.#preparing[kind]--;
-        // The state may have been replaced, or the node asked to stop, while this waited for its checkpoint.
+        // The state may have been replaced, or the node asked to stop, while this waited for its flush.
         const reason = this.#rejection(kind, least);
         if (reason === undefined) done({ source: this.#openSource(peer) });
         else done({ refusal: reason });
@@ -121,14 +121,14 @@ export class SnapshotServer {
   #openSource(peer: NodeId | undefined): SnapshotSource {
     const { state, clock } = this.#context.ports;
     const { nodeId, version } = this.#context.options;
-    const { position, configuration, level } = this.#applier.checkpointed;
+    const { position, configuration, level } = this.#applier.flushed;
     const currentTerm = this.#membership.core?.term;
     invariant(
       configuration !== undefined && currentTerm !== undefined,
       "a member must have applied a configuration before it serves a snapshot",
     );
     const { clusterId } = configuration;
-    const source = new CheckpointSource({
+    const source = new FlushedSource({
       header: { clusterId, position, currentTerm, configuration, time: clock.wall(), nodeId, version, level },
       view: state.openView(),
       splitsChunks:
@@ -143,7 +143,7 @@ export class SnapshotServer {
     return source;
   }
 
-  #ended(source: CheckpointSource, failure: string | undefined): void {
+  #ended(source: FlushedSource, failure: string | undefined): void {
     const { clock, observer } = this.#context.ports;
     const peer = this.#open.get(source);
     this.#open.delete(source);
@@ -197,7 +197,7 @@ export class SnapshotServer {
 
 type ChunkCallback = (failure: Error | undefined, chunk: Uint8Array | undefined) => void;
 
-interface CheckpointSourceOptions {
+interface FlushedSourceOptions {
   readonly header: SnapshotHeader;
   readonly view: StateView;
   /** The receiver takes large chunks in pieces (pieces.ts). */
@@ -205,16 +205,16 @@ interface CheckpointSourceOptions {
   readonly rateLimiter: ByteRateLimiter;
   readonly clock: Clock;
   /** Called once. There is no failure if the receiver read the whole snapshot. */
-  readonly ended: (source: CheckpointSource, failure: string | undefined) => void;
+  readonly ended: (source: FlushedSource, failure: string | undefined) => void;
   /** This node's own state is damaged. */
   readonly unreadable: (failure: StorageFailure) => void;
 }
 
-/** Streams a checkpoint's rows as snapshot chunks, paced by the receiver and by the rate limit. */
-class CheckpointSource implements SnapshotSource {
+/** Streams the flushed rows as snapshot chunks, paced by the receiver and by the rate limit. */
+class FlushedSource implements SnapshotSource {
   readonly header: SnapshotHeader;
   readonly startedAt: number;
-  readonly #options: CheckpointSourceOptions;
+  readonly #options: FlushedSourceOptions;
   readonly #encoder = new SnapshotEncoder();
   #stage: "header" | "rows" | "ended" = "header";
   /** The unsent pieces of the current chunk. */
@@ -226,7 +226,7 @@ class CheckpointSource implements SnapshotSource {
   #sentAt: number;
   #isDone = false;
 
-  constructor(options: CheckpointSourceOptions) {
+  constructor(options: FlushedSourceOptions) {
     this.#options = options;
     this.header = options.header;
     this.startedAt = options.clock.monotonic();

@@ -19,7 +19,7 @@ interface Install {
 
 /**
  * Sends, fetches and installs snapshots. An install takes effect with one write of the log, whose base record names the
- * state's new generation. Nothing is applied and no checkpoint is in flight from before that write until the store holds
+ * state's new generation. Nothing is applied and no flush is in flight from before that write until the store holds
  * the new state, so a crash leaves the old state with the old log, or the new one with the new.
  */
 export class Snapshots implements SnapshotLogHooks {

@@ -7,12 +7,12 @@ import { LIMITS } from "../options.js";
 import type { ReplicaObserver } from "../ports.js";
 import type { EntryCache } from "./log.js";
 
-/** The state store's last durable checkpoint. */
-export interface Checkpointed {
+/** The state store's last completed flush. */
+export interface Flushed {
   readonly position: Position;
   /** The newest applied configuration; undefined before the first. */
   readonly configuration: Configuration | undefined;
-  /** The feature level at the checkpoint (raft/state-machine/feature-levels.ts). */
+  /** The feature level at the flush (raft/state-machine/feature-levels.ts). */
   readonly level: number;
 }
 
@@ -26,18 +26,18 @@ export interface AppliedEntry {
 export interface ApplyObserver {
   /**
    * Called after each entry is applied.
-   * @returns whether to checkpoint at exactly this entry
+   * @returns whether to flush at exactly this entry
    */
   applied(entry: AppliedEntry): boolean;
-  /** The state store holds exactly the state at `index`, with no checkpoint in flight. */
-  checkpointedAt(index: LogIndex): void;
-  /** The observer has something to save, so a checkpoint is due even if nothing was applied. */
+  /** The state store holds exactly the state at `index`, with no flush in flight. */
+  flushedAt(index: LogIndex): void;
+  /** The observer has something to save, so a flush is due even if nothing was applied. */
   readonly isUnsaved: boolean;
-  /** A checkpoint is about to be written. */
-  checkpointing(): void;
+  /** A flush is about to start. */
+  flushing(): void;
 }
 
-type Observer = Pick<ReplicaObserver, "entryApplied" | "checkpointWritten">;
+type Observer = Pick<ReplicaObserver, "entryApplied" | "flushWritten">;
 
 /** A partly applied entry. */
 interface PartialEntry extends AppliedEntry {
@@ -56,7 +56,7 @@ interface ApplierOptions {
   readonly msPerTurnMax?: number | undefined;
 }
 
-/** Applies entries that are committed and durable, and checkpoints the resulting state. */
+/** Applies entries that are committed and durable, and flushes the resulting state. */
 export class Applier {
   readonly #options: ApplierOptions;
   readonly #msPerTurnMax: number;
@@ -65,28 +65,28 @@ export class Applier {
   #isBroken = false;
   /** How many queries in progress need fully applied entries. */
   #readers = 0;
-  #checkpointAt: number;
-  #checkpointed: Checkpointed;
-  /** Called in order once no checkpoint is in flight. Each may start a new one. */
-  readonly #afterCheckpoint: (() => void)[] = [];
-  /** A checkpoint is due at the current index, so apply is paused until it has started. */
+  #lastFlushAt: number;
+  #flushed: Flushed;
+  /** Called in order once no flush is in flight. Each may start a new one. */
+  readonly #afterFlush: (() => void)[] = [];
+  /** A flush is due at the current index, so apply is paused until it has started. */
   #atBoundary = false;
-  /** A snapshot is about to replace the state, so apply and checkpoints are paused. */
+  /** A snapshot is about to replace the state, so apply and flushes are paused. */
   #isHeld = false;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
     this.#msPerTurnMax = options.msPerTurnMax ?? LIMITS.applyMsPerTurnMax;
-    this.#checkpointAt = options.clock.monotonic();
-    this.#checkpointed = this.#appliedState();
+    this.#lastFlushAt = options.clock.monotonic();
+    this.#flushed = this.#appliedState();
   }
 
   get appliedIndex(): LogIndex {
     return this.#options.replicated.applied.index;
   }
 
-  get checkpointed(): Checkpointed {
-    return this.#checkpointed;
+  get flushed(): Flushed {
+    return this.#flushed;
   }
 
   /** The cluster id of the newest applied configuration; "" before the first. */
@@ -94,7 +94,7 @@ export class Applier {
     return this.#options.replicated.configuration?.clusterId ?? "";
   }
 
-  #appliedState(): Checkpointed {
+  #appliedState(): Flushed {
     const { applied: position, configuration, level } = this.#options.replicated;
     return { position, configuration, level };
   }
@@ -107,8 +107,8 @@ export class Applier {
     const until = this.#options.clock.monotonic() + this.#msPerTurnMax;
     if (this.#partialEntry !== undefined) {
       if (!this.#continueEntry(until)) return true;
-      // Checkpoint between the two entries, because this turn may also end in the middle of the next one.
-      this.checkpointIfDue();
+      // Flush between the two entries, because this turn may also end in the middle of the next one.
+      this.flushIfDue();
     }
     while (this.appliedIndex < index && !this.#atBoundary && !this.#isHeld) {
       const first = this.appliedIndex + 1;
@@ -137,7 +137,7 @@ export class Applier {
     this.#isBroken = false;
     this.#partialEntry = undefined;
     this.#options.observer.entryApplied({ index: entry.index, commands: step.value });
-    if (this.#options.applyObserver.applied(entry)) this.#checkpointHere();
+    if (this.#options.applyObserver.applied(entry)) this.#flushHere();
     return true;
   }
 
@@ -164,54 +164,53 @@ export class Applier {
   }
 
   /**
-   * Checkpoints at exactly this entry. If another checkpoint is in flight, apply waits for it, which is rare and takes
+   * Flushes at exactly this entry. If another flush is in flight, apply waits for it, which is rare and takes
    * one write.
    */
-  #checkpointHere(): void {
+  #flushHere(): void {
     const { appliedIndex } = this;
     this.#atBoundary = true;
-    this.#whenNoCheckpoint(() => {
+    this.#whenNoFlush(() => {
       this.#atBoundary = false;
       this.#begin(() => {
-        if (this.#checkpointed.position.index === appliedIndex)
-          this.#options.applyObserver.checkpointedAt(appliedIndex);
+        if (this.#flushed.position.index === appliedIndex) this.#options.applyObserver.flushedAt(appliedIndex);
       });
       this.#options.resumed();
     });
   }
 
-  /** Writes a checkpoint if one is due, as one synced batch. */
-  checkpointIfDue(): void {
+  /** Flushes the state if that is due, as one synced batch. */
+  flushIfDue(): void {
     const due =
       this.#options.applyObserver.isUnsaved ||
-      this.#options.state.overlayBytes >= LIMITS.checkpointBytes ||
-      this.#options.clock.monotonic() - this.#checkpointAt >= LIMITS.checkpointIntervalMs;
-    const isFree = this.#partialEntry === undefined && !this.#isHeld && !this.#options.state.checkpointing;
+      this.#options.state.overlayBytes >= LIMITS.flushBytes ||
+      this.#options.clock.monotonic() - this.#lastFlushAt >= LIMITS.flushIntervalMs;
+    const isFree = this.#partialEntry === undefined && !this.#isHeld && !this.#options.state.flushing;
     if (due && isFree) this.#begin(() => {});
   }
 
   /**
    * `done` is called when everything applied so far is durable in the state store, and then no
-   * checkpoint is in flight.
+   * flush is in flight.
    */
-  checkpoint(done: () => void): void {
-    this.#whenNoCheckpoint(() => this.#begin(done));
+  flush(done: () => void): void {
+    this.#whenNoFlush(() => this.#begin(done));
   }
 
-  /** Pauses apply and checkpoints, and calls `ready` once no checkpoint is in flight. */
+  /** Pauses apply and flushes, and calls `ready` once no flush is in flight. */
   hold(ready: () => void): void {
     invariant(!this.#isHeld, "only one snapshot may be installed at a time");
     if (!this.#finish()) return;
     this.#isHeld = true;
-    if (this.#options.state.checkpointing) this.#afterCheckpoint.unshift(ready);
+    if (this.#options.state.flushing) this.#afterFlush.unshift(ready);
     else ready();
   }
 
   /** Adopts the state store's new content as applied and durable. */
   replaced(): void {
     invariant(this.#isHeld, "apply must be paused while a snapshot is installed");
-    this.#checkpointed = this.#appliedState();
-    this.#checkpointAt = this.#options.clock.monotonic();
+    this.#flushed = this.#appliedState();
+    this.#lastFlushAt = this.#options.clock.monotonic();
   }
 
   /** Resumes after `hold`. */
@@ -221,37 +220,37 @@ export class Applier {
     this.#options.resumed();
   }
 
-  #whenNoCheckpoint(begin: () => void): void {
-    this.#afterCheckpoint.push(begin);
+  #whenNoFlush(begin: () => void): void {
+    this.#afterFlush.push(begin);
     this.#runWaiting();
   }
 
   #runWaiting(): void {
-    while (this.#afterCheckpoint.length > 0 && this.#finish() && !this.#isHeld && !this.#options.state.checkpointing) {
-      this.#afterCheckpoint.shift()?.();
+    while (this.#afterFlush.length > 0 && this.#finish() && !this.#isHeld && !this.#options.state.flushing) {
+      this.#afterFlush.shift()?.();
     }
   }
 
   #begin(done: () => void): void {
     const taken = this.#appliedState();
-    if (taken.position.index === this.#checkpointed.position.index && !this.#options.applyObserver.isUnsaved) {
+    if (taken.position.index === this.#flushed.position.index && !this.#options.applyObserver.isUnsaved) {
       done();
       return;
     }
-    this.#options.applyObserver.checkpointing();
-    this.#options.replicated.flush();
+    this.#options.applyObserver.flushing();
+    this.#options.replicated.writeBack();
     const bytes = this.#options.state.overlayBytes;
     const startedAt = this.#options.clock.monotonic();
-    this.#options.state.checkpoint((failure) => {
+    this.#options.state.flush((failure) => {
       if (failure !== undefined) {
         this.#options.failed(failure);
         return;
       }
-      this.#checkpointed = taken;
-      this.#checkpointAt = this.#options.clock.monotonic();
-      this.#options.observer.checkpointWritten({ bytes, durationMs: this.#checkpointAt - startedAt });
+      this.#flushed = taken;
+      this.#lastFlushAt = this.#options.clock.monotonic();
+      this.#options.observer.flushWritten({ bytes, durationMs: this.#lastFlushAt - startedAt });
       done();
-      if (this.#isHeld) this.#afterCheckpoint.shift()?.();
+      if (this.#isHeld) this.#afterFlush.shift()?.();
       else this.#runWaiting();
     });
   }

@@ -93,13 +93,13 @@ export interface LogPins {
 }
 
 /**
- * Compacts the log below the durable checkpoint once it is large, keeping a tail for peers that lag a little. Entries
+ * Compacts the log below the last flush once it is large, keeping a tail for peers that lag a little. Entries
  * after a snapshot in transit are kept too, up to a hard limit, so that a slow receiver can't make the log grow without
  * bound.
  */
 export class Compaction {
   readonly #options: CompactionOptions;
-  /** The checkpoint for which the target was last computed. */
+  /** The flush for which the target was last computed. */
   #checkedAt: LogIndex = 0;
   /** The index to compact to, over several writes. */
   #target: LogIndex = 0;
@@ -110,12 +110,12 @@ export class Compaction {
     this.#options = options;
   }
 
-  /** @param checkpointIndex the last durable checkpoint; later entries are never removed */
-  compactIfDue(core: RaftCore, checkpointIndex: LogIndex, now: number, pins: LogPins): void {
+  /** @param flushedIndex the last completed flush; later entries are never removed */
+  compactIfDue(core: RaftCore, flushedIndex: LogIndex, now: number, pins: LogPins): void {
     if (this.#outstanding !== undefined) return;
-    if (checkpointIndex !== this.#checkedAt) {
-      this.#checkedAt = checkpointIndex;
-      this.#target = Math.max(this.#target, this.#targetIndex(core, checkpointIndex, pins));
+    if (flushedIndex !== this.#checkedAt) {
+      this.#checkedAt = flushedIndex;
+      this.#target = Math.max(this.#target, this.#targetIndex(core, flushedIndex, pins));
     }
     const from = core.baseIndex;
     if (this.#target <= from) return;
@@ -132,16 +132,16 @@ export class Compaction {
     this.#options.observer.logCut({ baseIndex, entries: baseIndex - cut.from });
   }
 
-  #targetIndex(core: RaftCore, checkpointIndex: LogIndex, pins: LogPins): LogIndex {
+  #targetIndex(core: RaftCore, flushedIndex: LogIndex, pins: LogPins): LogIndex {
     const base = core.baseIndex;
-    if (checkpointIndex <= base) return base;
+    if (flushedIndex <= base) return base;
     const { log } = core.state;
-    const entries = checkpointIndex - base;
-    const bytes = log.bytesBetween(base, checkpointIndex);
+    const entries = flushedIndex - base;
+    const bytes = log.bytesBetween(base, flushedIndex);
     if (entries <= this.#options.entriesMax && bytes <= this.#options.bytesMax) return base;
-    let target = Math.max(base, checkpointIndex - this.#options.tailEntries);
+    let target = Math.max(base, flushedIndex - this.#options.tailEntries);
     // Entries may be large, so the tail is also limited to half of the log's byte limit.
-    while (target < checkpointIndex && log.bytesBetween(target, checkpointIndex) > this.#options.bytesMax / 2) target++;
+    while (target < flushedIndex && log.bytesBetween(target, flushedIndex) > this.#options.bytesMax / 2) target++;
     const pinned = pins.pinnedAt(core);
     const isPinned =
       entries <= LIMITS.pinnedEntriesFactor * this.#options.entriesMax &&
@@ -156,7 +156,7 @@ const RECOVERY_ADVICE =
   "member. For a single node, run `folio restore` with a backup";
 
 /**
- * Checks the log and the state against each other. A log that ends before the checkpoint has lost acknowledged entries.
+ * Checks the log and the state against each other. A log that ends before the flushed state has lost acknowledged entries.
  * A state from before the log's base has lost all or some of its data.
  * @throws StorageFailure DAMAGED
  */

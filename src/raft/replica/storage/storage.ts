@@ -21,7 +21,7 @@ export interface SnapshotLogHooks extends LogPins {
 type Members = Pick<Membership, "core" | "maySendTo">;
 
 /**
- * Carries out the core's effects: sends messages with their entries, writes the log, applies entries and checkpoints.
+ * Carries out the core's effects: sends messages with their entries, writes the log, applies entries and flushes.
  */
 export class Storage {
   readonly applier: Applier;
@@ -94,7 +94,7 @@ export class Storage {
 
   /** Compacts the log if that is due, and begins the next write unless one is in flight. */
   write(core: RaftCore, now: number, snapshots: SnapshotLogHooks): void {
-    this.#compaction.compactIfDue(core, this.applier.checkpointed.position.index, now, snapshots);
+    this.#compaction.compactIfDue(core, this.applier.flushed.position.index, now, snapshots);
     this.#beginWrite(core, snapshots);
     if (this.#membership.core === undefined) this.#retired = core;
   }
@@ -139,7 +139,7 @@ export class Storage {
     if (hasMore) this.#context.scheduler.wake();
   }
 
-  checkpointIfDue(): void {
-    this.applier.checkpointIfDue();
+  flushIfDue(): void {
+    this.applier.flushIfDue();
   }
 }

@@ -25,7 +25,7 @@ export interface LevelDiskOptions {
   readonly cacheBytes: number;
 }
 
-/** A large checkpoint is handed to LevelDB in slices, so that it does not hold up the event loop. */
+/** A large flush is handed to LevelDB in slices, so that it does not hold up the event loop. */
 const SLICE_OPERATIONS = 512;
 const CHUNK_ROWS = 4096;
 const CHUNK_BYTES = 1024 * 1024;

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/types.js";
 import type { DiskRow } from "../disk.js";
-import { CheckpointMarkers, MARKER_RANGE } from "../state/checkpoint-markers.js";
+import { FlushMarkers, MARKER_RANGE } from "../state/flush-markers.js";
 import { assertBuilt, missingGeneration } from "../state/generations.js";
 import { FILTER_BYTES } from "../state/key-filter.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
@@ -23,7 +23,7 @@ export interface LevelStateStoreOptions {
 }
 
 /**
- * Opens the state as of its last durable checkpoint, or creates it.
+ * Opens the state as of its last completed flush, or creates it.
  * @throws StorageFailure OPEN_FAILED, FOREIGN or DAMAGED
  */
 export async function openLevelStateStore(options: LevelStateStoreOptions): Promise<StateStore> {
@@ -51,7 +51,7 @@ export async function checkLevelState(options: LevelStateStoreOptions): Promise<
 interface CheckedState {
   readonly generations: LevelStateGenerations;
   readonly disk: LevelDisk;
-  readonly trail: CheckpointMarkers;
+  readonly trail: FlushMarkers;
 }
 
 async function openChecked(options: LevelStateStoreOptions): Promise<CheckedState> {
@@ -66,18 +66,14 @@ async function openChecked(options: LevelStateStoreOptions): Promise<CheckedStat
     assertBuilt(disk, generation);
     const markers: DiskRow[] = [];
     for await (const rows of disk.chunks(MARKER_RANGE)) for (const row of rows) markers.push(row);
-    return { generations, disk, trail: CheckpointMarkers.resume(markers, disk.location) };
+    return { generations, disk, trail: FlushMarkers.resume(markers, disk.location) };
   } catch (error) {
     await disk.close();
     throw error;
   }
 }
 
-async function repairStaleRows(
-  disk: LevelDisk,
-  trail: CheckpointMarkers,
-  notice: (message: string) => void,
-): Promise<void> {
+async function repairStaleRows(disk: LevelDisk, trail: FlushMarkers, notice: (message: string) => void): Promise<void> {
   const repair = new StaleRowRepair(trail);
   let isReported = false;
   for (const range of CHANGING_RANGES) {

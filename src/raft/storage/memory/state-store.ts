@@ -2,7 +2,7 @@ import { invariant } from "../../../lib/assert.js";
 import type { NodeId } from "../../core/types.js";
 import type { Disk } from "../disk.js";
 import type { StorageFailure } from "../log-store.js";
-import { CheckpointMarkers, MARKER_RANGE } from "../state/checkpoint-markers.js";
+import { FlushMarkers, MARKER_RANGE } from "../state/flush-markers.js";
 import { assertBuilt, missingGeneration, type StateGenerations } from "../state/generations.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../state/stale-row-repair.js";
 import { OverlayStateStore } from "../state/store.js";
@@ -42,7 +42,7 @@ export function openMemoryStateStore({
   const attached = opened.claimed(disk);
   try {
     assertBuilt(disk, generation);
-    const trail = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
+    const trail = FlushMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
     if (trail.mayReadStale) repairStaleRows(disk, trail);
     for (const other of disks.generations) if (other !== generation) disks.remove(other);
     return new OverlayStateStore(opened, { disk: attached, trail, generation }, FILTER_BYTES);
@@ -52,7 +52,7 @@ export function openMemoryStateStore({
   }
 }
 
-function repairStaleRows(disk: MemoryDisk, trail: CheckpointMarkers): void {
+function repairStaleRows(disk: MemoryDisk, trail: FlushMarkers): void {
   const repair = new StaleRowRepair(trail);
   for (const range of CHANGING_RANGES) disk.apply(repair.add(disk.rows(range)) ?? []);
   disk.apply(repair.finish());

@@ -62,7 +62,7 @@ class BloomFilter {
  * again.
  *
  * A wrong "absent" would give a document a second number. So the filter is only believed once it holds every key on the disk: it
- * loads a view that is opened between two checkpoints, and every later checkpoint adds its keys before they leave the overlay.
+ * loads a view that is opened between two flushes, and every later flush adds its keys before they leave the overlay.
  */
 export class KeyFilter {
   readonly #bytes: number;
@@ -102,7 +102,7 @@ export class KeyFilter {
     this.refresh(openView);
   }
 
-  /** Starts loading in the background if that is due. No checkpoint may be in flight. */
+  /** Starts loading in the background if that is due. No flush may be in flight. */
   refresh(openView: OpenView): void {
     const isWorn = this.#state === "complete" && this.#keysAdded >= this.#reloadAt;
     if (this.#state !== "wanted" && !isWorn) return;

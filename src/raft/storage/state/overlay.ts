@@ -32,9 +32,9 @@ export function hashKey(key: string): number {
 }
 
 /**
- * The newest change of each key, so a busy key costs one row per checkpoint. Keys and rows are packed into blocks of
+ * The newest change of each key, so a busy key costs one row per flush. Keys and rows are packed into blocks of
  * memory, with an index of plain numbers. As thousands of objects, they would be copied by every garbage collection
- * until the checkpoint is written.
+ * until the flush completes.
  */
 export class Overlay {
   readonly #hashOf: (key: string) => number;
@@ -102,7 +102,7 @@ export class Overlay {
     this.#reindex(this.#slots.length);
   }
 
-  /** What a checkpoint writes. */
+  /** What a flush writes. */
   *operations(): Generator<DiskOperation> {
     for (let note = 0; note < this.#end; note += NOTES) {
       const key = this.#keyAt(note);

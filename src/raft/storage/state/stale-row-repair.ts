@@ -1,5 +1,5 @@
 import type { DiskOperation, DiskRange, DiskRow } from "../disk.js";
-import type { CheckpointMarkers } from "./checkpoint-markers.js";
+import type { FlushMarkers } from "./flush-markers.js";
 import { STATE_KEYS } from "./overlay.js";
 
 /**
@@ -22,11 +22,11 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 
 /** Batches the rows to be rewritten. If the repair is interrupted, the next open starts it again. */
 export class StaleRowRepair {
-  readonly #markers: CheckpointMarkers;
+  readonly #markers: FlushMarkers;
   #gathered: DiskOperation[] = [];
   #gatheredBytes = 0;
 
-  constructor(markers: CheckpointMarkers) {
+  constructor(markers: FlushMarkers) {
     this.#markers = markers;
   }
 

@@ -5,7 +5,7 @@ import { StorageFailure } from "../log-store.js";
 import { allocateRow, hasValidChecksum, rowValue, seal } from "../row-checksum.js";
 import type { StateBuilder, StateRange, StateRow, StateStore, StateView } from "../state-store.js";
 import { levelsRequiredRow } from "../store-identity.js";
-import { CheckpointMarkers } from "./checkpoint-markers.js";
+import { FlushMarkers } from "./flush-markers.js";
 import { completionRow, type StateGenerations } from "./generations.js";
 import { KeyFilter } from "./key-filter.js";
 import { type Change, isStateKey, Overlay, STATE_KEYS } from "./overlay.js";
@@ -17,20 +17,20 @@ function noteRow(note: Uint8Array): DiskOperation {
   return { type: "put", key: NOTE_KEY, value: seal(NOTE_KEY, allocateRow(note)) };
 }
 
-/** The state store over any disk: an in-memory overlay on top of the last checkpoint. */
+/** The state store over any disk: an in-memory overlay on top of the flushed rows. */
 export class OverlayStateStore implements StateStore {
   readonly #generations: StateGenerations;
   /** Replaced as a whole when a state that was built aside is adopted. */
   #disk: Disk;
-  #trail: CheckpointMarkers;
+  #trail: FlushMarkers;
   #generation: number;
   readonly #filterBytes: number;
   #filter: KeyFilter;
   #active = new Overlay();
-  /** The overlay that the checkpoint in flight is writing. Reads consult it until it is durable. */
+  /** The overlay that the flush in flight is writing. Reads consult it until it is durable. */
   #frozen: Overlay | undefined;
-  #checkpointing = false;
-  readonly #views = new Set<CheckpointView>();
+  #flushing = false;
+  readonly #views = new Set<FlushedView>();
   /** True from the call of `build`. `#builder` is set once its disk exists. */
   #isBuilding = false;
   #builder: DiskStateBuilder | undefined;
@@ -38,14 +38,14 @@ export class OverlayStateStore implements StateStore {
   readonly #pending = new Set<Promise<void>>();
   #closed = false;
   #failure: StorageFailure | undefined;
-  /** Versions that know no levels must not open what the next checkpoint writes. */
+  /** Versions that know no levels must not open what the next flush writes. */
   #levels: "none" | "required" | "written" = "none";
-  /** The note for the next checkpoint. */
+  /** The note for the next flush. */
   #note: Uint8Array | undefined;
 
   constructor(
     generations: StateGenerations,
-    inForce: { disk: Disk; trail: CheckpointMarkers; generation: number },
+    inForce: { disk: Disk; trail: FlushMarkers; generation: number },
     filterBytes: number,
   ) {
     this.#filterBytes = filterBytes;
@@ -64,8 +64,8 @@ export class OverlayStateStore implements StateStore {
     return this.#active.bytes;
   }
 
-  get checkpointing(): boolean {
-    return this.#checkpointing;
+  get flushing(): boolean {
+    return this.#flushing;
   }
 
   loadFilter(): void {
@@ -113,12 +113,12 @@ export class OverlayStateStore implements StateStore {
     this.#note = note;
   }
 
-  checkpoint(done: (failure: StorageFailure | undefined) => void): void {
+  flush(done: (failure: StorageFailure | undefined) => void): void {
     invariant(!this.#closed, "the state store must not be written after it is closed");
-    invariant(!this.#checkpointing, "only one checkpoint may be in flight");
-    this.#checkpointing = true;
+    invariant(!this.#flushing, "only one flush may be in flight");
+    this.#flushing = true;
     const settle = (error: Error | undefined) => {
-      this.#checkpointing = false;
+      this.#flushing = false;
       if (error === undefined && this.#failure === undefined) this.#frozen = undefined;
       else this.#failure ??= this.#writeFailure(error);
       if (this.#failure === undefined && !this.#closed) this.#filter.refresh((range) => this.openView(range));
@@ -164,8 +164,8 @@ export class OverlayStateStore implements StateStore {
 
   openView(range: Pick<StateRange, "gte" | "lt"> = STATE_KEYS): StateView {
     invariant(!this.#closed, "the state store must not be read after it is closed");
-    invariant(!this.#checkpointing, "a view must not be opened during a checkpoint");
-    const view = new CheckpointView(this.#disk, range, (closed) => this.#views.delete(closed));
+    invariant(!this.#flushing, "a view must not be opened during a flush");
+    const view = new FlushedView(this.#disk, range, (closed) => this.#views.delete(closed));
     this.#views.add(view);
     return view;
   }
@@ -191,7 +191,7 @@ export class OverlayStateStore implements StateStore {
 
   adopt(builder: StateBuilder): void {
     invariant(!this.#closed, "the state store must not be written after it is closed");
-    invariant(!this.#checkpointing, "a state must not be adopted during a checkpoint");
+    invariant(!this.#flushing, "a state must not be adopted during a flush");
     const adopted = this.#builder;
     invariant(adopted !== undefined && adopted === builder, "the adopted state must come from this store's builder");
     adopted.handOver();
@@ -258,7 +258,7 @@ export class OverlayStateStore implements StateStore {
     else done(this.#checksumFailure(broken[0]), []);
   }
 
-  /** Yields a checkpoint's operations as the disk asks for them. That is safe because `frozen` no longer changes. */
+  /** Yields a flush's operations as the disk asks for them. That is safe because `frozen` no longer changes. */
   *#operations(frozen: Overlay, note: Uint8Array | undefined): Generator<DiskOperation> {
     yield* this.#trail.advance(frozen.bytes);
     if (note !== undefined) yield noteRow(note);
@@ -293,16 +293,16 @@ export class OverlayStateStore implements StateStore {
   }
 }
 
-/** The rows of one checkpoint, each verified against its checksum. */
-class CheckpointView implements StateView {
+/** The rows of one flushed state, each verified against its checksum. */
+class FlushedView implements StateView {
   readonly #disk: Disk;
   readonly #rows: DiskView;
-  readonly #closed: (view: CheckpointView) => void;
+  readonly #closed: (view: FlushedView) => void;
   #isClosed = false;
   #failure: StorageFailure | undefined;
 
   /** @param closed called once when nothing more is read. */
-  constructor(disk: Disk, range: Pick<StateRange, "gte" | "lt">, closed: (view: CheckpointView) => void) {
+  constructor(disk: Disk, range: Pick<StateRange, "gte" | "lt">, closed: (view: FlushedView) => void) {
     this.#disk = disk;
     this.#rows = disk.openView(range);
     this.#closed = closed;
@@ -358,12 +358,12 @@ type Phase = "filling" | "finished" | "failed" | "gone";
 /**
  * Builds a state on its own disk. Every batch is synced: after a power loss, LevelDB's write-ahead log can lose
  * unsynced batches from its middle and keep its end, so a final synced write would prove nothing about earlier ones.
- * Every batch also has a checkpoint marker, so a batch that is lost later leaves a gap in their numbers.
+ * Every batch also has a flush marker, so a batch that is lost later leaves a gap in their numbers.
  */
 class DiskStateBuilder implements StateBuilder {
   readonly generation: number;
   readonly disk: Disk;
-  readonly trail: CheckpointMarkers;
+  readonly trail: FlushMarkers;
   readonly #abandoned: (done: () => void) => void;
   #phase: Phase = "filling";
   #isBusy = false;
@@ -376,7 +376,7 @@ class DiskStateBuilder implements StateBuilder {
   constructor(disk: Disk, { generation, abandoned }: { generation: number; abandoned: (done: () => void) => void }) {
     this.disk = disk;
     this.generation = generation;
-    this.trail = CheckpointMarkers.resume([], disk.location);
+    this.trail = FlushMarkers.resume([], disk.location);
     this.#abandoned = abandoned;
   }
 

@@ -88,8 +88,8 @@ export class AuditChain {
 
   /** Lists the heads of the prefixes after `after`, ascending, including those of deleted sequences. */
   async heads(after: string, limit: number): Promise<readonly ChainHead[]> {
-    // The newest records only become rows when they are flushed.
-    this.flush();
+    // The newest records only become rows when they are written back.
+    this.writeBack();
     const rows = await scanRows(this.#state, { ...auditHeadRange(after), limit });
     return rows.map(({ key, value }) => chainHead(prefixOfKey(key), decodeHead(value)));
   }
@@ -158,8 +158,8 @@ export class AuditChain {
     this.#openLinks = new Map();
   }
 
-  flush(): void {
-    this.#heads.flush();
+  writeBack(): void {
+    this.#heads.writeBack();
   }
 
   /** Forgets everything in memory, after the store's content was replaced. */

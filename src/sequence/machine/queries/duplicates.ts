@@ -219,7 +219,7 @@ interface Run extends NumberRange {
 }
 
 /**
- * Lists the runs and fills of all epochs of a series, by their first counter. The caller has flushed the state.
+ * Lists the runs and fills of all epochs of a series, by their first counter. The caller has written the caches back.
  * @param current the series as it is now, whose open run has no row yet
  */
 export async function allRuns(state: StateStore, place: SeriesRef, pause: Pause, current: Series | undefined) {

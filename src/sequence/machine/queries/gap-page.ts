@@ -30,7 +30,7 @@ export class GapPage {
     return this.gaps.length >= this.query.limit || this.work >= STRETCHES_PER_PAGE;
   }
 
-  /** Flush first. */
+  /** Write the caches back first. */
   async read(state: StateStore, scan: SequenceScan, pause: Pause): Promise<Found<"gaps">> {
     return { kind: "gaps", gaps: this.gaps, next: await this.#fill(state, scan, pause) };
   }

@@ -205,8 +205,8 @@ export class GapScan {
     after: (Pick<GapPosition, "period" | "scopeKey"> & { readonly epoch?: number }) | undefined,
   ): AsyncGenerator<Series> {
     const { tables } = this.#machine;
-    // Frequently changed state only becomes rows when it is flushed.
-    tables.flush();
+    // Frequently changed state only becomes rows when it is written back.
+    tables.writeBack();
     const range = seriesRange(prefix);
     const gte = after === undefined ? range.gte : seriesKey({ prefix, ...after });
     for await (const row of eachRow(this.#state, { ...range, gte, limit: ROWS_PER_SCAN }, this.#pause)) {

@@ -129,7 +129,7 @@ export class PeriodQueries {
       const place = { prefix, period: series.period, scopeKey: series.scope_key };
       let runs = known.get(seriesId(series));
       if (runs === undefined) {
-        tables.flush();
+        tables.writeBack();
         const all = await allRuns(this.#state, place, pause, storedSeries(this.#state, place));
         runs = all.filter(({ epoch }) => epoch === series.epoch);
         known.set(seriesId(series), runs);

@@ -137,7 +137,7 @@ export class SequenceQueries {
     definition: this.#ofSequence((sequence, { version }) => this.#definition(sequence, version)),
     definitions: (query, { pause }) => this.#definitions(query, pause),
     tenants: (query, { pause }) => {
-      this.#tables.flush();
+      this.#tables.writeBack();
       return listTenants(this.#state, query, pause);
     },
     keyHolders: ({ kind }) => ({ kind, holders: this.#tables.keyRing().holders }),
@@ -194,7 +194,7 @@ export class SequenceQueries {
     const survey = this.#survey(pause);
     const scan =
       query.unconfirmed === undefined ? survey : new UnconfirmedScan(survey, this.#renderers, this.#node.setBackMs());
-    this.#tables.flush();
+    this.#tables.writeBack();
     return new GapPage(query, this.#steadyTime(now)).read(this.#state, scan, pause);
   }
 
@@ -254,7 +254,7 @@ export class SequenceQueries {
     { now, rules, pause }: Reading,
   ): Promise<Found<"correction">> {
     const steadyTime = this.#steadyTime(now);
-    this.#tables.flush();
+    this.#tables.writeBack();
     const result = dryRunCorrection(this.#state, command, { time: now, steadyTime, rules });
     return { kind: "correction", result, ...(await this.#texts(pause).correction(sequence, command, steadyTime)) };
   }
@@ -348,8 +348,8 @@ export class SequenceQueries {
 
   #dryRun({ commands, level }: Query<"dryRun">, time: number): Found<"dryRun"> {
     const rules = rulesAt(level);
-    // Frequently changed state only becomes rows when it is flushed.
-    this.#tables.flush();
+    // Frequently changed state only becomes rows when it is written back.
+    this.#tables.writeBack();
     const steadyTime = this.#steadyTime(time);
     const outcomes = dryRun(this.#state, commands, { time, steadyTime, rules }, (tables, sequence) =>
       this.#write(this.#standing(sequence, SOME_SCOPE, time, rules, tables), PREVIEWED_NUMBERS, steadyTime, tables),
@@ -358,7 +358,7 @@ export class SequenceQueries {
   }
 
   #importDryRun({ commands, level }: Query<"importDryRun">, time: number): Found<"importDryRun"> {
-    this.#tables.flush();
+    this.#tables.writeBack();
     return {
       kind: "importDryRun",
       results: dryRunImport(this.#state, commands, { time, steadyTime: this.#steadyTime(time), rules: rulesAt(level) }),

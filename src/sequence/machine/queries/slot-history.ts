@@ -275,8 +275,8 @@ export class SlotHistory {
     const { tables } = this.#machine;
     const series = tables.series(prefix, period, scopeKey);
     if (series?.epoch === epoch) return markOf(tables, series, counter);
-    // Frequently changed state only becomes rows when it is flushed.
-    tables.flush();
+    // Frequently changed state only becomes rows when it is written back.
+    tables.writeBack();
     // A fill from before `offStepChecks` may span other runs, whose rows then come between its row and the counter.
     const limit = definition.step === 1 ? 1 : SPANNED_RUNS_MAX;
     const range = marksRangeUpTo({ prefix, period, scopeKey }, epoch, counter);

@@ -8,7 +8,7 @@ import { prefixOfKey, tenantRanges } from "../codec/row-keys.js";
 const ROWS_PER_SLICE = 1000;
 const SLICES_PER_PAGE = 20;
 
-/** No table lists tenants, so this reads the keys of definitions and suspensions. Flush first. */
+/** No table lists tenants, so this reads the keys of definitions and suspensions. Write the caches back first. */
 export async function listTenants(state: StateStore, query: Query<"tenants">, pause: Pause): Promise<Found<"tenants">> {
   const { limit, patterns } = query;
   const owners = new Set(patterns.map(tenantOf).filter((tenant) => tenant !== ""));

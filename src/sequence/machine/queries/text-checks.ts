@@ -116,7 +116,7 @@ export class TextChecks {
     const textOnDate = use && text !== this.#text(use, counter) ? text : undefined;
     if (!definition.chronological) return { textOnDate, passed: [] };
     const { tables } = this.#machine;
-    tables.flush();
+    tables.writeBack();
     const all = await allRuns(
       this.#state,
       command,

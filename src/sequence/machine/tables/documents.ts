@@ -65,8 +65,8 @@ export class DocumentEntries {
 
   async #hasBegunAnew(prefix: string, pause: () => Promise<void>): Promise<boolean> {
     if (this.#tables.formerSequence(prefix) !== undefined) return true;
-    // Frequently changed state only becomes rows when it is flushed.
-    this.#tables.flush();
+    // Frequently changed state only becomes rows when it is written back.
+    this.#tables.writeBack();
     let count = 0;
     const range = { ...seriesRange(prefix), limit: ROWS_PER_SCAN };
     for await (const row of eachRow(this.#state, range, pause)) {

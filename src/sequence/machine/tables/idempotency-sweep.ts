@@ -12,7 +12,7 @@ export interface Swept {
 
 /**
  * Deletes expired idempotency keys, cycling through their rows. Expiry is judged by the steady time of an applied
- * entry. Everything applied afterwards, even after a restart from a checkpoint that holds the deletion, has at least
+ * entry. Everything applied afterwards, even after a restart from a flushed state that holds the deletion, has at least
  * that time and treats the row as absent anyway. The same holds after a snapshot is installed, since it is of a later
  * entry.
  */

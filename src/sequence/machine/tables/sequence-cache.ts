@@ -37,7 +37,7 @@ interface SequenceRows {
 
 /**
  * A write-back cache of sequences. Each is kept in a compact form, and expanded for the rules from its first use until the
- * next `flush`, which updates the compact form. Both forms have the same ledger and series objects.
+ * next `writeBack`, which updates the compact form. Both forms have the same ledger and series objects.
  */
 export class SequenceCache {
   readonly #expanded: Table<Sequence>;
@@ -81,8 +81,8 @@ export class SequenceCache {
   }
 
   /** Must not be called during a command, which may hold an expanded sequence. */
-  flush(): void {
-    this.#expanded.flush();
+  writeBack(): void {
+    this.#expanded.writeBack();
     // Short-lived objects cost the garbage collector almost nothing.
     this.#expanded.clear();
   }

@@ -80,8 +80,8 @@ export class SeriesTable {
     this.#state.put(seriesKey(series), encodeSeries(series, this.#writer));
   }
 
-  flush(): void {
-    this.#others.flush();
+  writeBack(): void {
+    this.#others.writeBack();
   }
 
   clear(): void {
@@ -103,7 +103,7 @@ function pathOf({ prefix, period, scopeKey }: SeriesRef): string {
 
 const SERIES_KEPT = 50;
 
-/** Stores the days that slots count for. Skipped days become rows in `flush`: an import changes the same row thousands of times. */
+/** Stores the days that slots count for. Skipped days become rows in `writeBack`: an import changes the same row thousands of times. */
 export class DateTable implements SlotDates {
   #touched: (number | undefined)[] = [];
   readonly #state: Pick<StateStore, "get" | "put">;
@@ -149,8 +149,8 @@ export class DateTable implements SlotDates {
     this.#skipped.put(skippedDaysKey(series), ranges);
   }
 
-  flush(): void {
-    this.#skipped.flush();
+  writeBack(): void {
+    this.#skipped.writeBack();
   }
 
   clear(): void {
@@ -159,7 +159,7 @@ export class DateTable implements SlotDates {
   }
 }
 
-/** Fills stay decoded in memory and become rows in `flush`: an import changes the same row thousands of times. */
+/** Fills stay decoded in memory and become rows in `writeBack`: an import changes the same row thousands of times. */
 export class FillTable implements Fills {
   readonly #state: Pick<StateStore, "get" | "put">;
   readonly #runs: Table<Segment[]>;
@@ -197,8 +197,8 @@ export class FillTable implements Fills {
     return bytes !== undefined && StoredSlotIndex.decode(bytes).isDated !== true;
   }
 
-  flush(): void {
-    this.#runs.flush();
+  writeBack(): void {
+    this.#runs.writeBack();
   }
 
   clear(): void {

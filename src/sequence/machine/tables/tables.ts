@@ -107,7 +107,7 @@ const [SUSPENDED, NOT_SUSPENDED] = [{ isSuspended: true }, { isSuspended: false 
 
 /**
  * The domain's state on top of a state store. Ledgers, series and the key count change often, so they stay decoded in
- * memory and become rows in `flush`. Everything else is written at once.
+ * memory and become rows in `writeBack`. Everything else is written at once.
  */
 export class SequenceTables implements SequenceState {
   readonly lanes: LaneTable;
@@ -161,7 +161,7 @@ export class SequenceTables implements SequenceState {
     this.#loadWhole();
   }
 
-  /** Drops all caches after the store's content was replaced. Unflushed changes belonged to the old content. */
+  /** Drops all caches after the store's content was replaced. Changes that weren't written back belonged to the old content. */
   reload(): void {
     this.#sequences.clear();
     this.#series.clear();
@@ -190,15 +190,15 @@ export class SequenceTables implements SequenceState {
     this.#keyUsageIsDirty = false;
   }
 
-  flush(): void {
-    this.#sequences.flush();
-    this.#series.flush();
-    this.#marks.flush();
-    this.#pools.flush();
-    this.#tenants.flush();
-    this.lanes.flush();
-    this.fills.flush();
-    this.dates.flush();
+  writeBack(): void {
+    this.#sequences.writeBack();
+    this.#series.writeBack();
+    this.#marks.writeBack();
+    this.#pools.writeBack();
+    this.#tenants.writeBack();
+    this.lanes.writeBack();
+    this.fills.writeBack();
+    this.dates.writeBack();
     if (!this.#keyUsageIsDirty) return;
     this.#keyUsageIsDirty = false;
     this.#state.put(KEY_USAGE_KEY, encodeKeyUsage(this.#keyUsage));
@@ -528,7 +528,7 @@ export class SequenceTables implements SequenceState {
 
 const LANES_KEPT = 10_000;
 
-/** Lanes stay decoded, so a busy one costs a row for each checkpoint instead of each draw. */
+/** Lanes stay decoded, so a busy one costs a row for each flush instead of each draw. */
 class LaneTable extends Table<Lane> {
   constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
     super({

@@ -50,7 +50,7 @@ export class SingleNode implements Cluster {
     const node = new SingleNode(site, disks, settings);
     if (disks.tip !== undefined) {
       await node.#offline.applyLog();
-      await node.#offline.checkpoint();
+      await node.#offline.flush();
       await node.#lead(readHeader(node.#stores.state).configuration);
     }
     node.#archive.archiver?.start(node.#replica());
@@ -88,7 +88,7 @@ export class SingleNode implements Cluster {
   async snapshot(): Promise<Uint8Array[]> {
     const configuration = this.#configuration;
     if (configuration === undefined) throw new Error("an empty node has no backup");
-    await this.#offline.checkpoint();
+    await this.#offline.flush();
     const encoder = new SnapshotEncoder();
     const position = this.#offline.end;
     const source = { clusterId: this.clusterId, configuration, nodeId: 1, version: "test", level: NEWEST_LEVEL };

@@ -275,7 +275,7 @@ const SILENT: ReplicaObserver = {
   entryPacked: ignore,
   logWritten: ignore,
   entryApplied: ignore,
-  checkpointWritten: ignore,
+  flushWritten: ignore,
   logCut: ignore,
   snapshotTransferred: ignore,
   stateDiverged: ignore,

@@ -108,9 +108,9 @@ export class ClusterChecks {
       () => `node ${node.id} at ${core.applicableIndex}`,
     );
     check(
-      node.checkpointIndex >= node.disk.base.index,
-      "the checkpoint covers every compacted entry",
-      () => `node ${node.id}: state at ${node.checkpointIndex}, log from ${node.disk.base.index}`,
+      node.flushedIndex >= node.disk.base.index,
+      "the flush covers every compacted entry",
+      () => `node ${node.id}: state at ${node.flushedIndex}, log from ${node.disk.base.index}`,
     );
   }
 

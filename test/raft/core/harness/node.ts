@@ -54,7 +54,7 @@ export class CoreNode {
   /** The log as the core sees it, with bodies. */
   log: LogContent;
   write: Write | undefined;
-  /** How far this life has applied; the state of an earlier life was checkpointed up to there. */
+  /** How far this life has applied; the state of an earlier life was flushed up to there. */
   appliedIndex: LogIndex = 0;
   fetch: Fetch | undefined;
   /** How far this node's clock runs ahead of the cluster's, ms. Never goes back. */
@@ -83,7 +83,7 @@ export class CoreNode {
     return this.#core;
   }
 
-  get checkpointIndex(): LogIndex {
+  get flushedIndex(): LogIndex {
     return this.disk.states.get(this.disk.generation)?.position.index ?? 0;
   }
 
@@ -109,12 +109,12 @@ export class CoreNode {
           sizes: entries.map(entrySize),
           configurations,
         },
-        commitIndex: this.checkpointIndex,
+        commitIndex: this.flushedIndex,
       },
       now,
     );
     this.log = { base, baseConfiguration, entries: [...entries] };
-    this.appliedIndex = this.checkpointIndex;
+    this.appliedIndex = this.flushedIndex;
   }
 
   /** The name of its directory: another one after it was wiped. */
@@ -145,26 +145,26 @@ export class CoreNode {
     this.log = emptyLog(this.disk.baseConfiguration);
   }
 
-  /** The state machine's checkpoint: what was applied need not be committed again after a crash. */
-  checkpoint(): void {
-    if (this.isInstalling || this.appliedIndex <= this.checkpointIndex) return;
+  /** The state machine's flush: what was applied need not be committed again after a crash. */
+  flush(): void {
+    if (this.isInstalling || this.appliedIndex <= this.flushedIndex) return;
     const position = positionAt(this.log, this.appliedIndex);
     if (position === undefined) throw new Error(`node ${this.id} has applied what is not in its log`);
     const configuration = configurationAt(this.log, this.appliedIndex);
     this.disk.states.set(this.disk.generation, { position, configuration });
   }
 
-  /** Cuts the log at the checkpoint, or below it. */
+  /** Cuts the log at the flush, or below it. */
   compact(index: LogIndex, now: number): void {
     if (this.isInstalling) return;
-    this.core.compact(Math.min(index, this.checkpointIndex), now);
+    this.core.compact(Math.min(index, this.flushedIndex), now);
     this.#followBase();
   }
 
-  /** The node that was asked opens a view of its newest checkpoint. Undefined: it cannot serve. */
+  /** The node that was asked opens a view of its flushed state. Undefined: it cannot serve. */
   openView(least: LogIndex): Fetch["taken"] {
     if (!this.isUp) return undefined;
-    if (this.checkpointIndex < least) this.checkpoint();
+    if (this.flushedIndex < least) this.flush();
     const state = this.disk.states.get(this.disk.generation);
     if (state === undefined || state.position.index < least) return undefined;
     return { state, term: this.core.term };
@@ -222,7 +222,7 @@ export class CoreNode {
     this.core.persisted(write.ticket, now);
     if (this.#installing !== undefined && write.log.base?.stateGeneration === this.#installing) {
       this.#installing = undefined;
-      this.appliedIndex = this.checkpointIndex;
+      this.appliedIndex = this.flushedIndex;
     }
   }
 

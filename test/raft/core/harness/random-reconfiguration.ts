@@ -34,8 +34,8 @@ export class RandomReconfiguration {
   tend(node: CoreNode, upheaval: Upheaval): void {
     const dice = this.#dice;
     if (dice.chance(upheaval.compactPerThousand)) {
-      if (dice.chance(500)) node.checkpoint();
-      this.#cluster.compact(node, node.checkpointIndex - dice.below(4));
+      if (dice.chance(500)) node.flush();
+      this.#cluster.compact(node, node.flushedIndex - dice.below(4));
     }
     if (node.fetch !== undefined && dice.chance(upheaval.fetchPerThousand)) this.#goOnFetching(node);
     if (node.core.roleName === "leader" && dice.chance(upheaval.changePerThousand)) this.#change(node);

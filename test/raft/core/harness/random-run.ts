@@ -158,7 +158,7 @@ export class RandomRun {
     } else if (dice.chance(this.#weather.haste)) this.#timeOut(node);
     if (node.id === this.#weather.stuckDisk && !dice.chance(15)) return;
     if (!dice.chance(this.#weather.slowDiskPerThousand)) this.#cluster.completeWrite(node);
-    if (dice.chance(20)) node.checkpoint();
+    if (dice.chance(20)) node.flush();
     if (this.#hasUpheaval) this.#upheaval.tend(node, this.#weather);
   }
 

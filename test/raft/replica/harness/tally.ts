@@ -49,7 +49,7 @@ export class TallyMachine implements Machine {
     this.#state.put(`m7/line/${indexKey(line)}`, new TextEncoder().encode("spoilt"));
   }
 
-  flush(): void {
+  writeBack(): void {
     this.#state.put("m7/count", new TextEncoder().encode(String(this.#count)));
   }
 

@@ -204,7 +204,7 @@ export class VirtualNode {
       entryPacked: ({ commands }) => this.packed.push(commands),
       logWritten: () => undefined,
       entryApplied: () => undefined,
-      checkpointWritten: () => undefined,
+      flushWritten: () => undefined,
       logCut: () => undefined,
       snapshotTransferred: (moved) => this.snapshots.push(moved),
       stateDiverged: (divergence) => this.divergences.push(divergence),

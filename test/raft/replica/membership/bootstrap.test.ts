@@ -52,7 +52,7 @@ class Founder {
         entryPacked: () => undefined,
         logWritten: () => undefined,
         entryApplied: () => undefined,
-        checkpointWritten: () => undefined,
+        flushWritten: () => undefined,
         logCut: () => undefined,
         snapshotTransferred: () => undefined,
         stateDiverged: () => undefined,

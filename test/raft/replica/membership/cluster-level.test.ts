@@ -179,7 +179,7 @@ t.test("a leader that hasn't replayed its log yet doesn't mistake a pinned clust
     for (const node of cluster.nodes) await node.crash();
     for (const node of cluster.nodes) Object.assign(node, { newestLevel: NEWEST_LEVEL, holdsLevel: true });
     await cluster.start();
-    t.same(new Set(levels(cluster)), new Set([1]), "the replayed level isn't in any checkpoint yet");
+    t.same(new Set(levels(cluster)), new Set([1]), "the replayed level isn't in any flush yet");
     cluster.untilReady();
     cluster.time.advance(3000);
     t.same(new Set(levels(cluster)), new Set([NEWEST_LEVEL - 1]), `${size} nodes`);

@@ -5,7 +5,7 @@ import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.
 import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /**
- * Writes what `folio recover` writes. No checkpoint follows, so the node only knows that the new cluster id has
+ * Writes what `folio recover` writes. No flush follows, so the node only knows that the new cluster id has
  * committed once it leads.
  */
 async function goAlone(node: VirtualNode): Promise<void> {

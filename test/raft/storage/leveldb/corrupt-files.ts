@@ -5,18 +5,7 @@ import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-stor
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import { type LogStore, StorageFailure } from "../../../../src/raft/storage/log-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
-import {
-  checkpoint,
-  command,
-  FOUNDING,
-  foundLog,
-  noNotice,
-  page,
-  plain,
-  put,
-  STORE_ID,
-  writeLog,
-} from "../fixtures.js";
+import { command, FOUNDING, flush, foundLog, noNotice, page, plain, put, STORE_ID, writeLog } from "../fixtures.js";
 
 /**
  * Damages files of closed stores, one place at a time, opens the store again and compares what it
@@ -230,14 +219,14 @@ async function contentOfState(directory: string): Promise<string> {
   }
 }
 
-/** A state of many checkpoints, opened again in between: tables, and a write-ahead log. */
+/** A state of many flushes, opened again in between: tables, and a write-ahead log. */
 async function writeStateHistory(directory: string, history: string[]): Promise<void> {
   let state = await openState(directory);
   for (let number = 1; number <= 180; number++) {
     put(state, "counter", `${number}`);
     put(state, `row/${String(number).padStart(5, "0")}`, text(number));
     if (number % 5 === 0) state.delete(`row/${String(number - 3).padStart(5, "0")}`);
-    await checkpoint(state);
+    await flush(state);
     if (number === 60 || number === 120) {
       await state.close();
       state = await openState(directory);

@@ -4,8 +4,8 @@ import t from "tap";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import {
-  checkpoint,
   failureOf,
+  flush,
   noNotice,
   page,
   put,
@@ -25,20 +25,20 @@ async function closedState(t: Test): Promise<string> {
   const store = await open(directory);
   for (const key of ["a", "b", "c"]) {
     put(store, key, `value of ${key}`);
-    await checkpoint(store);
+    await flush(store);
   }
   await store.close();
   return directory;
 }
 
-/** A copy of a state of many checkpoints as a power loss would leave it: all in the write-ahead log. */
-async function unclosedState(t: Test, checkpoints: number): Promise<string> {
+/** A copy of a state of many flushes as a power loss would leave it: all in the write-ahead log. */
+async function unclosedState(t: Test, flushes: number): Promise<string> {
   const directory = join(await temporaryDirectory(t), "state");
   const store = await open(directory);
-  for (let number = 1; number <= checkpoints; number++) {
+  for (let number = 1; number <= flushes; number++) {
     put(store, "counter", `${number}`);
     put(store, `row/${String(number).padStart(6, "0")}`, "x".repeat(500));
-    await checkpoint(store);
+    await flush(store);
   }
   const copy = `${directory}-copy`;
   await cp(directory, copy, { recursive: true });
@@ -68,7 +68,7 @@ t.test("a value stored under the wrong key is reported as corruption", async (t)
   await store.close();
 });
 
-t.test("a torn final checkpoint is discarded entirely", async (t) => {
+t.test("a torn final flush is discarded entirely", async (t) => {
   const directory = await unclosedState(t, 5);
   await cutWriteAheadLog(directory, 3);
   const store = await open(directory);
@@ -78,7 +78,7 @@ t.test("a torn final checkpoint is discarded entirely", async (t) => {
 });
 
 t.test(
-  "opening fails if a checkpoint is missing from the middle of the write-ahead log, although LevelDB ignores the gap",
+  "opening fails if a flush is missing from the middle of the write-ahead log, although LevelDB ignores the gap",
   async (t) => {
     const directory = await unclosedState(t, 300);
     await loseBatch(directory, 150);
@@ -92,7 +92,7 @@ t.test("a paginated scan reports an unreadable block even if the page ends befor
   const directory = join(await temporaryDirectory(t), "state");
   const store = await open(directory);
   for (let row = 0; row < 2000; row++) put(store, `row/${String(row).padStart(6, "0")}`, `${row * 7919}`.repeat(20));
-  await checkpoint(store);
+  await flush(store);
   await store.close();
   await (await open(directory)).close();
   const damagedStore = await open(directory);
@@ -102,7 +102,7 @@ t.test("a paginated scan reports an unreadable block even if the page ends befor
   await damagedStore.close();
 });
 
-t.test("opening the store fails if a checkpoint marker is corrupt or missing", async (t) => {
+t.test("opening the store fails if a flush marker is corrupt or missing", async (t) => {
   const missing = await closedState(t);
   await tamper(missing, (level) => level.del("!checkpoint/0000000000000002"));
   t.match((await failureOf(open(missing))).message, /checkpoint 2 was lost, but the later checkpoint 3 exists/);

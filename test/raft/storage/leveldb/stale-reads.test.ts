@@ -3,9 +3,9 @@ import { join } from "node:path";
 import t from "tap";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
-import { MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
+import { MARKER_RANGE } from "../../../../src/raft/storage/state/flush-markers.js";
 import type { StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
-import { checkpoint, noNotice, STORE_ID, type Test, temporaryDirectory } from "../fixtures.js";
+import { flush, noNotice, STORE_ID, type Test, temporaryDirectory } from "../fixtures.js";
 import { tamper } from "./raw-level.js";
 
 /** LevelDB merges its youngest tables when there are four; each open makes one of what was written before. */
@@ -51,7 +51,7 @@ async function stateBeforeMerge(t: Test): Promise<string> {
   for (let opened = 0; opened < OPENS; opened++) {
     const store = await open(directory);
     for (const key of ["counter", "other"]) store.put(key, version(0));
-    await checkpoint(store);
+    await flush(store);
     await store.close();
   }
   return directory;
@@ -63,12 +63,12 @@ t.test("a row changed while a view is open is read with its latest value", async
   const view = store.openView();
   for (let number = 1; number <= VERSIONS; number++) {
     store.put("counter", version(number));
-    await checkpoint(store);
+    await flush(store);
   }
   const found = new Set<number | undefined>();
   for (let number = 1; number <= WRITES_BEHIND; number++) {
     store.put("other", version(number));
-    await checkpoint(store);
+    await flush(store);
     found.add(numberIn(store.get("counter")));
   }
   t.same([...found], [VERSIONS]);
@@ -86,7 +86,7 @@ async function misled(t: Test): Promise<string> {
   await tamper(directory, async (level) => {
     const write = (key: string, value: Uint8Array) => level.put(key, seal(key, allocateRow(value)), { sync: true });
     const [marker] = await level.keys({ ...MARKER_RANGE, reverse: true, limit: 1 }).all();
-    if (marker === undefined) throw new Error("the state has no checkpoint");
+    if (marker === undefined) throw new Error("the state has no flush");
     const held = level.iterator();
     for (let number = 1; number <= VERSIONS; number++) await write("counter", version(number));
     for (let number = 1; number <= WRITES_MAX && numberIn(level.getSync("counter")) === VERSIONS; number++) {

@@ -30,10 +30,10 @@ t.test("a write is acknowledged only once it is synced, so it survives a power c
   writes();
   state.put("m1/a", new Uint8Array([1]));
   await new Promise<void>((resolve, reject) => {
-    state.checkpoint((failure) => (failure === undefined ? resolve() : reject(failure)));
+    state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));
   });
   const made = writes().map(({ args }) => args);
-  t.not(made.length, 0, "the checkpoint was written");
-  for (const args of made) t.same(args, [{ sync: true }], "the checkpoint is synced");
+  t.not(made.length, 0, "the flush was written");
+  for (const args of made) t.same(args, [{ sync: true }], "the flush is synced");
   await state.close();
 });

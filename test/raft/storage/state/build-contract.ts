@@ -1,7 +1,7 @@
 import { InvariantViolation } from "../../../../src/lib/assert.js";
 import type { StateBuilder, StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
 import { within } from "../../../cluster/harness/wait.js";
-import { checkpoint, failureOf, page, put, settled, type Test, textOf } from "../fixtures.js";
+import { failureOf, flush, page, put, settled, type Test, textOf } from "../fixtures.js";
 
 /** The generations of one state, on which stores are opened one after the other. */
 export interface GenerationPlace {
@@ -62,19 +62,19 @@ function numbered(count: number, value: string): string[] {
 
 function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): void {
   t.test(
-    "a read view returns all rows as of the last checkpoint in key order, and is unaffected by later writes",
+    "a read view returns all rows as of the last flush in key order, and is unaffected by later writes",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       const rows = numbered(500, "old");
       for (const row of rows) put(store, row.split("=")[0] ?? "", "old");
-      await checkpoint(store);
+      await flush(store);
       put(store, "a", "in the overlay only");
       const view = store.openView();
       const [first] = await nextRows(view, 1);
       t.equal(first?.key, "row/00000", "a page has at least one row, and excludes pending writes");
       for (const row of rows) put(store, row.split("=")[0] ?? "", "new");
       for (const row of rows.slice(100)) store.delete(row.split("=")[0] ?? "");
-      await checkpoint(store);
+      await flush(store);
       t.same(await allRows(view, 700), rows.slice(1));
       t.same(await nextRows(view), [], "reading past the end returns no rows");
       view.close();
@@ -89,7 +89,7 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
   t.test("pages are limited in size, and exclude the store's internal rows", async (t) => {
     const store = await (await makePlace(t)).open(0);
     for (let row = 0; row < 50; row++) put(store, `row/${row + 10}`, "x".repeat(100));
-    await checkpoint(store);
+    await flush(store);
     const view = store.openView();
     let pages = 0;
     for (let rows = await nextRows(view, 500); rows.length > 0; rows = await nextRows(view, 500)) {
@@ -102,11 +102,11 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
   });
 
   t.test(
-    "a read view is asynchronous, and rejects concurrent reads, reads after close and opening during a checkpoint",
+    "a read view is asynchronous, and rejects concurrent reads, reads after close and opening during a flush",
     async (t) => {
       const store = await (await makePlace(t)).open(0);
       put(store, "a", "1");
-      const writing = checkpoint(store);
+      const writing = flush(store);
       t.throws(() => store.openView(), InvariantViolation);
       await writing;
       const view = store.openView();
@@ -138,7 +138,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
-    await checkpoint(store);
+    await flush(store);
     const builder = await build(store, 1);
     t.equal(builder.generation, 1);
     await add(builder, "a=new", "b=new");
@@ -147,7 +147,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     t.equal(store.generation, 0);
     t.same(await place.generations(), [0, 1]);
     put(store, "c", "goes on");
-    await checkpoint(store);
+    await flush(store);
     await store.close();
     const again = await place.open(0);
     t.same(await page(again), ["a=old", "c=goes on"]);
@@ -180,7 +180,7 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "old");
-    await checkpoint(store);
+    await flush(store);
     const builder = await build(store, 2);
     await add(builder, "a=1");
     await store.close();
@@ -241,8 +241,8 @@ function building(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     await finish(whole);
     t.throws(() => whole.add([], never), InvariantViolation, "a finished build accepts no more rows");
     put(store, "a", "1");
-    const writing = checkpoint(store);
-    t.throws(() => store.adopt(whole), InvariantViolation, "a build can't be adopted during a checkpoint");
+    const writing = flush(store);
+    t.throws(() => store.adopt(whole), InvariantViolation, "a build can't be adopted during a flush");
     await writing;
     store.adopt(whole);
     t.throws(() => store.adopt(whole), InvariantViolation, "a build can't be adopted twice");
@@ -257,7 +257,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const store = await place.open(0);
     put(store, "a", "old");
     put(store, "z", "old");
-    await checkpoint(store);
+    await flush(store);
     const builder = await build(store, 1);
     await add(builder, "a=new");
     await add(builder);
@@ -272,7 +272,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     t.equal(store.get("z"), undefined);
     t.same(await page(store), ["a=new", "b=new"]);
     put(store, "d", "after");
-    await checkpoint(store);
+    await flush(store);
     await store.close();
     t.same(await place.generations(), [1]);
     const again = await place.open(1);
@@ -294,7 +294,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const store = await place.open(0);
     const rows = numbered(300, "old");
     for (const row of rows) put(store, row.split("=")[0] ?? "", "old");
-    await checkpoint(store);
+    await flush(store);
     const builder = await build(store, 1);
     await add(builder, "a=new");
     await finish(builder);
@@ -314,7 +314,7 @@ function adopting(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): vo
     const place = await makePlace(t);
     const store = await place.open(0);
     put(store, "a", "1");
-    await checkpoint(store);
+    await flush(store);
     store.openView();
     const builder = await build(store, 1);
     await finish(builder);

@@ -1,6 +1,6 @@
 import { InvariantViolation } from "../../../../src/lib/assert.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
-import { checkpoint, OTHER_STORE_ID, page, put, STORE_ID, type Test, textOf } from "../fixtures.js";
+import { flush, OTHER_STORE_ID, page, put, STORE_ID, type Test, textOf } from "../fixtures.js";
 
 /** One disk that state stores are opened on, one after the other. */
 export interface StatePlace {
@@ -10,7 +10,7 @@ export interface StatePlace {
 /** What every state store must do. */
 export function stateStoreContract(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
   changing(t, makePlace);
-  checkpointing(t, makePlace);
+  flushing(t, makePlace);
   scanning(t, makePlace);
   opening(t, makePlace);
 }
@@ -36,12 +36,12 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     store.put("a", value);
     value.fill(0);
     t.equal(textOf(store.get("a")), "as it was");
-    await checkpoint(store);
+    await flush(store);
     t.equal(textOf(store.get("a")), "as it was");
     await store.close();
   });
 
-  t.test("the reported size of uncheckpointed changes includes each key and only its latest value", async (t) => {
+  t.test("the reported size of unflushed changes includes each key and only its latest value", async (t) => {
     const store = await (await makePlace(t)).open();
     t.equal(store.overlayBytes, 0);
     put(store, "key", "12345");
@@ -51,7 +51,7 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     store.delete("key");
     t.equal(store.overlayBytes, 3);
     put(store, "b", "1");
-    const writing = checkpoint(store);
+    const writing = flush(store);
     t.equal(store.overlayBytes, 0);
     put(store, "b", "22");
     await writing;
@@ -71,17 +71,17 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
   });
 }
 
-function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
-  t.test("a reopened store contains exactly the last checkpoint, and no later changes", async (t) => {
+function flushing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
+  t.test("a reopened store contains exactly the last flush, and no later changes", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     put(store, "a", "1");
     put(store, "b", "1");
     put(store, "c", "1");
-    await checkpoint(store);
+    await flush(store);
     store.delete("a");
     put(store, "b", "2");
-    await checkpoint(store);
+    await flush(store);
     put(store, "b", "3");
     put(store, "d", "3");
     store.delete("c");
@@ -95,36 +95,36 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await again.close();
   });
 
-  t.test("a deletion hides the value on disk, both before and after the deletion is checkpointed", async (t) => {
+  t.test("a deletion hides the value on disk, both before and after the deletion is flushed", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
-    await checkpoint(store);
+    await flush(store);
     store.delete("a");
     t.equal(store.get("a"), undefined);
     t.same(await page(store), []);
-    const writing = checkpoint(store);
+    const writing = flush(store);
     t.equal(store.get("a"), undefined, "the value stays hidden while the deletion is being written");
     await writing;
     t.equal(store.get("a"), undefined);
     await store.close();
   });
 
-  t.test("changes made during a checkpoint are excluded from that checkpoint, but aren't lost", async (t) => {
+  t.test("changes made during a flush are excluded from that flush, but aren't lost", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     put(store, "a", "1");
     put(store, "b", "1");
     put(store, "c", "1");
-    const writing = checkpoint(store);
-    t.equal(store.checkpointing, true);
-    t.equal(textOf(store.get("a")), "1", "a value that is being checkpointed can be read");
+    const writing = flush(store);
+    t.equal(store.flushing, true);
+    t.equal(textOf(store.get("a")), "1", "a value that is being flushed can be read");
     put(store, "a", "2");
     store.delete("b");
     put(store, "d", "2");
     t.equal(textOf(store.get("a")), "2");
     t.equal(store.get("b"), undefined);
     await writing;
-    t.equal(store.checkpointing, false);
+    t.equal(store.flushing, false);
     t.same(await page(store), ["a=2", "c=1", "d=2"]);
     await store.close();
     const again = await place.open();
@@ -132,47 +132,47 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await again.close();
   });
 
-  t.test("only one checkpoint is in flight, and it always completes asynchronously", async (t) => {
+  t.test("only one flush is in flight, and it always completes asynchronously", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
     let completions = 0;
     const writing = new Promise<void>((resolve) => {
-      store.checkpoint(() => {
+      store.flush(() => {
         completions += 1;
         resolve();
       });
     });
     t.equal(completions, 0);
-    t.throws(() => store.checkpoint(() => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
+    t.throws(() => store.flush(() => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
     await writing;
-    await checkpoint(store);
+    await flush(store);
     t.equal(completions, 1);
     await store.close();
   });
 
-  t.test("an empty checkpoint also completes asynchronously", async (t) => {
+  t.test("an empty flush also completes asynchronously", async (t) => {
     const store = await (await makePlace(t)).open();
     let completed = false;
     const writing = new Promise<void>((resolve) => {
-      store.checkpoint((failure) => {
+      store.flush((failure) => {
         completed = failure === undefined;
         resolve();
       });
     });
     t.equal(completed, false);
-    t.equal(store.checkpointing, true);
+    t.equal(store.flushing, true);
     await writing;
     t.equal(completed, true);
-    t.equal(store.checkpointing, false);
+    t.equal(store.flushing, false);
     await store.close();
   });
 
-  t.test("a large checkpoint written in batches contains the state as of when it started", async (t) => {
+  t.test("a large flush written in batches contains the state as of when it started", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     const keys = Array.from({ length: 2000 }, (_, i) => `k/${String(i).padStart(4, "0")}`);
     for (const key of keys) put(store, key, "old");
-    const writing = checkpoint(store);
+    const writing = flush(store);
     for (const key of keys) put(store, key, "new");
     await new Promise((resolve) => setImmediate(resolve));
     for (const key of keys) store.delete(key);
@@ -187,12 +187,12 @@ function checkpointing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): vo
     await again.close();
   });
 
-  t.test("closing waits for the checkpoint in flight", async (t) => {
+  t.test("closing waits for the flush in flight", async (t) => {
     const place = await makePlace(t);
     const store = await place.open();
     put(store, "a", "1");
     let reported = false;
-    store.checkpoint(() => {
+    store.flush(() => {
       reported = true;
     });
     await store.close();
@@ -209,12 +209,12 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
   t.test("a scan merges stored rows with pending changes, and respects its bounds, limit and direction", async (t) => {
     const store = await (await makePlace(t)).open();
     for (const key of ["a", "b", "c", "d", "e", "f"]) put(store, key, "disk");
-    await checkpoint(store);
+    await flush(store);
     put(store, "b", "frozen");
     store.delete("c");
     put(store, "cc", "frozen");
     put(store, "g", "frozen");
-    const writing = checkpoint(store);
+    const writing = flush(store);
     store.delete("a");
     put(store, "d", "active");
     put(store, "cc", "active");
@@ -231,7 +231,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     t.same(await page(store, { gte: "b", lt: "f", reverse: true }), all.slice(0, 4).reverse());
     t.same(await page(store, { gte: "x", lt: "a" }), []);
     await writing;
-    t.same(await page(store), all, "the scan returns the same rows after the checkpoint");
+    t.same(await page(store), all, "the scan returns the same rows after the flush");
     await store.close();
   });
 
@@ -239,13 +239,13 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     const store = await (await makePlace(t)).open();
     put(store, "a", "old");
     put(store, "b", "old");
-    await checkpoint(store);
+    await flush(store);
     put(store, "c", "old");
     const reading = page(store);
     put(store, "a", "new");
     store.delete("b");
     put(store, "c", "new");
-    await checkpoint(store);
+    await flush(store);
     t.same(await reading, ["a=old", "b=old", "c=old"]);
     await store.close();
   });
@@ -269,7 +269,7 @@ function scanning(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
   t.test("scans never return the store's internal records", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
-    await checkpoint(store);
+    await flush(store);
     t.same(await page(store, { gte: "", lt: "\x7f" }), ["a=1"]);
     t.same(await page(store, { gte: "!", lt: '"' }), []);
     await store.close();

@@ -54,7 +54,7 @@ class Installation {
             step("switched", () => {
               state.adopt(builder);
               state.put("c", Buffer.from("later"));
-              state.checkpoint(step("checkpointed"));
+              state.flush(step("flushed"));
             }),
           );
         const addLast = () =>
@@ -120,7 +120,7 @@ t.test(
     );
     t.match(
       [...seen].sort().join("; "),
-      /added .*old.*begun .*old.*checkpointed .*new.*finished .*(new|old).*nothing .*old/,
+      /added .*old.*begun .*old.*finished .*(new|old).*flushed .*new.*nothing .*old/,
       "the runs crashed at every stage of the install",
     );
   },

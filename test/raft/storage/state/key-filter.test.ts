@@ -11,13 +11,13 @@ const KEYS = Array.from({ length: 24 }, (_, n) => (n % 3 === 0 ? `m1/k//next/a/$
 
 type Step =
   | { readonly kind: "put" | "delete" | "install"; readonly keys: readonly string[] }
-  | { readonly kind: "checkpoint" | "advance" }
+  | { readonly kind: "flush" | "advance" }
   | { readonly kind: "crash" | "crashAfterWrite"; readonly loadsAtStart: boolean };
 
 const keys = fc.subarray(KEYS);
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constantFrom("put", "put", "delete"), keys }) },
-  { weight: 20, arbitrary: fc.record({ kind: fc.constantFrom("checkpoint", "advance", "advance") }) },
+  { weight: 20, arbitrary: fc.record({ kind: fc.constantFrom("flush", "advance", "advance") }) },
   {
     weight: 1,
     arbitrary: fc.record({ kind: fc.constantFrom("crash", "crashAfterWrite"), loadsAtStart: fc.boolean() }),
@@ -35,7 +35,7 @@ class Model {
   #inFlight: Set<string> | undefined;
 
   take(step: Step): void {
-    if (step.kind === "checkpoint") this.#checkpoint();
+    if (step.kind === "flush") this.#flush();
     else if (step.kind === "advance") this.#pending.shift()?.();
     else if (step.kind === "install") this.#install(step.keys);
     else if ("keys" in step) for (const key of step.keys) this.#change(step.kind, key);
@@ -63,11 +63,11 @@ class Model {
     }
   }
 
-  #checkpoint(): void {
-    if (this.#store.checkpointing) return;
+  #flush(): void {
+    if (this.#store.flushing) return;
     const taken = new Set(this.#present);
     this.#inFlight = taken;
-    this.#store.checkpoint(() => {
+    this.#store.flush(() => {
       this.#durable = taken;
       this.#inFlight = undefined;
     });
@@ -84,7 +84,7 @@ class Model {
         }),
       );
     });
-    this.#advanceUntil(() => built !== undefined && !this.#store.checkpointing);
+    this.#advanceUntil(() => built !== undefined && !this.#store.flushing);
     this.#store.adopt(built as StateBuilder);
     this.#present = new Set(keys);
     this.#durable = new Set(keys);
@@ -101,7 +101,7 @@ class Model {
   }
 }
 
-t.test("the key filter has no false negatives across loads, checkpoints, crashes and snapshot installs", async () => {
+t.test("the key filter has no false negatives across loads, flushes, crashes and snapshot installs", async () => {
   const property = fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (steps) => {
     const model = new Model();
     for (const step of steps) model.take(step);
@@ -118,7 +118,7 @@ t.test("looking up a new document needs no disk read, unless the key filter fail
     if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
     store.get(known);
     put(store, known, "1");
-    store.checkpoint(() => {});
+    store.flush(() => {});
     while (pending.length > 0) pending.shift()?.();
     const reads = t.capture(disk, "get", disk.get.bind(disk));
     t.equal(store.get(fresh), undefined);
@@ -136,7 +136,7 @@ t.test("a key filter preloaded at startup is used for the first lookup, unless a
       openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
     const before = open();
     put(before, known, "1");
-    before.checkpoint(() => {});
+    before.flush(() => {});
     while (pending.length > 0) pending.shift()?.();
     await before.close();
     if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);

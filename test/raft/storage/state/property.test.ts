@@ -7,7 +7,7 @@ import { page, put, STORE_ID, textOf } from "../fixtures.js";
 type Step =
   | { readonly kind: "put"; readonly key: string; readonly value: number }
   | { readonly kind: "delete"; readonly key: string }
-  | { readonly kind: "checkpoint" | "complete" | "crash" }
+  | { readonly kind: "flush" | "complete" | "crash" }
   | {
       readonly kind: "scan";
       readonly gte: string;
@@ -21,7 +21,7 @@ const key = fc.constantFrom("a", "b", "ba", "c", "ca", "d", "e", "f");
 const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ kind: fc.constant("put" as const), key, value: fc.nat({ max: 99 }) }),
   fc.record({ kind: fc.constant("delete" as const), key }),
-  fc.record({ kind: fc.constantFrom("checkpoint" as const, "complete" as const, "crash" as const) }),
+  fc.record({ kind: fc.constantFrom("flush" as const, "complete" as const, "crash" as const) }),
   fc.record({
     kind: fc.constant("scan" as const),
     gte: key,
@@ -42,7 +42,7 @@ class Play {
   readonly #later: (() => void)[] = [];
   #store = this.#open();
   #now = new Map<string, string>();
-  #checkpointed = new Map<string, string>();
+  #flushed = new Map<string, string>();
   #inFlight: Map<string, string> | undefined;
 
   async take(step: Step): Promise<void> {
@@ -55,8 +55,8 @@ class Play {
         this.#store.delete(step.key);
         this.#now.delete(step.key);
         break;
-      case "checkpoint":
-        this.#checkpoint();
+      case "flush":
+        this.#flush();
         break;
       case "complete":
         this.#complete();
@@ -78,13 +78,13 @@ class Play {
     return openMemoryStateStore({ disk: this.#disk, nodeId: 1, storeId: STORE_ID, defer });
   }
 
-  #checkpoint(): void {
-    if (this.#store.checkpointing) return;
+  #flush(): void {
+    if (this.#store.flushing) return;
     const taken = new Map(this.#now);
     this.#inFlight = taken;
-    this.#store.checkpoint((failure) => {
+    this.#store.flush((failure) => {
       expect(failure, undefined);
-      this.#checkpointed = taken;
+      this.#flushed = taken;
       this.#inFlight = undefined;
     });
   }
@@ -97,9 +97,9 @@ class Play {
     const durable = this.#now.size % 2 === 0;
     this.#disk.crash(durable ? "durable" : "lost");
     this.#complete();
-    if (durable && this.#inFlight !== undefined) this.#checkpointed = this.#inFlight;
+    if (durable && this.#inFlight !== undefined) this.#flushed = this.#inFlight;
     this.#inFlight = undefined;
-    this.#now = new Map(this.#checkpointed);
+    this.#now = new Map(this.#flushed);
     this.#store = this.#open();
   }
 
@@ -113,7 +113,7 @@ class Play {
   }
 }
 
-t.test("the store matches a reference model after any sequence of writes, checkpoints, crashes and scans", async () => {
+t.test("the store matches a reference model after any sequence of writes, flushes, crashes and scans", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
       const play = new Play();

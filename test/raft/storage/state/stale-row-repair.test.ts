@@ -3,7 +3,7 @@ import { journalKey } from "../../../../src/raft/state-machine/journal.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
-import { CheckpointMarkers, MARKER_RANGE } from "../../../../src/raft/storage/state/checkpoint-markers.js";
+import { FlushMarkers, MARKER_RANGE } from "../../../../src/raft/storage/state/flush-markers.js";
 import { CHANGING_RANGES, StaleRowRepair } from "../../../../src/raft/storage/state/stale-row-repair.js";
 import {
   auditKey,
@@ -18,21 +18,21 @@ import {
   versionKey,
 } from "../../../../src/sequence/machine/codec/row-keys.js";
 import { newSeries } from "../../../../src/sequence/state/series.js";
-import { checkpoint, page, put, STORE_ID, textOf } from "../fixtures.js";
+import { flush, page, put, STORE_ID, textOf } from "../fixtures.js";
 
 const OWN = { nodeId: 1, storeId: STORE_ID };
 
 /** As versions wrote them that held snapshots beside writes. */
 function emptyNewestMarker(disk: MemoryDisk): void {
   const [key] = disk.rows(MARKER_RANGE).at(-1) ?? [];
-  if (key === undefined) throw new Error("there is no checkpoint on the disk");
+  if (key === undefined) throw new Error("there is no flush on the disk");
   disk.apply([{ type: "put", key, value: seal(key, allocateRow(new Uint8Array(0))) }]);
 }
 
 async function written(disk: MemoryDisk, rows: Readonly<Record<string, string>>): Promise<void> {
   const store = openMemoryStateStore({ disk, ...OWN });
   for (const [key, value] of Object.entries(rows)) put(store, key, value);
-  await checkpoint(store);
+  await flush(store);
   await store.close();
 }
 
@@ -63,9 +63,9 @@ t.test("a state that may have stale rows is rewritten exactly once", async (t) =
   t.equal(textOf(store.get("m1/s/A")), "2");
   t.same(await page(store), ["m1/s/A=2", "m1/s/B=1"]);
   await store.close();
-  const checkpoints = disk.rows(MARKER_RANGE).at(-1);
+  const flushes = disk.rows(MARKER_RANGE).at(-1);
   await openMemoryStateStore({ disk, ...OWN }).close();
-  t.same(disk.rows(MARKER_RANGE).at(-1), checkpoints);
+  t.same(disk.rows(MARKER_RANGE).at(-1), flushes);
 });
 
 t.test("a repaired state is rewritten again if an older version has written to it since", async (t) => {
@@ -87,16 +87,16 @@ t.test("a large state is rewritten in batches, and the rewrite starts over if it
   const text = "x".repeat(1024 * 1024);
   await written(disk, { a: text, b: text, c: text, d: text, e: text });
   emptyNewestMarker(disk);
-  const interrupted = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
+  const interrupted = FlushMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
   const renewal = new StaleRowRepair(interrupted);
   t.equal(renewal.add(disk.rows({ gte: "a", lt: "b" })), undefined);
   const batch = renewal.add(disk.rows({ gte: "b", lt: "f" })) ?? [];
   t.same(batch.map(({ key }) => key).slice(-5), ["a", "b", "c", "d", "e"]);
   disk.apply(batch);
-  const again = CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
+  const again = FlushMarkers.resume(disk.rows(MARKER_RANGE), disk.location);
   t.equal(again.mayReadStale, true);
   disk.apply(new StaleRowRepair(again).finish());
-  t.equal(CheckpointMarkers.resume(disk.rows(MARKER_RANGE), disk.location).mayReadStale, false);
+  t.equal(FlushMarkers.resume(disk.rows(MARKER_RANGE), disk.location).mayReadStale, false);
 });
 
 t.test("repairing stale rows doesn't rewrite immutable rows", (t) => {

@@ -75,7 +75,7 @@ t.test("at feature level 6 and above, orders don't store idempotency keys in the
     await place();
     await setStatus(1, "cancelled");
     await orders("POST", "/api/v1/orders", { ...SINGLE, user_id: 9 });
-    replica.inventory.flush();
+    replica.inventory.writeBack();
     return StoredCounts.decode(replica.state.get(COUNTS_KEY) ?? new Uint8Array()).nextKey;
   };
   t.strictSame([await keysAt(5), await keysAt(6)], [3, 0]);

@@ -23,7 +23,7 @@ const step = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("sold offline"), productId, pieces, from: place }) },
   // A retry, as after a lost response.
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("retry"), ago: fc.integer({ min: 1, max: 5 }) }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant("checkpoint") }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("flush") }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("kill") }) },
 );
 type Step = typeof step extends fc.Arbitrary<infer One> ? One : never;
@@ -101,21 +101,21 @@ t.test("stock equals deliveries plus returns minus sales, adjusted by counts", a
       const at = (place: string, id: string) => ledger.get(`${place}/${id}`) ?? 0;
       const asked: Request[] = [];
       const done = new Set<Request>();
-      let sinceCheckpoint: Request[] = [];
+      let sinceFlush: Request[] = [];
       const run = ({ command, isOrder }: Request) => (isOrder ? world.order(command, "order 7") : world.run(command));
       for (const [number, one] of steps.entries()) {
-        if (one.kind === "kill" || one.kind === "checkpoint") {
+        if (one.kind === "kill" || one.kind === "flush") {
           world = one.kind === "kill" ? world.killed() : world.restarted();
-          // The log replays what the last checkpoint lacks.
-          if (one.kind === "kill") sinceCheckpoint.forEach(run);
-          else sinceCheckpoint = [];
+          // The log replays what the last flush lacks.
+          if (one.kind === "kill") sinceFlush.forEach(run);
+          else sinceFlush = [];
           continue;
         }
         const request = "ago" in one ? asked.at(-one.ago) : requestOf(one, number + 1);
         // The orders machine recognises a repeated order, so stock never sees it (test/shop/ledger.test.ts).
         if (request === undefined || (request.isOrder && done.has(request))) continue;
         asked.push(request);
-        sinceCheckpoint.push(request);
+        sinceFlush.push(request);
         const outcomes = run(request);
         if (done.has(request) || outcomes.some(({ refusal }) => refusal !== "")) continue;
         done.add(request);

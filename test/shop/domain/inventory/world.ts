@@ -24,7 +24,7 @@ export class World {
   constructor(disk = new MemoryDisk(), senderRefusal?: SenderCheck, level = NEWEST_LEVEL) {
     this.level = level;
     this.#disk = disk;
-    // Scans complete by themselves, and checkpoints when the test says so.
+    // Scans complete by themselves, and flushes when the test says so.
     const defer = (callback: () => void) => {
       this.#deferred.push(callback);
       queueMicrotask(() => this.#settle());
@@ -74,21 +74,21 @@ export class World {
     return this.run({ author, body: { $case: "update", value: { changes: [change], keyRetentionMs: 1000 } } })[0];
   }
 
-  #checkpoint(): void {
-    this.machine.flush();
-    this.#state.checkpoint((failure) => {
+  #flush(): void {
+    this.machine.writeBack();
+    this.#state.flush((failure) => {
       if (failure !== undefined) throw failure;
     });
     this.#settle();
   }
 
-  /** Restarts the node after a checkpoint. */
+  /** Restarts the node after a flush. */
   restarted(): World {
-    this.#checkpoint();
+    this.#flush();
     return this.killed();
   }
 
-  /** Restarts the node without a checkpoint, so later entries must be replayed. */
+  /** Restarts the node without a flush, so later entries must be replayed. */
   killed(): World {
     this.#disk.crash("lost");
     const world = new World(this.#disk);
@@ -98,7 +98,7 @@ export class World {
   }
 
   rows(): string[] {
-    this.#checkpoint();
+    this.#flush();
     return this.#disk.rows({ gte: "m2/", lt: "m20" }).map(([key]) => key);
   }
 }

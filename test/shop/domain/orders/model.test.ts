@@ -43,10 +43,10 @@ class World {
     return refusal;
   }
 
-  /** Restarts the node after a checkpoint. */
+  /** Restarts the node after a flush. */
   async restarted(): Promise<World> {
-    this.#machine.flush();
-    await new Promise((resolve) => this.#state.checkpoint(resolve));
+    this.#machine.writeBack();
+    await new Promise((resolve) => this.#state.flush(resolve));
     this.#disk.crash("lost");
     const world = new World(this.#disk);
     world.#index = this.#index;

@@ -132,7 +132,7 @@ export interface CommandFailure {
   description: string;
 }
 
-/** What the state store keeps besides the machines' rows. It changes with every checkpoint. */
+/** What the state store keeps besides the machines' rows. It changes with every flush. */
 export interface StateHeader {
   appliedIndex: number;
   appliedTerm: number;

@@ -98,8 +98,8 @@ export class InventoryMachine implements Machine {
     this.onEvents?.();
   }
 
-  flush(): void {
-    this.tables.flush();
+  writeBack(): void {
+    this.tables.writeBack();
   }
 
   reload(): void {

@@ -87,8 +87,8 @@ export class InventoryQueries {
         this.#spellings = undefined;
       },
     };
-    // A scan only sees cached changes after a flush.
-    tables.flush();
+    // A scan only sees cached changes after a write-back.
+    tables.writeBack();
     for (const range of [productRange(""), ALL_DELETIONS]) {
       const rows = eachRow(this.#state, { ...range, limit: ROWS_PER_SCAN }, this.#pause);
       for await (const { key } of rows) spellings.add(productIdOf(key));
@@ -100,8 +100,8 @@ export class InventoryQueries {
   async products({ offset, limit, behind }: ProductWindow): Promise<ProductPage> {
     const { tables } = this.#machine;
     const total = tables.productCount;
-    // A scan only sees cached changes after a flush.
-    tables.flush();
+    // A scan only sees cached changes after a write-back.
+    tables.writeBack();
     let after = behind === undefined ? "" : productKey(behind);
     for (let skipped = 0; skipped < Math.min(offset, total); ) {
       const rows = await scanRows(this.#state, {

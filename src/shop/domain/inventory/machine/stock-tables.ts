@@ -39,7 +39,7 @@ export interface ProductObserver {
   reloaded(): void;
 }
 
-/** The domain's state over a state store. Products are hot: they stay decoded in memory and become rows in `flush`. */
+/** The domain's state over a state store. Products are hot: they stay decoded in memory and become rows in `writeBack`. */
 export class StockTables implements StockState {
   readonly #state: Pick<StateStore, "get" | "put" | "delete">;
   readonly #products: Table<Product>;
@@ -80,8 +80,8 @@ export class StockTables implements StockState {
     return this.#counts.events;
   }
 
-  flush(): void {
-    this.#products.flush();
+  writeBack(): void {
+    this.#products.writeBack();
     if (!this.#countsAreDirty) return;
     this.#countsAreDirty = false;
     this.#state.put(COUNTS_KEY, StoredCounts.encode(this.#counts, this.#writer).finish());
@@ -98,7 +98,7 @@ export class StockTables implements StockState {
     this.observer?.reloaded();
   }
 
-  /** Returns the counts for a change, and marks their row for the next flush. */
+  /** Returns the counts for a change, and marks their row for the next write-back. */
   #mutableCounts(): StoredCounts {
     this.#countsAreDirty = true;
     return this.#counts;

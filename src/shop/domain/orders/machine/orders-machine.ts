@@ -78,8 +78,8 @@ export class OrdersMachine implements Machine {
     return body && `orders ${body.$case}`;
   }
 
-  flush(): void {
-    this.tables.flush();
+  writeBack(): void {
+    this.tables.writeBack();
   }
 
   reload(): void {
@@ -111,7 +111,7 @@ export interface OrdersObserver {
   reloaded(): void;
 }
 
-/** The domain's state over a state store. Rows stay decoded in memory and are written in `flush`. */
+/** The domain's state over a state store. Rows stay decoded in memory and are written in `writeBack`. */
 class OrdersTables implements OrdersState {
   readonly #state: Pick<StateStore, "get" | "put" | "delete">;
   readonly #users: Table<User>;
@@ -198,9 +198,9 @@ class OrdersTables implements OrdersState {
     if (hold !== undefined) this.#state.put(holdKey(hold.freeAt, id), StoredPlace.encode({ id }).finish());
   }
 
-  flush(): void {
-    this.#users.flush();
-    this.#orders.flush();
+  writeBack(): void {
+    this.#users.writeBack();
+    this.#orders.writeBack();
     if (!this.#countsAreDirty) return;
     this.#countsAreDirty = false;
     this.#state.put(COUNTS_KEY, StoredCounts.encode(this.#counts).finish());

@@ -109,8 +109,8 @@ export class OrdersQueries {
         this.#lists = undefined;
       },
     };
-    // A scan only sees cached changes after a flush.
-    tables.flush();
+    // A scan only sees cached changes after a write-back.
+    tables.writeBack();
     for await (const { value } of this.#rows(ALL_USERS)) lists.users.putOlder(User.decode(value));
     for await (const { value } of this.#rows(ALL_ORDERS)) lists.orders.putOlder(Order.decode(value));
     return lists;

@@ -12,17 +12,17 @@ export const MARKER_RANGE = { gte: "!checkpoint/", lt: "!checkpoint0" } as const
 export const TRAIL_BYTES = 64 * 1024 * 1024;
 
 const MILESTONE_BYTES = 1024 * 1024;
-/** A checkpoint's size beyond its rows: its marker and LevelDB's framing. */
+/** A flush's size beyond its rows: its marker and LevelDB's framing. */
 const MARKER_BYTES = 64;
-const REMOVED_PER_CHECKPOINT_MAX = 64;
+const REMOVED_PER_FLUSH_MAX = 64;
 const NUMBER_DIGITS = 16;
 
 /**
- * Numbered markers, one in each checkpoint's batch. LevelDB silently skips a damaged part of a write-ahead log, so a
- * checkpoint lost that way leaves a gap in the numbers, which `resume` detects. Markers are removed once they are
+ * Numbered markers, one in each flush's batch. LevelDB silently skips a damaged part of a write-ahead log, so a
+ * flush lost that way leaves a gap in the numbers, which `resume` detects. Markers are removed once they are
  * safely in a table. The newest one also records whether `get` is reliable (stale-row-repair.ts).
  */
-export class CheckpointMarkers {
+export class FlushMarkers {
   /** Markers oldest to newest exist; none if newest is 0. */
   #oldest: number;
   #newest: number;
@@ -42,12 +42,12 @@ export class CheckpointMarkers {
 
   /**
    * @param rows every row of MARKER_RANGE, ascending.
-   * @throws StorageFailure DAMAGED if a checkpoint is missing.
+   * @throws StorageFailure DAMAGED if a flush is missing.
    */
-  static resume(rows: readonly DiskRow[], location: string): CheckpointMarkers {
+  static resume(rows: readonly DiskRow[], location: string): FlushMarkers {
     const first = rows[0];
     const last = rows.at(-1);
-    if (first === undefined || last === undefined) return new CheckpointMarkers(1, 0, false);
+    if (first === undefined || last === undefined) return new FlushMarkers(1, 0, false);
     const oldest = numberOf(first[0]);
     let expected = oldest;
     for (const [key, row] of rows) {
@@ -61,20 +61,20 @@ export class CheckpointMarkers {
         throw damaged(location, `The marker of state checkpoint ${expected} has a checksum mismatch`);
       expected += 1;
     }
-    return new CheckpointMarkers(oldest, expected - 1, !rowValue(last[1]).equals(RELIABLE));
+    return new FlushMarkers(oldest, expected - 1, !rowValue(last[1]).equals(RELIABLE));
   }
 
-  /** The last checkpoint was written by a version whose use of snapshots can make `get` return stale values. */
+  /** The last flush was written by a version whose use of snapshots can make `get` return stale values. */
   get mayReadStale(): boolean {
     return this.#mayReadStale;
   }
 
-  /** Marks `get` as reliable from the next checkpoint on. */
+  /** Marks `get` as reliable from the next flush on. */
   markReliable(): void {
     this.#mayReadStale = false;
   }
 
-  /** The marker operations for the next checkpoint, which has `bytes` of rows. */
+  /** The marker operations for the next flush, which has `bytes` of rows. */
   advance(bytes: number): DiskOperation[] {
     this.#newest += 1;
     this.#writtenBytes += bytes + MARKER_BYTES;
@@ -82,7 +82,7 @@ export class CheckpointMarkers {
     const key = markerKey(this.#newest);
     const content = this.#mayReadStale ? NOTHING : RELIABLE;
     const operations: DiskOperation[] = [{ type: "put", key, value: seal(key, allocateRow(content)) }];
-    const end = Math.min(this.#removableBelow, this.#oldest + REMOVED_PER_CHECKPOINT_MAX);
+    const end = Math.min(this.#removableBelow, this.#oldest + REMOVED_PER_FLUSH_MAX);
     for (; this.#oldest < end; this.#oldest++) {
       operations.push({ type: "delete", key: markerKey(this.#oldest) });
     }
