@@ -34,7 +34,9 @@ async function exported(world: World, prefix: string, times: { from?: number; to
 }
 
 async function checkpointOf(world: World, prefix: string): Promise<SignedCheckpoint[]> {
-  const { heads, earlier } = await world.found({ kind: "checkpoints", prefix, after: "", limit: 1 });
+  const answer = await world.query({ kind: "checkpoints", prefix, after: "", limit: 1 });
+  if (answer.kind === "absent") return [];
+  const { heads, earlier } = answer;
   return heads.map((head, place) => ({ ...head, clusterId: "c", time: "", publicKey: "", earlier: earlier[place] }));
 }
 

@@ -40,6 +40,8 @@ export async function loadRelease(commit: string): Promise<Release> {
     buildSync({ stdin, outfile, bundle: true, packages: "external", platform: "node", format: "esm" });
   }
   const exported = await import(pathToFileURL(outfile).href);
+  // Releases up to 0.10.0 have this method under another name.
+  exported.ReplicatedState.prototype.writeBack ??= exported.ReplicatedState.prototype.flush;
   return {
     // The first release had only one machine.
     mountMachines: (state) => ({ sequence: new exported.SequenceMachine(state) }),
