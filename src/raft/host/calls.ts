@@ -4,7 +4,8 @@ import type { ProposedCommand } from "../replica/requests/proposals.js";
 
 /**
  * Proposes a command, on any node, and resolves to its machine's result once this node has applied it.
- * @throws OperatingFailure only. NOT_EXECUTED: it never ran and never will. OUTCOME_UNKNOWN: it may have run, once.
+ * @throws OperatingFailure. NOT_EXECUTED: it never ran and never will. OUTCOME_UNKNOWN: it may have run, once.
+ * @throws InvariantViolation if its machine isn't mounted
  */
 export function propose(
   replica: Pick<Replica, "propose">,

@@ -88,7 +88,7 @@ export class ReplicaHost {
     }
   }
 
-  /** The rows, to create the machines on and to read from. Only a machine's `apply` and `flush` may change them. */
+  /** The rows, to create the machines on and to read from. Only a machine's `apply` and `writeBack` may change them. */
   get state(): StateStore {
     return this.#stores.state;
   }
@@ -107,7 +107,7 @@ export class ReplicaHost {
   }
 
   /**
-   * Creates the replica. It takes commands once the host has started.
+   * Creates the replica. Call `start` next: until then, commands and reads wait, even past their deadlines.
    * @param machines the same on every node
    * @throws StorageFailure DAMAGED when log and state contradict each other
    */

@@ -68,8 +68,14 @@ export class Replica {
     scheduler.wake();
   }
 
-  /** Submits a command to a state machine. The waiter is called exactly once, never synchronously. */
+  /**
+   * Submits a command to a state machine. The waiter is called exactly once.
+   * @throws InvariantViolation if the machine isn't mounted, since no node could get past that entry
+   */
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
+    const { replicated } = this.#context;
+    replicated.machine(command.machine);
+    if (command.joined !== undefined) for (const { machine } of command.joined) replicated.machine(machine);
     this.#subsystems.requests.propose(command, deadlineMs, waiter);
   }
 

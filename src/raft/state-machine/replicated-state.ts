@@ -165,7 +165,7 @@ export class ReplicatedState {
     const results = parts
       .filter(({ record }) => record.length > 0)
       .map(({ machine, payload, record, ordinal: offset }) => {
-        return [machine, this.#machine(machine).outcomeOf(payload, record, { index, ordinal: offset, time })] as const;
+        return [machine, this.machine(machine).outcomeOf(payload, record, { index, ordinal: offset, time })] as const;
       });
     return parts.length === 1 ? results[0]?.[1] : (new Map(results) satisfies TransactionResults);
   }
@@ -308,7 +308,7 @@ export class ReplicatedState {
   /** Runs a command's parts on their machines. @throws RulesError if the rules may be at fault */
   *#execute(parts: Parts, context: CommandContext): Steps<readonly (Applied | undefined)[]> {
     const [{ machine: id, payload }] = parts;
-    const machine = this.#machine(id);
+    const machine = this.machine(id);
     let applied: readonly (Applied | undefined)[];
     try {
       if (parts.length > 1) applied = applyTransaction(this.#mounted(parts), context);
@@ -324,10 +324,11 @@ export class ReplicatedState {
   }
 
   #mounted(parts: Parts) {
-    return parts.map(({ machine, payload }) => ({ machine: this.#machine(machine), payload }));
+    return parts.map(({ machine, payload }) => ({ machine: this.machine(machine), payload }));
   }
 
-  #machine(id: number): Machine {
+  /** @throws InvariantViolation unless the machine is mounted */
+  machine(id: number): Machine {
     const machine = this.#machines.get(id);
     invariant(machine !== undefined, () => `state machine ${id} must be registered on every node`);
     return machine;

@@ -52,11 +52,11 @@ export interface RowRange {
 }
 
 /**
- * A replicated state machine: that of sequences, or a plugin's (node/plugins/plugin.ts).
+ * A replicated state machine. ../README.md has an example.
  *
  * `apply` is deterministic and synchronous: the same commands in the same order give the same state and records on
  * every node. It uses no clock, randomness, locale, time zone data or environment. A rejection is a result. An exception
- * is a bug, and fails the command (command-failure.ts).
+ * is a bug. It fails the command if `describe` can name it (command-failure.ts), and otherwise ends the node.
  */
 export interface Machine {
   /** Tags the machine's commands in the log. It is 1 or more, and must never change. */

@@ -284,3 +284,15 @@ t.test("a lagging leader tries each successor in turn until one takes over", asy
   t.equal(deaf.size, 1);
   t.notOk(deaf.has(cluster.leader.id));
 });
+
+t.test("a command for a machine that isn't mounted is rejected before it reaches the log", async (t) => {
+  const cluster = await new VirtualCluster(3).start();
+  cluster.untilReady();
+  const stray = { machine: 99, payload: new Uint8Array(1) };
+  const waiter = { settle: () => t.fail("it was applied"), fail: () => t.fail("it was submitted") };
+  for (const command of [stray, { ...stray, machine: 7, joined: [stray] }])
+    t.throws(() => cluster.leader.replica?.propose(command, 1000, waiter), /state machine 99 must be registered/);
+  const next = cluster.leader.propose("next");
+  cluster.time.until(() => next.result !== undefined);
+  t.equal(next.result, 1);
+});

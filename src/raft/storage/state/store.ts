@@ -275,7 +275,10 @@ export class OverlayStateStore implements StateStore {
 
   #checkChange(key: string): void {
     invariant(!this.#closed, "the state store must not be changed after it is closed");
-    invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} must be printable ASCII`);
+    invariant(
+      isStateKey(key),
+      () => `the state's key ${JSON.stringify(key)} must be printable ASCII, and not begin with a space or "!"`,
+    );
   }
 
   #checkedValue(key: string, row: Buffer): Buffer {
@@ -383,7 +386,10 @@ class DiskStateBuilder implements StateBuilder {
   add(rows: readonly StateRow[], done: (failure: StorageFailure | undefined) => void): void {
     this.#begin();
     for (const { key, value } of rows) {
-      invariant(isStateKey(key), () => `the state's key ${JSON.stringify(key)} must be printable ASCII`);
+      invariant(
+        isStateKey(key),
+        () => `the state's key ${JSON.stringify(key)} must be printable ASCII, and not begin with a space or "!"`,
+      );
       invariant(key > this.#lastKey, () => `rows must be in key order (${key} after ${this.#lastKey})`);
       this.#lastKey = key;
       this.#rows += 1;
