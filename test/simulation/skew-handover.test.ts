@@ -6,7 +6,7 @@ t.test("a leader with clock skew transfers leadership to a node that it can reac
   cluster.untilReady();
   const { leader, followers } = cluster;
   const [deaf, well] = followers;
-  cluster.filter = (_from, to, messages) => (to === deaf?.id ? [] : messages);
+  cluster.network.filter = (_from, to, messages) => (to === deaf?.id ? [] : messages);
   const answer = leader.propose("the deaf node does not hear of it");
   cluster.time.until(() => answer.result !== undefined);
   leader.time.wallOffsetMs = 5000;
@@ -21,7 +21,7 @@ t.test("the leader stops trying to transfer leadership to a node that never take
   cluster.untilReady();
   const { leader, followers } = cluster;
   const [deaf, well] = followers;
-  cluster.filter = (_from, to, messages) =>
+  cluster.network.filter = (_from, to, messages) =>
     to === deaf?.id ? messages.filter(({ type }) => type !== "timeoutNow") : messages;
   leader.time.wallOffsetMs = 5000;
   cluster.time.until(() => well?.replica?.isLeader === true);

@@ -28,7 +28,7 @@ t.test("a newcomer that is behind the archive stops no other node", async (t) =>
   const founders = cluster.running;
   const newcomer = cluster.joiner(4);
   cluster.mounts.set(4, share);
-  cluster.filter = (_from, to, messages) => messages.filter(({ type }) => to !== 4 || type !== "appendRequest");
+  cluster.network.filter = (_from, to, messages) => messages.filter(({ type }) => to !== 4 || type !== "appendRequest");
   await newcomer.start();
   cluster.changed({
     kind: "add",
@@ -39,7 +39,7 @@ t.test("a newcomer that is behind the archive stops no other node", async (t) =>
   });
   await servesEverything(t, cluster, founders);
   t.notOk(newcomer.isReady);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   await servesEverything(t, cluster);
   t.same(alarmed(cluster), []);
 });
@@ -57,7 +57,7 @@ t.test("a deposed leader that reads its successor's entries stops no other node,
   await cluster.work(1000);
   // The others still get its status, but nothing that would keep them from electing a successor.
   let alarms = 0;
-  cluster.filter = (from, to, messages) => {
+  cluster.network.filter = (from, to, messages) => {
     if (from !== deposed.id) return to === deposed.id ? [] : messages;
     const statuses = messages.filter((message) => message.type === "status");
     alarms += statuses.filter(({ role, witness }) => role === "leader" && witness?.finding === "overtaken").length;
@@ -71,7 +71,7 @@ t.test("a deposed leader that reads its successor's entries stops no other node,
   // A drill's history only stops nodes that are starting.
   for (const [key, bytes] of await archiveOf(1000, { seed: 2 })) share.objects.set(key, bytes);
   await cluster.pass(UPKEEP_MS);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   await servesEverything(t, cluster);
 });
 
@@ -172,11 +172,11 @@ t.test("a deposed leader that restarts releases a node without an archive", asyn
   await cluster.ready();
   await cluster.work(1000);
   const isCutOff = (id: number) => id === deposed.id || id === without.id;
-  cluster.filter = (from, to, messages) => (isCutOff(from) === isCutOff(to) ? messages : []);
+  cluster.network.filter = (from, to, messages) => (isCutOff(from) === isCutOff(to) ? messages : []);
   await cluster.until(() => rest.some(({ replica }) => replica?.isLeader));
   await cluster.work(6000, rest);
   t.same(alarmed(cluster), [without.id]);
   await cluster.restart(deposed, share);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   await servesEverything(t, cluster);
 });

@@ -42,7 +42,7 @@ t.test("a leader stops as soon as it has read the archive", async (t) => {
 t.test("a stopped leader rejects the commands of nodes that ignore its alarm", async (t) => {
   const { cluster, leader, followers, mountAt, stop } = await rolledBack();
   // As older versions see the status.
-  cluster.filter = (_from, _to, messages) =>
+  cluster.network.filter = (_from, _to, messages) =>
     messages.map((message) => {
       if (message.type !== "status") return message;
       const { witness: _, ...status } = message;
@@ -162,7 +162,7 @@ t.test("a follower that has already read the archive stops as soon as it is elec
 t.test("a forked leader stays stopped when its write in flight becomes the archive's end", async (t) => {
   const short = await archiveOf(2000);
   let forks = 0;
-  for (let offsetMs = 0; offsetMs < 1600; offsetMs += 200) {
+  for (let offsetMs = 0; offsetMs < 1600; offsetMs += 100) {
     const { cluster, leader, mountAt } = await rolledBack(short);
     Object.assign(cluster.mounts.get(leader.id) ?? {}, { writeMs: 300 });
     await cluster.work(2000 + offsetMs, [leader]);

@@ -43,7 +43,7 @@ function miscount(cluster: VirtualCluster, wrong: VirtualNode): void {
 /** Older versions only report every 64th digest, and don't know what is confirmed. */
 function makeOld(cluster: VirtualCluster, old: readonly VirtualNode[]): void {
   const isOld = (node: number) => old.some(({ id }) => id === node);
-  cluster.filter = (from, to, messages) =>
+  cluster.network.filter = (from, to, messages) =>
     messages.map((message) => {
       if (message.type !== "status" || isOld(from) === isOld(to)) return message;
       const { stateReport: _, ...status } = message;
@@ -258,11 +258,11 @@ t.test("an incorrect state that was copied by snapshot doesn't outvote the corre
   await copy.crash();
   new Load(cluster).run([wrong], 300);
   cluster.time.advance(1000);
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+  cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
   miscount(cluster, wrong);
   await copy.start();
   cluster.untilReady();
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.time.advance(5000);
   t.match([fetched(copy), ...cluster.nodes.map(reasonOf)], [1, TIE, TIE, TIE]);
   trust(cluster, right);
@@ -286,9 +286,9 @@ t.test(
   "if an operator marks both conflicting states as trusted, the tie remains until the operator chooses again",
   async (t) => {
     const { cluster, leader, wrong } = await tie();
-    cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+    cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
     for (const node of [leader, wrong]) t.match(trust(cluster, node), { outcome: "done" });
-    cluster.filter = (_from, _to, messages) => messages;
+    cluster.network.filter = (_from, _to, messages) => messages;
     cluster.time.advance(5000);
     t.match([leader, wrong].map(reasonOf), [TIE, TIE]);
     trust(cluster, leader);
@@ -301,11 +301,11 @@ t.test("`members trust` is rejected on a node that can't reach a majority", asyn
   const { leader } = cluster;
   const wrong = aFollower(cluster);
   breakRules([wrong]);
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+  cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
   t.match(call(cluster, leader, "doomed"), { result: 1 });
   cluster.time.until(() => wrong.replica?.isDistrusted === true);
   setApart(cluster, wrong, true);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.time.advance(5000);
   t.match(trust(cluster, wrong), { outcome: "refused", reason: /can only reach 1 of 3 voters/ });
   setApart(cluster, wrong, false);
@@ -350,12 +350,12 @@ t.test("`folio recover` warns if the surviving node's state has diverged or is u
 t.test("three different states result in a tie, and no node is marked as diverged", async (t) => {
   const cluster = await clusterOf(3, {});
   const [first, second] = cluster.followers as [VirtualNode, VirtualNode];
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
+  cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
   miscount(cluster, first);
   cluster.time.advance(100);
   miscount(cluster, second);
   cluster.time.advance(100);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.time.advance(5000);
   t.match(cluster.nodes.map(reasonOf), [TIE, TIE, TIE]);
 });
@@ -538,7 +538,8 @@ for (const [from, to] of [
       await behind.start();
       cluster.time.advance(1000);
       const ids = { wrong: wrong.id, right: right.id };
-      cluster.filter = (sender, receiver, messages) => (sender === ids[from] && receiver === ids[to] ? [] : messages);
+      cluster.network.filter = (sender, receiver, messages) =>
+        sender === ids[from] && receiver === ids[to] ? [] : messages;
       t.match(trust(cluster, right), { outcome: "done" });
       cluster.time.until(() => right.isReady && behind.isReady, 20_000);
       t.equal(call(cluster, behind, "served again").failure, undefined);

@@ -176,7 +176,7 @@ t.test(
     const cluster = await readyCluster(3);
     const before = cluster.leader;
     const others = cluster.nodes.filter((node) => node !== before);
-    cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
+    cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
     const load = new Load(cluster);
     const asked = before.change({ kind: "remove", nodeId: before.id });
     load.runUntil(
@@ -311,7 +311,7 @@ t.test("a node with an outdated configuration follows a leader whose storage id 
   const cluster = await readyCluster(3);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
-  cluster.loses = ({ kind, to, from }) => kind === "chunk" && (to === 4 || from === 4);
+  cluster.network.loses = (from, to) => to === 4 || from === 4;
   const joiner = await admit(cluster, 4);
   cluster.time.until(() => joiner.replica?.core !== undefined);
   const [replaced] = cluster.followers.filter((node) => node !== joiner);
@@ -335,7 +335,7 @@ t.test("a node with an outdated configuration follows a leader whose storage id 
     "elsewhere:7070",
     "the node dials the address that the leader advertises",
   );
-  cluster.loses = () => false;
+  cluster.network.loses = () => false;
   load.runUntil(
     () => cluster.nodes.filter((node) => node !== joiner),
     () => joiner.isReady,

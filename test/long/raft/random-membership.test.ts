@@ -20,11 +20,11 @@ class Life {
     const isLarge = seed % 2 === 0;
     this.cluster.options = { ...log, snapshotBytesPerSecond: isLarge ? 2_000_000 : 32_000_000 };
     this.load = new Load(this.cluster, { lineBytes: isLarge ? 2000 : 0 });
-    this.cluster.loses = ({ kind }) => kind === "chunk" && this.below(40) === 0;
+    this.cluster.network.loses = () => this.below(40) === 0;
   }
 
   below(limit: number): number {
-    return Math.floor((this.cluster.random() / 2 ** 32) * limit);
+    return this.cluster.random.integer(0, limit - 1);
   }
 
   any<Value>(values: readonly Value[]): Value | undefined {
@@ -102,7 +102,7 @@ class Life {
 
   /** Every fault ends; every member comes back. */
   async settle(): Promise<void> {
-    this.cluster.loses = () => false;
+    this.cluster.network.loses = () => false;
     for (const node of this.down) await node.start();
     const members = () => this.live.filter((node) => this.isMember(node));
     this.cluster.time.until(() => this.unanswered === 0);

@@ -44,7 +44,7 @@ t.test("the same seed produces a byte-identical trace", async (t) => {
 
 t.test("the simulator ignores a queued heartbeat once its stream has closed (seed 200000863)", async (t) => {
   const queue = new EventQueue();
-  const time = new NodeTime(queue, { originMs: 0 }, { rate: 1, offsetMs: 0 });
+  const time = new NodeTime(queue, { originMs: 0 });
   const stream = { open: true };
   queue.schedule(1, "input", time, () => {}).heartbeat = { term: 2, stream };
   time.pause();

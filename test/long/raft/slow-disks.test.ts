@@ -14,7 +14,7 @@ interface Election {
 
 /** Runs until a leader has committed the first entry of its term. */
 function elect(cluster: VirtualCluster, candidates: readonly VirtualNode[], syncMs: number): Election {
-  const beganAt = cluster.time.now;
+  const beganAt = cluster.time.nowMs;
   const wonBefore = candidates.map(({ transitions }) => transitions.length);
   cluster.time.until(
     () =>
@@ -27,7 +27,7 @@ function elect(cluster: VirtualCluster, candidates: readonly VirtualNode[], sync
   const winners = candidates.flatMap(({ transitions }, place) =>
     transitions.slice(wonBefore[place]).filter((one) => one.kind === "roleChanged" && one.role === "leader"),
   );
-  return { took: (cluster.time.now - beganAt) / Math.max(syncMs, ELECTION_MS), winners: winners.length };
+  return { took: (cluster.time.nowMs - beganAt) / Math.max(syncMs, ELECTION_MS), winners: winners.length };
 }
 
 function isQuick(t: Test, { took, winners }: Election): void {
@@ -58,7 +58,7 @@ for (const [nodes, syncMs] of [
       const cluster = await new VirtualCluster(nodes, seed).start();
       cluster.untilReady();
       for (const node of cluster.nodes) await node.crash();
-      for (const node of cluster.nodes) node.syncMs = syncMs * (0.9 + 0.2 * (cluster.random() / 2 ** 32));
+      for (const node of cluster.nodes) node.syncMs = syncMs * cluster.random.between(0.9, 1.1);
       for (const node of cluster.nodes) await node.start();
       isQuick(t, elect(cluster, cluster.nodes, syncMs));
     }
@@ -69,7 +69,7 @@ for (const [nodes, syncMs] of [
       const cluster = await new VirtualCluster(nodes, seed).start();
       cluster.untilReady();
       const { leader, followers } = cluster;
-      for (const node of cluster.nodes) node.syncMs = syncMs * (0.9 + 0.2 * (cluster.random() / 2 ** 32));
+      for (const node of cluster.nodes) node.syncMs = syncMs * cluster.random.between(0.9, 1.1);
       await leader.crash();
       isQuick(t, elect(cluster, followers, syncMs));
     }
@@ -83,7 +83,8 @@ t.test("two candidates don't keep splitting the vote when messages from the thir
     cluster.untilReady();
     const [lossy] = cluster.nodes;
     // Its granted PreVotes make one of the others stand; its votes for the third get lost.
-    cluster.filter = (from, to, messages) => (from === lossy?.id && to === cluster.nodes[2]?.id ? [] : messages);
+    cluster.network.filter = (from, to, messages) =>
+      from === lossy?.id && to === cluster.nodes[2]?.id ? [] : messages;
     for (const node of cluster.nodes) node.syncMs = 600;
     await cluster.leader.crash();
     for (const node of cluster.nodes) if (node.replica === undefined) await node.start();
@@ -106,10 +107,10 @@ t.test("a starting node's repeated session registrations don't queue up at a slo
   cluster.time.advance(5);
   const [restarted] = followers;
   await restarted?.start();
-  const beganAt = cluster.time.now;
+  const beganAt = cluster.time.nowMs;
   const answer = restarted?.propose("drawn", 60_000);
   cluster.time.until(() => answer?.result !== undefined, 60_000);
-  const writes = Math.round((cluster.time.now - beganAt) / syncMs);
+  const writes = Math.round((cluster.time.nowMs - beganAt) / syncMs);
   t.equal(writes, 3, "the command waits for three writes: the one in flight, the registration and its own");
 });
 

@@ -13,13 +13,13 @@ t.test(
       const others = cluster.nodes.filter((node) => node !== away);
       const acted = away.propose("acted while away");
       // The forward arrives; the node hears nothing any more.
-      cluster.filter = (_from, to, messages) => (to === away.id ? [] : messages);
+      cluster.network.filter = (_from, to, messages) => (to === away.id ? [] : messages);
       cluster.time.advance(1);
       // This one is sent, and lost.
-      cluster.filter = () => [];
+      cluster.network.filter = () => [];
       const lost = away.propose("lost on its way");
       cluster.time.advance(1);
-      cluster.filter = (_from, _to, messages) => messages;
+      cluster.network.filter = (_from, _to, messages) => messages;
       setApart(cluster, away, true);
       const late = away.propose("never sent");
       let isRead = false;
@@ -52,9 +52,9 @@ t.test(
     const away = aFollower(cluster);
     const others = cluster.nodes.filter((node) => node !== away);
     const acted = away.propose("acted while away");
-    cluster.filter = (_from, to, messages) => (to === away.id ? [] : messages);
+    cluster.network.filter = (_from, to, messages) => (to === away.id ? [] : messages);
     cluster.time.advance(1);
-    cluster.filter = (_from, _to, messages) => messages;
+    cluster.network.filter = (_from, _to, messages) => messages;
     setApart(cluster, away, true);
     const sentTooLate = away.propose("sent under a session that was closed");
     const load = new Load(cluster);

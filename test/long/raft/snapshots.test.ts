@@ -221,7 +221,7 @@ t.test("lost snapshot chunks only delay the transfer", async (t) => {
   await away.crash();
   load.run(others, 300);
   let parts = 0;
-  cluster.loses = ({ kind }) => kind === "chunk" && ++parts % 7 === 0;
+  cluster.network.loses = () => ++parts % 7 === 0;
   await away.start();
   cluster.time.advance(10_000);
   t.ok(
@@ -230,7 +230,7 @@ t.test("lost snapshot chunks only delay the transfer", async (t) => {
   );
   t.equal(fetched(away), 0);
   t.same(away.stateDisks.generations.length <= 2, true);
-  cluster.loses = () => false;
+  cluster.network.loses = () => false;
   load.runUntil(
     () => others,
     () => away.isReady,
@@ -262,7 +262,7 @@ t.test(
     const lag = () => (cluster.leader.replica?.appliedIndex ?? 0) - (away.replica?.appliedIndex ?? 0);
     let most = 0;
     // After the snapshot, its disk is so slow that the leader flushes and compacts during one write.
-    cluster.filter = (_from, _to, messages) => {
+    cluster.network.filter = (_from, _to, messages) => {
       if (fetched(away) > 0) away.syncMs = 300;
       return messages;
     };
@@ -285,12 +285,12 @@ t.test("a node that can't fetch its snapshot doesn't flood the log with session 
     cluster.time.advance(50);
   }
   cluster.time.advance(2000);
-  cluster.loses = ({ kind }) => kind === "chunk";
+  cluster.network.loses = () => true;
   await away.start();
   const before = cluster.leader.replica?.appliedIndex ?? 0;
   cluster.time.advance(600_000);
   t.ok((cluster.leader.replica?.appliedIndex ?? 0) - before < 5, "fewer than five entries are appended in ten minutes");
-  cluster.loses = () => false;
+  cluster.network.loses = () => false;
   cluster.untilReady();
 });
 

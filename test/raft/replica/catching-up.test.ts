@@ -16,7 +16,7 @@ t.test("a follower that is far behind receives the log in bounded batches, and c
     cluster.time.until(() => answer.result !== undefined);
   }
   let largestBytes = 0;
-  cluster.filter = (_from, to, messages) => {
+  cluster.network.filter = (_from, to, messages) => {
     if (to !== behind.id) return messages;
     let bytes = 0;
     for (const message of messages) {

@@ -17,7 +17,7 @@ t.test("a failed log write halts all activity on the node and requires the proce
     cluster.time.until(() => leader.failure !== undefined);
     const applied = leader.replica?.appliedIndex;
     const sent: number[] = [];
-    cluster.filter = (from, _to, messages) => {
+    cluster.network.filter = (from, _to, messages) => {
       sent.push(from);
       return messages;
     };
@@ -131,7 +131,7 @@ const breaks: readonly {
       if (core === undefined) throw new Error("the node has no core");
       const { term, lastIndex, commitIndex } = core;
       // A message from another leader of this node's term violates Election Safety.
-      cluster.filter = (from, to, messages) => {
+      cluster.network.filter = (from, to, messages) => {
         if (to !== node.id) return messages;
         const prev = { prevLogIndex: lastIndex, prevLogTerm: term };
         const round = { leaderCommit: commitIndex, entries: [], round: 1 };
@@ -142,7 +142,7 @@ const breaks: readonly {
   {
     where: "in its housekeeping",
     happen: (cluster, node) => {
-      cluster.filter = () => [];
+      cluster.network.filter = () => [];
       node.replica?.propose({ machine: 7, payload: new Uint8Array() }, 1, {
         settle: () => undefined,
         fail: () => {
@@ -225,7 +225,7 @@ for (const { where, happen } of breaks) {
       // Messages sent before the failure are still in flight.
       cluster.time.advance(1);
       const sent: string[] = [];
-      cluster.filter = (from, _to, messages) => {
+      cluster.network.filter = (from, _to, messages) => {
         if (from === node.id) sent.push(...messages.map(({ type }) => type));
         return messages;
       };

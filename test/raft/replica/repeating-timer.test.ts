@@ -1,19 +1,19 @@
 import t from "tap";
 import { RepeatingTimer } from "../../../src/raft/replica/timers.js";
-import { VirtualTime } from "./harness/virtual-time.js";
+import { EventQueue } from "../../simulation/engine/event-queue.js";
 
 function timerOf({ isIdle }: { isIdle: boolean }) {
-  const time = new VirtualTime();
+  const time = new EventQueue();
   const calls: number[] = [];
   const timer = new RepeatingTimer({
     timers: {
-      after: (delayMs, callback) => time.schedule(delayMs, callback),
-      afterInput: (callback) => void time.schedule(0, callback),
+      after: (delayMs, callback) => time.after(delayMs, callback),
+      afterInput: (callback) => void time.after(0, callback),
     },
     intervalMs: 100,
     idleIntervalMs: 500,
     run: () => {
-      calls.push(time.now);
+      calls.push(time.nowMs);
       if (isIdle) timer.idle();
     },
   });

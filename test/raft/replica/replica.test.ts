@@ -72,7 +72,7 @@ t.test("every acknowledged command survives a crash of all nodes", async (t) => 
         answers.push({ line: `${node.id}.${round}`, answer: node.propose(`${node.id}.${round}`) });
       cluster.time.advance(0.29 + 40 * (round % 3));
     }
-    for (const node of cluster.nodes) await node.crash(cluster.random() % 2 === 0 ? "durable" : "lost");
+    for (const node of cluster.nodes) await node.crash(cluster.random.chance(0.5) ? "durable" : "lost");
     for (const node of cluster.nodes) await node.start();
     cluster.untilReady();
     const lines = cluster.settledLines();
@@ -273,7 +273,7 @@ t.test("a lagging leader tries each successor in turn until one takes over", asy
   leader.syncMs = 60_000;
   const deaf = new Set<number>();
   // The first target never gets the request.
-  cluster.filter = (from, to, messages) => {
+  cluster.network.filter = (from, to, messages) => {
     const isAsked = from === leader.id && messages.some(({ type }) => type === "timeoutNow");
     if (isAsked && deaf.size === 0) deaf.add(to);
     return messages.filter(({ type }) => type !== "timeoutNow" || !deaf.has(to));

@@ -9,8 +9,7 @@ const ROUND_TRIP_MS = 30;
 /** @param sites of each node, by its place */
 async function over(sites: readonly number[], leadingSite: number): Promise<VirtualCluster> {
   const cluster = new VirtualCluster(sites.length);
-  const near = cluster.networkMs(1, 2);
-  cluster.networkMs = (from, to) => (sites[from - 1] === sites[to - 1] ? near : ROUND_TRIP_MS / 2);
+  cluster.setLatency(ROUND_TRIP_MS / 2, (from, to) => sites[from - 1] !== sites[to - 1]);
   await cluster.start();
   cluster.untilReady();
   const successor = sites.indexOf(leadingSite) + 1;
@@ -23,11 +22,11 @@ async function over(sites: readonly number[], leadingSite: number): Promise<Virt
 
 /** How long a draw at this node takes, without what it takes within one site, ms. */
 function wait(cluster: VirtualCluster, id: number): number {
-  const begun = cluster.time.now;
+  const begun = cluster.time.nowMs;
   const answer = cluster.node(id).propose(`at ${id}`);
   cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined);
   if (answer.result === undefined) throw new Error(answer.reason);
-  return Math.floor((cluster.time.now - begun) / 15) * 15;
+  return Math.floor((cluster.time.nowMs - begun) / 15) * 15;
 }
 
 /** Nodes in sites 1, 2 and 3, and where the leader is. */

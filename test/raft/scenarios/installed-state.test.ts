@@ -49,10 +49,10 @@ t.test("a snapshot restores sessions, idempotency records and lastApplied, so no
   t.match(answered(away, draw("INV")), numbers(1));
   // A draw of its own reaches the leader, and the answer does not come back.
   const unanswered = ask(away, draw("INV"));
-  cluster.filter = (_from, to, messages) => (to === away.id ? [] : messages);
+  cluster.network.filter = (_from, to, messages) => (to === away.id ? [] : messages);
   cluster.time.advance(2);
   setApart(cluster, away, true);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   // While it is away, a key is used, and more is drawn than the log keeps.
   const { leader } = cluster;
   const order = batch("INV", 3, { idempotencyKey: "order" });

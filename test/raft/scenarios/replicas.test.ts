@@ -12,7 +12,7 @@ t.test(
     const cluster = new VirtualCluster(3);
     // The first leader is heard by nobody: its founding entry stays its own.
     let first = 0;
-    cluster.filter = (from, to, messages) => {
+    cluster.network.filter = (from, to, messages) => {
       const leader = cluster.nodes.find((node) => node.replica?.isLeader === true);
       if (first === 0 && leader !== undefined) first = leader.id;
       return first !== 0 && (from === first || to === first) ? [] : messages;
@@ -29,7 +29,7 @@ t.test(
     // The network mends; the streams are new, so both sides say who they are.
     for (const other of others) cluster.network.cut(first, other.id);
     cluster.time.advance(10);
-    cluster.filter = (_from, _to, messages) => messages;
+    cluster.network.filter = (_from, _to, messages) => messages;
     for (const other of others) cluster.network.heal(first, other.id);
     cluster.time.until(() => lonely.isReady, 20_000);
     t.equal(lonely.replica?.view().clusterId, clusterId);
@@ -43,12 +43,12 @@ t.test("a deposed leader's entry may still commit, so its outcome is unknown, no
   cluster.untilReady();
   const { leader, followers } = cluster;
   // Its entry reaches the followers, but no answer comes back.
-  cluster.filter = (_from, to, messages) => (to === leader.id ? [] : messages);
+  cluster.network.filter = (_from, to, messages) => (to === leader.id ? [] : messages);
   const answer = leader.propose("committed by another", 250);
   cluster.time.until(() => followers.some((node) => node.replica?.isLeader === true));
   cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined);
   t.equal(answer.failure, "OUTCOME_UNKNOWN");
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.untilReady();
   const next = cluster.leader.propose("the next one");
   cluster.time.until(() => next.result !== undefined);
@@ -63,10 +63,10 @@ t.test("given enough time, the deposed leader's client gets the result of the co
   const cluster = await new VirtualCluster(3).start();
   cluster.untilReady();
   const { leader, followers } = cluster;
-  cluster.filter = (_from, to, messages) => (to === leader.id ? [] : messages);
+  cluster.network.filter = (_from, to, messages) => (to === leader.id ? [] : messages);
   const answer = leader.propose("committed by another");
   cluster.time.until(() => followers.some((node) => node.replica?.isLeader === true));
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.time.until(() => answer.result !== undefined);
   t.equal(cluster.settledLines().filter((line) => line === "committed by another").length, 1);
 });
@@ -98,7 +98,7 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
   const forwards: Passage[] = [];
   const refusals: Passage[] = [];
   let isStale = true;
-  cluster.filter = (from, to, messages) => {
+  cluster.network.filter = (from, to, messages) => {
     for (const message of messages) {
       const passage = passageOf(message, from, to);
       if (passage !== undefined) (message.type === "forward" ? forwards : refusals).push(passage);
@@ -144,7 +144,10 @@ t.test("a command that is retried with the same tag across leader changes execut
   const [origin] = cluster.followers;
   if (origin === undefined) throw new Error("there is no follower");
   // Every frame with a forward arrives twice, and leadership moves meanwhile.
-  cluster.filter = (_from, _to, messages) => [...messages, ...messages.filter(({ type }) => type === "forward")];
+  cluster.network.filter = (_from, _to, messages) => [
+    ...messages,
+    ...messages.filter(({ type }) => type === "forward"),
+  ];
   const answers: Answer[] = [];
   for (let round = 0; round < 30; round++) {
     answers.push(origin.propose(`line ${round}`));
@@ -161,7 +164,7 @@ t.test("a paused node reads its buffered heartbeats before acting on its electio
   const { leader, followers } = cluster;
   const [stopped] = followers;
   const askers: number[] = [];
-  cluster.filter = (from, _to, messages) => {
+  cluster.network.filter = (from, _to, messages) => {
     if (messages.some(({ type }) => type === "voteRequest")) askers.push(from);
     return messages;
   };
@@ -183,7 +186,7 @@ t.test("a ReadIndex reply from before a restart doesn't complete a read after it
   cluster.settledLines();
   // Node `reader` asks, and the leader waits for its round: nobody's answers arrive there any more.
   let isHeard = false;
-  cluster.filter = (from, to, messages) =>
+  cluster.network.filter = (from, to, messages) =>
     messages.filter(({ type }) => !(to === leader.id && type === "appendReply" && !(isHeard && from === other.id)));
   reader.replica?.read(1000, {
     ready: () => t.fail("a read completed without the leader's confirmation"),
@@ -195,8 +198,8 @@ t.test("a ReadIndex reply from before a restart doesn't complete a read after it
   cluster.time.until(() => reader.replica?.core?.leader === leader.id);
   // One more line commits by the other follower, and its answer ends the old read's round as well.
   const line = leader.propose("committed before the new read");
-  const lossy = cluster.filter;
-  cluster.filter = (from, to, messages) =>
+  const lossy = cluster.network.filter;
+  cluster.network.filter = (from, to, messages) =>
     to === reader.id
       ? messages.filter((message) => message.type !== "appendRequest" || message.entries.length === 0)
       : lossy(from, to, messages);
@@ -212,7 +215,7 @@ t.test("a ReadIndex reply from before a restart doesn't complete a read after it
     fail: (message) => t.fail(message),
   });
   cluster.time.advance(20);
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.time.until(() => seen !== undefined);
   t.same(seen, ["committed before the new read"]);
 });

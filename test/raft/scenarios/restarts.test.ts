@@ -19,15 +19,15 @@ function termOf(node: VirtualNode): number {
 async function killAll(cluster: VirtualCluster): Promise<void> {
   cluster.leader.propose("in flight");
   cluster.time.advance(0.4);
-  for (const node of cluster.nodes) await node.crash(cluster.random() < 2 ** 31 ? "durable" : "lost");
+  for (const node of cluster.nodes) await node.crash(cluster.random.chance(0.5) ? "durable" : "lost");
 }
 
 /** Restarts these nodes at once, and returns how long the election took and how many terms it used. */
 async function restart(cluster: VirtualCluster, nodes: readonly VirtualNode[]) {
   for (const node of nodes) await node.start();
-  const [startedAt, term] = [cluster.time.now, Math.max(...nodes.map(termOf))];
+  const [startedAt, term] = [cluster.time.nowMs, Math.max(...nodes.map(termOf))];
   cluster.time.until(() => nodes.some((node) => node.replica?.isLeader === true));
-  const electionMs = cluster.time.now - startedAt;
+  const electionMs = cluster.time.nowMs - startedAt;
   cluster.untilReady();
   cluster.time.advance(4 * ELECTION_TIMEOUT_MS);
   return { electionMs, terms: termOf(cluster.leader) - term };
@@ -62,7 +62,7 @@ for (const { name, syncMs, networkMs } of [
     for (const seed of SEEDS) {
       const cluster = await readyCluster(3, seed);
       await killAll(cluster);
-      cluster.networkMs = () => networkMs;
+      cluster.setLatency(networkMs);
       for (const node of cluster.nodes) node.syncMs = syncMs;
       const { terms } = await restart(cluster, cluster.nodes);
       if (terms > 2) split.push({ seed, terms });

@@ -2,52 +2,15 @@ import fc from "fast-check";
 import t from "tap";
 import { seeded } from "../../../bench/random.js";
 import type { PeerCallFailure } from "../../../src/raft/transport/transport.js";
-import { MemoryNetwork, type NetworkEvent } from "../../simulation/engine/memory-transport.js";
+import { MemoryWorld } from "./memory-world.js";
 import { Basket, CountingSource, chunkOf, offers } from "./snapshot-ends.js";
 import { Witness } from "./witness.js";
 
-/** A network on a clock of its own: everything is delayed by what the test says, and happens in `run`. */
-class VirtualWorld {
-  nowMs = 0;
-  readonly network: MemoryNetwork;
-  loses: (event: NetworkEvent) => boolean = () => false;
-  readonly #due: { readonly atMs: number; readonly order: number; readonly callback: () => void }[] = [];
-  #order = 0;
-
-  constructor(delayMs: () => number = () => 1) {
-    this.network = new MemoryNetwork({
-      defer: (callback) => void this.after(delayMs(), callback),
-      wall: () => this.nowMs,
-      loses: (event) => this.loses(event),
-      timer: (delay, callback) => this.after(delay, callback),
-    });
-  }
-
-  after(delayMs: number, callback: () => void): () => void {
-    const entry = { atMs: this.nowMs + delayMs, order: this.#order++, callback };
-    this.#due.push(entry);
-    return () => {
-      const place = this.#due.indexOf(entry);
-      if (place >= 0) this.#due.splice(place, 1);
-    };
-  }
-
-  /** Until nothing more happens, or the condition holds. */
-  run(condition: () => boolean = () => false): void {
-    while (this.#due.length > 0 && !condition()) {
-      this.#due.sort((left, right) => left.atMs - right.atMs || left.order - right.order);
-      const next = this.#due.shift();
-      this.nowMs = next?.atMs ?? this.nowMs;
-      next?.callback();
-    }
-  }
-
-  start(id: number) {
-    const [transport, witness] = [this.network.transport(id), new Witness()];
-    void transport.start(witness);
-    transport.setPeers([1, 2, 3].map((peer) => ({ id: peer, address: "" })));
-    return { transport, witness };
-  }
+function start(world: MemoryWorld, id: number) {
+  const [transport, witness] = [world.transport(id), new Witness()];
+  void transport.start(witness);
+  transport.setPeers([1, 2, 3].map((peer) => ({ id: peer, address: "" })));
+  return { transport, witness };
 }
 
 /** Answers in the turn that it is asked in. */
@@ -58,8 +21,8 @@ class InstantSource extends CountingSource {
   }
 }
 
-function transferring(world: VirtualWorld) {
-  const [one, two] = [world.start(1), world.start(2)];
+function transferring(world: MemoryWorld) {
+  const [one, two] = [start(world, 1), start(world, 2)];
   const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
   one.witness.onSnapshot = (_from, _least, done) => done({ source });
   const fetch = two.transport.fetchSnapshot(1, 5, basket);
@@ -67,17 +30,17 @@ function transferring(world: VirtualWorld) {
 }
 
 t.test("each snapshot chunk takes one round trip on the simulated link", async (t) => {
-  const world = new VirtualWorld(() => 10);
+  const world = new MemoryWorld({ delayMs: 10 });
   const { basket, source } = transferring(world);
-  world.run();
+  world.run(() => basket.endings.length > 0);
   t.strictSame([basket.endings, basket.count, source.closed], [["whole"], 20, 1]);
-  t.equal(world.nowMs, 420);
+  t.equal(world.queue.nowMs, 420);
 });
 
 t.test("cutting a link ends only the transfers over that link", async (t) => {
-  const world = new VirtualWorld();
+  const world = new MemoryWorld();
   const { basket, source, two } = transferring(world);
-  const three = world.start(3);
+  const three = start(world, 3);
   const [other, undisturbed] = [new InstantSource({ chunks: 20 }), new Basket()];
   three.witness.onSnapshot = (_from, _least, done) => done({ source: other });
   two.transport.fetchSnapshot(3, 5, undisturbed);
@@ -95,10 +58,10 @@ t.test("cutting a link ends only the transfers over that link", async (t) => {
 
 t.test("losing a message in either direction ends the snapshot transfer on both sides", async (t) => {
   for (const direction of [1, 2]) {
-    const world = new VirtualWorld();
+    const world = new MemoryWorld();
     const { basket, source } = transferring(world);
     world.run(() => basket.count === 7);
-    world.loses = ({ kind, to }) => kind === "chunk" && to === direction;
+    world.network.loses = (_from, to) => to === direction;
     world.run();
     t.strictSame(basket.endings, ["could not fetch a snapshot from node 1: the connection was lost"]);
     t.strictSame([basket.count, source.closed], [7, 1]);
@@ -106,20 +69,20 @@ t.test("losing a message in either direction ends the snapshot transfer on both 
 });
 
 t.test("a source that never responds times out after 10 s of simulated time", async (t) => {
-  const world = new VirtualWorld();
-  const [one, two] = [world.start(1), world.start(2)];
+  const world = new MemoryWorld();
+  const [one, two] = [start(world, 1), start(world, 2)];
   const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
   source.next = () => {};
   one.witness.onSnapshot = (_from, _least, done) => done({ source });
   two.transport.fetchSnapshot(1, 5, basket);
   world.run();
   t.strictSame(basket.endings, ["could not fetch a snapshot from node 1: timed out waiting for the next chunk"]);
-  t.strictSame([source.closed, world.nowMs], [1, 10_001]);
+  t.strictSame([source.closed, world.queue.nowMs], [1, 10_001]);
 });
 
 t.test("calls fail if the link is down, or if they are interrupted or lost in flight", async (t) => {
-  const world = new VirtualWorld();
-  const one = world.start(1);
+  const world = new MemoryWorld();
+  const one = start(world, 1);
   one.witness.onMembersChange = () => {};
   const kinds: string[] = [];
   const ask = (from: number): void => {
@@ -134,7 +97,7 @@ t.test("calls fail if the link is down, or if they are interrupted or lost in fl
   await Promise.resolve();
   t.strictSame(kinds, ["unanswered", "unreachable"]);
   one.witness.onMembersChange = (_request, done) => done({ outcome: "done", reason: "", leaderAddress: "", nodeId: 3 });
-  world.loses = ({ kind, from }) => kind === "call" && from === 1;
+  world.network.loses = (from) => from === 1;
   ask(3);
   world.run();
   await Promise.resolve();
@@ -146,37 +109,31 @@ t.test(
   "a snapshot source is closed exactly once and its sink ends at most once, despite message loss, cancellation or shutdown",
   async (t) => {
     const fault = fc.constantFrom("none", "cancel", "cut", "lose", "stopSender", "stopReceiver");
-    const property = fc.property(
-      fc.infiniteStream(fc.nat(20)),
-      fault,
-      fc.nat(400),
-      fc.boolean(),
-      (delays, what, atMs, late) => {
-        const world = new VirtualWorld(() => 1 + (delays.next().value ?? 0));
-        const [one, two] = [world.start(1), world.start(2)];
-        const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
-        one.witness.onSnapshot = (_from, _least, done) => {
-          if (late) world.after(100, () => done({ source }));
-          else done({ source });
-        };
-        const fetch = two.transport.fetchSnapshot(1, 5, basket);
-        world.after(atMs, () => {
-          if (what === "cancel") fetch.cancel();
-          else if (what === "cut") world.network.cut(1, 2);
-          else if (what === "lose") world.loses = () => true;
-          else if (what === "stopSender") void one.transport.stop();
-          else if (what === "stopReceiver") void two.transport.stop();
-        });
-        world.run();
-        const wasGiven = one.witness.count("snapshot 2 5") === 1;
-        if (source.closed !== (wasGiven ? 1 : 0)) throw new Error(`closed ${source.closed} times`);
-        const isSilent = what === "cancel" || what === "stopReceiver";
-        if (basket.endings.length !== 1 && !(isSilent && basket.endings.length === 0)) {
-          throw new Error(`ends: ${basket.endings.join("; ")}`);
-        }
-        if (basket.endings[0] === "whole" && basket.count !== 20) throw new Error(`whole after ${basket.count} chunks`);
-      },
-    );
+    const property = fc.property(fc.nat(), fault, fc.nat(400), fc.boolean(), (seed, what, atMs, late) => {
+      const world = new MemoryWorld({ jitterMs: 20, seed });
+      const [one, two] = [start(world, 1), start(world, 2)];
+      const [source, basket] = [new InstantSource({ chunks: 20 }), new Basket()];
+      one.witness.onSnapshot = (_from, _least, done) => {
+        if (late) world.queue.after(100, () => done({ source }));
+        else done({ source });
+      };
+      const fetch = two.transport.fetchSnapshot(1, 5, basket);
+      world.queue.after(atMs, () => {
+        if (what === "cancel") fetch.cancel();
+        else if (what === "cut") world.network.cut(1, 2);
+        else if (what === "lose") world.network.loses = () => true;
+        else if (what === "stopSender") void one.transport.stop();
+        else if (what === "stopReceiver") void two.transport.stop();
+      });
+      world.run();
+      const wasGiven = one.witness.count("snapshot 2 5") === 1;
+      if (source.closed !== (wasGiven ? 1 : 0)) throw new Error(`closed ${source.closed} times`);
+      const isSilent = what === "cancel" || what === "stopReceiver";
+      if (basket.endings.length !== 1 && !(isSilent && basket.endings.length === 0)) {
+        throw new Error(`ends: ${basket.endings.join("; ")}`);
+      }
+      if (basket.endings[0] === "whole" && basket.count !== 20) throw new Error(`whole after ${basket.count} chunks`);
+    });
     t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
   },
 );
@@ -184,16 +141,16 @@ t.test(
 t.test("runs with the same delays and faults are deterministic", async (t) => {
   const course = (): string => {
     const random = seeded(7);
-    const world = new VirtualWorld(() => Math.floor(random() * 17));
-    world.loses = () => random() < 0.01;
+    const world = new MemoryWorld({ jitterMs: 16, seed: 7 });
+    world.network.loses = () => random() < 0.01;
     const log: string[] = [];
-    const [one, two] = [world.start(1), world.start(2)];
+    const [one, two] = [start(world, 1), start(world, 2)];
     for (let round = 0; round < 20; round += 1) {
       const basket = new Basket();
       offers(one.witness, new InstantSource({ chunks: 20 }));
       two.transport.fetchSnapshot(1, round, basket);
       world.run();
-      log.push(`${world.nowMs} ${basket.count} ${basket.endings.join()}`);
+      log.push(`${world.queue.nowMs} ${basket.count} ${basket.endings.join()}`);
     }
     return log.join("\n");
   };

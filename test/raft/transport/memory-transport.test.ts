@@ -1,35 +1,31 @@
 import fc from "fast-check";
 import t from "tap";
-import type { PeerCalls, PeerMessage } from "../../../src/raft/transport/transport.js";
-import { MemoryNetwork, type NetworkEvent } from "../../simulation/engine/memory-transport.js";
+import type { PeerCalls } from "../../../src/raft/transport/transport.js";
 import { callsContract } from "./calls-contract.js";
+import { MemoryWorld } from "./memory-world.js";
 import { snapshotContract } from "./snapshot-contract.js";
 import { transportContract, type World } from "./transport-contract.js";
 import { connect, forward, type Site, Witness } from "./witness.js";
 
-class MemoryWorld implements World {
-  readonly network: MemoryNetwork;
+/** The contracts wait for promises, so a simulated millisecond passes in each turn of the real event loop. */
+class RunningWorld extends MemoryWorld implements World {
+  readonly calls: PeerCalls = this.network.calls(0);
   readonly #sites: Site[] = [];
-  readonly #timeouts: NodeJS.Timeout[] = [];
+  #turn: NodeJS.Immediate | undefined;
 
-  constructor(filter?: (from: number, to: number, messages: readonly PeerMessage[]) => readonly PeerMessage[]) {
-    const defer = (callback: () => void): void => void setImmediate(callback);
-    const timer = (delayMs: number, callback: () => void) => {
-      const timeout = setTimeout(callback, delayMs);
-      this.#timeouts.push(timeout);
-      return () => clearTimeout(timeout);
-    };
-    const clocks = { wall: () => Date.now(), timer };
-    this.network = new MemoryNetwork({ defer, ...clocks, ...(filter === undefined ? {} : { filter }) });
+  constructor() {
+    super();
+    this.time.wall = () => Date.now();
+    this.#tick();
   }
 
-  get calls(): PeerCalls {
-    return this.network.calls(0);
+  #tick(): void {
+    this.#turn = setImmediate(() => this.#tick());
+    this.queue.advance(1);
   }
 
   async start(id: number, witness: Witness): Promise<Site> {
-    const address = `node-${id}:1`;
-    const transport = this.network.transport(id, address);
+    const [address, transport] = [`node-${id}:7070`, this.transport(id)];
     await transport.start(witness);
     const site = { id, address, transport, witness };
     this.#sites.push(site);
@@ -38,16 +34,16 @@ class MemoryWorld implements World {
 
   async end(): Promise<void> {
     for (const { transport } of this.#sites) await transport.stop();
-    for (const timeout of this.#timeouts) clearTimeout(timeout);
+    clearImmediate(this.#turn);
   }
 }
 
-transportContract(t, "memory", () => new MemoryWorld());
-snapshotContract(t, "memory", () => new MemoryWorld());
-callsContract(t, "memory", () => new MemoryWorld());
+transportContract(t, "memory", () => new RunningWorld());
+snapshotContract(t, "memory", () => new RunningWorld());
+callsContract(t, "memory", () => new RunningWorld());
 
 t.test("partitioned nodes disconnect, and reconnect when the partition heals", async (t) => {
-  const world = new MemoryWorld();
+  const world = new RunningWorld();
   t.teardown(() => world.end());
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -63,9 +59,9 @@ t.test("partitioned nodes disconnect, and reconnect when the partition heals", a
 });
 
 t.test("a filter decides which messages of a frame arrive", async (t) => {
-  const world = new MemoryWorld((from, _to, messages) =>
-    messages.filter((message) => from === 2 && message.type === "forward" && message.forwardId % 2 === 0),
-  );
+  const world = new RunningWorld();
+  world.network.filter = (from, _to, messages) =>
+    messages.filter((message) => from === 2 && message.type === "forward" && message.forwardId % 2 === 0);
   t.teardown(() => world.end());
   const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
   await connect(one, two);
@@ -78,35 +74,22 @@ t.test("a filter decides which messages of a frame arrive", async (t) => {
 });
 
 t.test("two running nodes can't share a node id", async (t) => {
-  const world = new MemoryWorld();
+  const world = new RunningWorld();
   t.teardown(() => world.end());
   await world.start(1, new Witness());
-  await t.rejects(world.network.transport(1).start(new Witness()), /node 1 is already on the network/);
+  await t.rejects(world.transport(1).start(new Witness()), /node 1 is already on the network/);
 });
 
 t.test("regardless of delays, frames on a stream arrive in order, after the connected event", async (t) => {
-  const property = fc.property(fc.infiniteStream(fc.nat(20)), fc.nat(30), (delays, count) => {
-    const due: { readonly at: number; readonly event: NetworkEvent; readonly callback: () => void }[] = [];
-    let now = 0;
-    const defer = (callback: () => void, event: NetworkEvent): void => {
-      due.push({ at: now + 1 + (delays.next().value ?? 0), event, callback });
-    };
-    const run = (): void => {
-      while (due.length > 0) {
-        due.sort((left, right) => left.at - right.at);
-        const next = due.shift();
-        now = next?.at ?? now;
-        next?.callback();
-      }
-    };
-    const network = new MemoryNetwork({ defer, wall: () => now });
-    const sites = [1, 2].map((id) => ({ id, address: "", transport: network.transport(id), witness: new Witness() }));
+  const property = fc.property(fc.nat(), fc.nat(30), (seed, count) => {
+    const world = new MemoryWorld({ jitterMs: 20, seed });
+    const sites = [1, 2].map((id) => ({ id, address: "", transport: world.transport(id), witness: new Witness() }));
     for (const { transport, witness } of sites) void transport.start(witness);
     for (const { transport } of sites) transport.setPeers(sites);
-    run();
+    world.run();
     const ids = Array.from({ length: count }, (_, index) => index);
     for (const id of ids) sites[0]?.transport.send(2, [forward(id)]);
-    run();
+    world.run();
     const { log } = sites[1]?.witness ?? new Witness();
     if (log[0] !== "connected 1") throw new Error(`began with ${log[0]}`);
     if (String(sites[1]?.witness.forwardIds(1)) !== String(ids)) throw new Error("out of order");

@@ -1,3 +1,6 @@
+import type { Timer } from "../../../src/lib/clock.js";
+import { sourceOf } from "../../cluster/harness/wait.js";
+
 /** The kind of an event. After a pause, timers run first, then input. */
 export type EventKind = "timer" | "input" | "world";
 
@@ -52,6 +55,36 @@ export class EventQueue {
     return event;
   }
 
+  /** A timer that belongs to no node, so no crash or pause affects it. */
+  after(delayMs: number, run: () => void): Timer {
+    return timerOf(this.schedule(delayMs, "world", undefined, run));
+  }
+
+  /** Runs the next event, unless it was cancelled or its node can't run it. */
+  step(): SimulatedEvent | undefined {
+    const event = this.take();
+    if (event?.node !== undefined) event.node.offer(event);
+    else if (event?.cancelled === false) event.run();
+    return event;
+  }
+
+  /** Runs events until the condition holds. @throws Error if it doesn't within the limit */
+  until(holds: () => boolean, limitMs = 60_000): void {
+    const endMs = this.#nowMs + limitMs;
+    while (!holds()) {
+      if (this.nextAtMs > endMs)
+        throw new Error(`timed out after ${limitMs} virtual ms, waiting for ${sourceOf(holds)}`);
+      this.step();
+    }
+  }
+
+  /** Runs all events that are due within this time. */
+  advance(ms: number): void {
+    const endMs = this.#nowMs + ms;
+    while (this.nextAtMs <= endMs) this.step();
+    this.advanceTo(endMs);
+  }
+
   /** The next event, with the time set to its own unless it is late; undefined when nothing will ever happen again. */
   take(): SimulatedEvent | undefined {
     const event = this.#pop();
@@ -94,6 +127,14 @@ export class EventQueue {
     heap[place] = last;
     return first;
   }
+}
+
+export function timerOf(event: SimulatedEvent): Timer {
+  return {
+    cancel: () => {
+      event.cancelled = true;
+    },
+  };
 }
 
 function isBefore(one: SimulatedEvent, other: SimulatedEvent): boolean {

@@ -1,9 +1,17 @@
 import type { NodeId, RaftMessage } from "../../../src/raft/core/types.js";
-import type { PeerAddress, PeerMessage, Transport, TransportEvents } from "../../../src/raft/transport/transport.js";
+import type {
+  PeerAddress,
+  PeerCalls,
+  PeerMessage,
+  Transport,
+  TransportEvents,
+} from "../../../src/raft/transport/transport.js";
+import type { Carrier } from "./carrier.js";
 import type { EventQueue } from "./event-queue.js";
-import { MemorySnapshots } from "./memory-transport.js";
 import type { NodeTime } from "./node-time.js";
+import { SimulatedCalls } from "./peer-calls.js";
 import type { Random } from "./random.js";
+import { SimulatedSnapshots } from "./snapshot-transfer.js";
 import { describeMessage } from "./trace/describe-message.js";
 import type { Trace } from "./trace/trace.js";
 
@@ -20,6 +28,24 @@ export interface LinkWeather {
   jitterMs: number;
 }
 
+/** A link that delivers everything, in order. */
+export function steadyWeather(delayMs: number, jitterMs = 0): LinkWeather {
+  return { blocked: false, loss: 0, duplication: 0, reordering: false, delayMs, jitterMs };
+}
+
+export interface NetworkOptions {
+  readonly queue: EventQueue;
+  readonly random: Random;
+  /** Every link's initial weather. */
+  readonly calm: LinkWeather;
+  readonly trace?: Trace | undefined;
+  /**
+   * Behaves like the real transport where the simulator is harsher: Raft messages are lost with their stream, a stalled
+   * snapshot transfer times out, and a node that starts is dialled by nodes that it doesn't know.
+   */
+  readonly keepsContract?: boolean;
+}
+
 /** One stream between two nodes. */
 interface Stream {
   open: boolean;
@@ -32,6 +58,7 @@ interface Stream {
 interface Endpoint {
   readonly id: NodeId;
   readonly storeId: string;
+  readonly address: string | undefined;
   readonly time: NodeTime;
   events: TransportEvents | undefined;
   peers: ReadonlySet<NodeId>;
@@ -61,63 +88,94 @@ const RAFT_MESSAGES: Readonly<Record<RaftMessage["type"], true>> = {
 const RAFT_TYPES: ReadonlySet<string> = new Set(Object.keys(RAFT_MESSAGES));
 
 /**
- * The network between the nodes. Harsher than the contract of a Transport for Raft messages, which
- * may be lost, repeated and overtaken at any time, as long as the store that sent them lives; other messages keep the contract of one stream:
- * in order, at most once, lost only silently or with the stream.
+ * The network between the nodes. Sender and receiver share message objects, so neither may modify one. Streams find a
+ * node by its id; only calls use addresses.
+ *
+ * Raft messages may be lost, repeated and overtaken, and arrive as long as the store that sent them lives. Other
+ * messages keep the contract of one stream: in order, at most once, lost only silently or with the stream.
  */
 export class SimulatedNetwork {
+  /** Decides on arrival which of a frame's messages get through. The stream stays open. */
+  filter: (from: NodeId, to: NodeId, messages: readonly PeerMessage[]) => readonly PeerMessage[] = (
+    _from,
+    _to,
+    messages,
+  ) => messages;
+  /** Decides on arrival whether a step of a snapshot transfer or call is lost, which ends it. */
+  loses: (from: NodeId, to: NodeId) => boolean = () => false;
   readonly #queue: EventQueue;
   readonly #random: Random;
   #calm: LinkWeather;
   readonly #endpoints = new Map<NodeId, Endpoint>();
   readonly #streams = new Map<string, Stream>();
   readonly #links = new Map<number, Link>();
-  readonly #snapshots: MemorySnapshots;
+  readonly #snapshots: SimulatedSnapshots;
+  readonly #calls: SimulatedCalls;
+  readonly #keepsContract: boolean;
   #isBreakingStreams = true;
   readonly #trace: Trace | undefined;
 
-  constructor(options: {
-    readonly queue: EventQueue;
-    readonly random: Random;
-    readonly calm: LinkWeather;
-    readonly trace: Trace | undefined;
-  }) {
+  constructor(options: NetworkOptions) {
     this.#queue = options.queue;
     this.#random = options.random;
     this.#calm = options.calm;
     this.#trace = options.trace;
-    this.#snapshots = new MemorySnapshots({
-      defer: (callback, from, to) => this.#carryChunk(callback, from, to),
-      reaches: (from, to) => {
-        const { blocked, loss } = this.weather(from, to);
-        // A calm link retransmits what it loses. On a rough one, a loss breaks the stream.
-        const mayBreak = this.#isBreakingStreams && loss > this.#calm.loss;
-        return !blocked && !(mayBreak && this.#random.chance(loss));
-      },
+    this.#keepsContract = options.keepsContract ?? false;
+    const carrier: Carrier = {
+      carry: (callback, from, to) => this.#carry(callback, from, to),
+      reaches: (from, to) => this.#reaches(from, to),
+    };
+    this.#snapshots = new SimulatedSnapshots({
+      ...carrier,
       listener: (id) => this.#endpoints.get(id),
-      timer: undefined,
+      timers: this.#keepsContract ? this.#queue : undefined,
+    });
+    this.#calls = new SimulatedCalls({
+      ...carrier,
+      queue: this.#queue,
+      listener: (address) => [...this.#endpoints.values()].find((endpoint) => endpoint.address === address),
     });
   }
 
   /** A transport for one life of a node. `watch` sees everything that leaves. */
   transport(
-    { id, storeId, time }: Pick<Endpoint, "id" | "storeId" | "time">,
-    watch: (messages: readonly PeerMessage[]) => void,
+    { id, storeId, time, address }: Pick<Endpoint, "id" | "storeId" | "time"> & { readonly address?: string },
+    watch?: (messages: readonly PeerMessage[]) => void,
   ): Transport {
-    const endpoint: Endpoint = { id, storeId, time, events: undefined, peers: new Set(), leaving: new Map() };
+    const endpoint: Endpoint = { id, storeId, address, time, events: undefined, peers: new Set(), leaving: new Map() };
     return {
-      start: async (events) => {
-        endpoint.events = events;
-        this.#endpoints.set(id, endpoint);
-      },
+      start: async (events) => this.#start(endpoint, events),
       setPeers: (peers) => this.#setPeers(endpoint, peers),
       send: (to, messages) => {
-        watch(messages);
+        watch?.(messages);
         this.#send(endpoint, to, messages);
       },
-      fetchSnapshot: (from, least, sink) => this.#snapshots.fetch(endpoint, { from, least, sink }),
-      stop: async () => this.vanish(id),
+      fetchSnapshot: (from, least, sink) => this.#snapshots.fetch(endpoint, from, least, sink),
+      stop: async () => {
+        if (this.#isLive(endpoint)) this.vanish(id);
+      },
     };
+  }
+
+  /** A client that calls nodes by address, over the links of node `from`. */
+  calls(from: NodeId): PeerCalls {
+    return this.#calls.of(from);
+  }
+
+  /** Partitions two nodes, and ends their stream, transfers and calls. */
+  cut(one: NodeId, other: NodeId): void {
+    this.weather(one, other).blocked = true;
+    this.weather(other, one).blocked = true;
+    this.reset(one, other);
+    const isCut = (from: NodeId, to: NodeId) => pairOf(from, to) === pairOf(one, other);
+    this.#snapshots.cut(isCut);
+    this.#calls.cut(isCut);
+  }
+
+  heal(one: NodeId, other: NodeId): void {
+    this.weather(one, other).blocked = false;
+    this.weather(other, one).blocked = false;
+    this.#connectLater(one, other);
   }
 
   weather(from: NodeId, to: NodeId): LinkWeather {
@@ -185,6 +243,16 @@ export class SimulatedNetwork {
     this.#endpoints.delete(id);
     for (const peer of [...this.#endpoints.keys()]) this.reset(id, peer);
     this.#snapshots.gone(id);
+    this.#calls.cut((_caller, called) => called === id);
+  }
+
+  #start(endpoint: Endpoint, events: TransportEvents): void {
+    const { id } = endpoint;
+    if (this.#endpoints.has(id)) throw new Error(`node ${id} is already on the network`);
+    endpoint.events = events;
+    this.#endpoints.set(id, endpoint);
+    if (!this.#keepsContract) return;
+    for (const other of this.#endpoints.values()) if (other.peers.has(id)) this.#connectLater(other.id, id);
   }
 
   #setPeers(endpoint: Endpoint, peers: readonly PeerAddress[]): void {
@@ -196,7 +264,7 @@ export class SimulatedNetwork {
 
   #connectLater(one: NodeId, other: NodeId): void {
     const delayMs = RECONNECT_MS * this.#random.between(0.2, 2);
-    this.#queue.schedule(delayMs, "world", undefined, () => this.#connect(one, other));
+    this.#queue.after(delayMs, () => this.#connect(one, other));
   }
 
   /**
@@ -210,7 +278,7 @@ export class SimulatedNetwork {
     if (!dialler.peers.has(acceptor.id)) {
       if (!acceptor.peers.has(dialler.id)) return;
       if (!hasWaited) {
-        this.#queue.schedule(DIAL_PATIENCE_MS, "world", undefined, () => this.#connect(one, other, true));
+        this.#queue.after(DIAL_PATIENCE_MS, () => this.#connect(one, other, true));
         return;
       }
     }
@@ -286,7 +354,7 @@ export class SimulatedNetwork {
       stream.lostHello = true;
       // A blocked direction mends its stream when it is free again, a lossy one soon.
       if (!this.weather(from, to).blocked) {
-        this.#queue.schedule(20, "world", undefined, () => {
+        this.#queue.after(20, () => {
           if (stream.open) this.reset(from, to);
         });
       }
@@ -306,8 +374,9 @@ export class SimulatedNetwork {
     const event = this.#queue.schedule(delayMs, "input", target.time, () => {
       if (!this.#isLive(target)) return;
       if (stream.open) this.#announce(stream, target, from.id);
+      if (!stream.open && (this.#keepsContract || this.#isReplaced(from))) return;
       // Raft messages may outlive their stream, and the process; everything else dies with it.
-      const arrived = stream.open ? messages : this.#isReplaced(from) ? [] : messages.filter(isRaft);
+      const arrived = this.filter(from.id, to, stream.open ? messages : messages.filter(isRaft));
       if (arrived.length > 0) target.events?.received(from.id, arrived, clock);
     });
     for (const message of messages) {
@@ -315,7 +384,14 @@ export class SimulatedNetwork {
     }
   }
 
-  #carryChunk(callback: () => void, from: NodeId, to: NodeId): void {
+  #reaches(from: NodeId, to: NodeId): boolean {
+    const { blocked, loss } = this.weather(from, to);
+    // A calm link retransmits what it loses. On a rough one, a loss breaks the stream.
+    const mayBreak = this.#isBreakingStreams && loss > this.#calm.loss;
+    return !blocked && !(mayBreak && this.#random.chance(loss)) && !this.loses(from, to);
+  }
+
+  #carry(callback: () => void, from: NodeId, to: NodeId): void {
     const { delayMs, jitterMs } = this.weather(from, to);
     const target = this.#endpoints.get(to);
     this.#queue.schedule(delayMs + this.#random.unit() * jitterMs, "input", target?.time, callback);
@@ -332,7 +408,7 @@ export class SimulatedNetwork {
   }
 
   #link(from: NodeId, to: NodeId): Link {
-    const key = from * 64 + to;
+    const key = from * 1024 + to;
     let link = this.#links.get(key);
     if (link === undefined) {
       link = { weather: { ...this.#calm }, arrivesAtMs: 0 };

@@ -1,5 +1,5 @@
 import type { Clock, Timer, Timers } from "../../../src/lib/clock.js";
-import type { EventOwner, EventQueue, SimulatedEvent } from "./event-queue.js";
+import { type EventOwner, type EventQueue, type SimulatedEvent, timerOf } from "./event-queue.js";
 
 /** A timer never fires early, whatever its clock's rate does to the last digit. */
 const TIMER_SLACK_MS = 0.001;
@@ -10,26 +10,37 @@ export interface Calendar {
   originMs: number;
 }
 
+export interface NodeTimeOptions {
+  /** How fast the node's clocks run. */
+  readonly rate?: number;
+  readonly offsetMs?: number;
+  /** How long a round of the event loop takes. If omitted, the caller runs the rounds. */
+  readonly roundMs?: number;
+}
+
 /**
  * One node's clocks, timers and event loop. A crash cancels everything that was scheduled. After a pause, late timers
  * run first, then input from sockets and disk, then the callbacks that waited for input.
  */
 export class NodeTime implements Clock, Timers, EventOwner {
   readonly #queue: EventQueue;
-  /** How fast this node's clocks run. */
   readonly #rate: number;
+  readonly #roundMs: number | undefined;
   readonly #calendar: Calendar;
   #life = 0;
   #waiting: SimulatedEvent[] | undefined;
   #afterInput: (() => void)[] = [];
   /** How far the wall clock was set wrong, ms. */
   wallOffsetMs: number;
+  /** How late every timer fires, as on an overloaded machine. */
+  timersLateMs = 0;
 
-  constructor(queue: EventQueue, calendar: Calendar, clock: { readonly rate: number; readonly offsetMs: number }) {
+  constructor(queue: EventQueue, calendar: Calendar, { rate = 1, offsetMs = 0, roundMs }: NodeTimeOptions = {}) {
     this.#queue = queue;
     this.#calendar = calendar;
-    this.#rate = clock.rate;
-    this.wallOffsetMs = clock.offsetMs;
+    this.#rate = rate;
+    this.#roundMs = roundMs;
+    this.wallOffsetMs = offsetMs;
   }
 
   get life(): number {
@@ -49,16 +60,17 @@ export class NodeTime implements Clock, Timers, EventOwner {
   }
 
   after(delayMs: number, callback: () => void): Timer {
-    const event = this.#queue.schedule(delayMs / this.#rate + TIMER_SLACK_MS, "timer", this, callback);
-    return {
-      cancel: () => {
-        event.cancelled = true;
-      },
-    };
+    const dueInMs = delayMs / this.#rate + TIMER_SLACK_MS + this.timersLateMs;
+    return timerOf(this.#queue.schedule(dueInMs, "timer", this, callback));
   }
 
   afterInput(callback: () => void): void {
     this.#afterInput.push(callback);
+    if (this.#roundMs === undefined || this.#afterInput.length > 1) return;
+    this.#queue.after(this.#roundMs, () => {
+      // A paused node runs this round when it resumes.
+      if (!this.isPaused) this.runOneRound();
+    });
   }
 
   get hasAfterInput(): boolean {

@@ -1,52 +1,110 @@
 import { invariant } from "../../../src/lib/assert.js";
+import type { LogIndex, NodeId } from "../../../src/raft/core/types.js";
+import type { Timer, Timers } from "../../../src/lib/clock.js";
+import {
+  SNAPSHOT_IDLE_MS,
+  SNAPSHOTS_SERVED_MAX,
+  snapshotFailure,
+  TOO_MANY_SNAPSHOTS,
+} from "../../../src/raft/transport/snapshot-limits.js";
 import type {
   SnapshotFetch,
   SnapshotResponse,
   SnapshotSink,
   SnapshotSource,
+  TransportEvents,
 } from "../../../src/raft/transport/transport.js";
+import type { Carrier } from "./carrier.js";
 
-export interface MemorySnapshotOptions {
+const LOST = "the connection was lost";
+
+/** The part of a node that snapshot transfers need. */
+interface Party {
+  readonly id: NodeId;
+  readonly peers: ReadonlySet<NodeId>;
+  readonly events: TransportEvents | undefined;
+}
+
+interface SnapshotsOptions extends Carrier {
+  listener(id: NodeId): Party | undefined;
+  /** Without timers, a receiver waits forever for its next chunk. */
+  readonly timers: Pick<Timers, "after"> | undefined;
+}
+
+/** The snapshot transfers in flight in the simulated network. */
+export class SimulatedSnapshots {
+  readonly #options: SnapshotsOptions;
+  readonly #transfers = new Set<Transfer>();
+
+  constructor(options: SnapshotsOptions) {
+    this.#options = options;
+  }
+
+  fetch(receiver: Party, sender: NodeId, least: LogIndex, sink: SnapshotSink): SnapshotFetch {
+    if (this.#options.listener(receiver.id) !== receiver) return { cancel: () => {} };
+    const transfer: Transfer = new Transfer(this.#options, {
+      sender,
+      receiver: receiver.id,
+      sink,
+      request: (done) => {
+        const events = this.#options.listener(sender)?.events;
+        if (!receiver.peers.has(sender)) done({ refusal: "it is not a peer, so its address is unknown" });
+        else if (events === undefined) transfer.cut("it cannot be reached");
+        else if (this.#servedBy(sender) > SNAPSHOTS_SERVED_MAX) done({ refusal: TOO_MANY_SNAPSHOTS });
+        else events.snapshotRequested(receiver.id, least, done);
+      },
+      over: () => this.#transfers.delete(transfer),
+    });
+    this.#transfers.add(transfer);
+    return transfer;
+  }
+
+  cut(isCut: (sender: NodeId, receiver: NodeId) => boolean): void {
+    for (const transfer of [...this.#transfers])
+      if (isCut(transfer.ends.sender, transfer.ends.receiver)) transfer.cut(LOST);
+  }
+
+  /** Ends all transfers from and to a node. */
+  gone(node: NodeId): void {
+    for (const transfer of [...this.#transfers]) {
+      if (transfer.ends.receiver === node) transfer.receiverGone();
+      else if (transfer.ends.sender === node) transfer.cut("the node is gone");
+    }
+  }
+
+  #servedBy(sender: NodeId): number {
+    return [...this.#transfers].filter(({ ends, isServed }) => ends.sender === sender && isServed).length;
+  }
+}
+
+interface TransferEnds {
+  readonly sender: NodeId;
+  readonly receiver: NodeId;
   readonly sink: SnapshotSink;
-  /** Requests the snapshot from the sending node. */
+  /** Requests the snapshot from the sender. */
   readonly request: (done: (response: SnapshotResponse) => void) => void;
-  /** Turns the sender's refusal or failure into the receiver's error. */
-  readonly failure: (reason: string) => Error;
-  /** Calls back later at the sending node. Where the network loses that, it calls `cut`. */
-  readonly toSource: (callback: () => void) => void;
-  /** Calls back later at the receiving node. Where the network loses that, it calls `cut`. */
-  readonly toSink: (callback: () => void) => void;
-  /** Calls back later at the receiving node, which notices by itself that the sender is lost. */
-  readonly noticed: (callback: () => void) => void;
-  /**
-   * Starts the receiver's timeout for a chunk, and returns the function that cancels it. Without it, the receiver waits
-   * forever.
-   */
-  readonly awaiting?: (tooLong: () => void) => () => void;
   /** Called when both sides have finished. */
   readonly over: () => void;
 }
 
-/**
- * A snapshot transfer in an in-memory network, one chunk at a time. The network decides whether and when each step
- * arrives. Both ends see the same events as in a real transfer.
- */
-export class MemorySnapshot implements SnapshotFetch {
-  readonly #options: MemorySnapshotOptions;
+/** One transfer, a chunk at a time. Both ends see the same events as in a real transfer. */
+class Transfer implements SnapshotFetch {
+  readonly ends: TransferEnds;
+  readonly #network: SnapshotsOptions;
   #isRequested = false;
   #source: SnapshotSource | undefined;
   #isSinkDone = false;
   #isSourceDone = false;
-  #isDone = false;
-  #cancelTimer: (() => void) | undefined;
+  #timeout: Timer | undefined;
 
-  constructor(options: MemorySnapshotOptions) {
-    this.#options = options;
+  constructor(network: SnapshotsOptions, ends: TransferEnds) {
+    this.ends = ends;
+    this.#network = network;
     this.#await();
-    options.toSource(() => {
+    this.#toSource(() => {
       if (this.#isSourceDone) return;
       this.#isRequested = true;
-      options.request((response) => this.#onResponse(response));
+      ends.request((response) => this.#onResponse(response));
     });
   }
 
@@ -58,13 +116,13 @@ export class MemorySnapshot implements SnapshotFetch {
   cancel(): void {
     if (this.#isSinkDone) return;
     this.#endSink();
-    this.#options.toSource(() => this.#endSource());
+    this.#toSource(() => this.#endSource());
   }
 
   /** Ends the transfer at each side that is still alive, after a lost step or a lost node. */
   cut(reason: string): void {
     this.#endSource();
-    if (!this.#isSinkDone) this.#options.noticed(() => this.#end(this.#options.failure(reason)));
+    if (!this.#isSinkDone) this.#network.carry(() => this.#end(reason), this.ends.sender, this.ends.receiver);
   }
 
   /** The receiving node is gone, and gets no more events. */
@@ -97,14 +155,14 @@ export class MemorySnapshot implements SnapshotFetch {
         return;
       }
       if (chunk === undefined) this.#endSource();
-      this.#options.toSink(() => this.#arrive(source, chunk));
+      this.#toSink(() => this.#arrive(source, chunk));
     });
   }
 
   #reportFailure(reason: string): void {
     if (this.#isSourceDone) return;
     this.#endSource();
-    this.#options.toSink(() => this.#end(this.#options.failure(reason)));
+    this.#toSink(() => this.#end(reason));
   }
 
   #arrive(source: SnapshotSource, chunk: Uint8Array | undefined): void {
@@ -113,33 +171,33 @@ export class MemorySnapshot implements SnapshotFetch {
       this.#end(undefined);
       return;
     }
-    this.#cancelTimer?.();
+    this.#timeout?.cancel();
     let isTaken = false;
-    this.#options.sink.chunk(chunk, () => {
+    this.ends.sink.chunk(chunk, () => {
       invariant(!isTaken, "a chunk must be acknowledged only once");
       isTaken = true;
       if (this.#isSinkDone) return;
       this.#await();
-      this.#options.toSource(() => this.#readNext(source));
+      this.#toSource(() => this.#readNext(source));
     });
   }
 
   #await(): void {
-    this.#cancelTimer = this.#options.awaiting?.(() => {
-      this.#options.toSource(() => this.#endSource());
-      this.#end(this.#options.failure("timed out waiting for the next chunk"));
+    this.#timeout = this.#network.timers?.after(SNAPSHOT_IDLE_MS, () => {
+      this.#toSource(() => this.#endSource());
+      this.#end("timed out waiting for the next chunk");
     });
   }
 
-  #end(failure: Error | undefined): void {
+  #end(reason: string | undefined): void {
     if (this.#isSinkDone) return;
     this.#endSink();
-    this.#options.sink.ended(failure);
+    this.ends.sink.ended(reason === undefined ? undefined : snapshotFailure(this.ends.sender, reason));
   }
 
   #endSink(): void {
     this.#isSinkDone = true;
-    this.#cancelTimer?.();
+    this.#timeout?.cancel();
     this.#checkOver();
   }
 
@@ -151,8 +209,19 @@ export class MemorySnapshot implements SnapshotFetch {
   }
 
   #checkOver(): void {
-    if (this.#isDone || !this.#isSinkDone || !this.#isSourceDone) return;
-    this.#isDone = true;
-    this.#options.over();
+    if (this.#isSinkDone && this.#isSourceDone) this.ends.over();
+  }
+
+  #toSource(callback: () => void): void {
+    this.#send(callback, this.ends.receiver, this.ends.sender);
+  }
+
+  #toSink(callback: () => void): void {
+    this.#send(callback, this.ends.sender, this.ends.receiver);
+  }
+
+  /** A lost step ends the transfer at both sides, as with TCP. */
+  #send(callback: () => void, from: NodeId, to: NodeId): void {
+    this.#network.carry(() => (this.#network.reaches(from, to) ? callback() : this.cut(LOST)), from, to);
   }
 }

@@ -18,7 +18,7 @@ import { encodeCommand } from "../../../../src/sequence/machine/codec/commands.j
 import { SEQUENCE_MACHINE_ID } from "../../../../src/sequence/machine/sequence-machine.js";
 import type { SequenceTables } from "../../../../src/sequence/machine/tables/tables.js";
 import type { CommandResult } from "../../../../src/sequence/result.js";
-import { SimulatedNetwork } from "../../../simulation/engine/network.js";
+import { SimulatedNetwork, steadyWeather } from "../../../simulation/engine/network.js";
 import type { NodeTime } from "../../../simulation/engine/node-time.js";
 import type { Facts } from "./blocks.js";
 import { addressOf, type Cluster, type Disks, type Settings, type Site, Unavailable } from "./cluster.js";
@@ -26,7 +26,7 @@ import { Violation } from "./oracle.js";
 import { WatchedArchiver } from "./watched-archiver.js";
 
 const PEERS: readonly PeerAddress[] = [1, 2, 3].map((id) => ({ id, address: addressOf(id) }));
-const CALM = { blocked: false, loss: 0, duplication: 0, reordering: false, delayMs: 0.5, jitterMs: 0.5 };
+const CALM = steadyWeather(0.5, 0.5);
 const SYNC_MS = 1;
 /** Many election timeouts. */
 const SETTLE_MS = 15_000;
@@ -57,7 +57,7 @@ export class ThreeNodes implements Cluster {
     this.disks = disks;
     this.settings = settings;
     this.machines = new Map(PEERS.map(({ id }) => [id, site.time.newMachine()]));
-    this.#network = new SimulatedNetwork({ queue: site.time.queue, random: site.ids, calm: CALM, trace: undefined });
+    this.#network = new SimulatedNetwork({ queue: site.time.queue, random: site.ids, calm: CALM });
   }
 
   /** After a restore or recovery, one node starts, and the others join it with empty folders. */
@@ -226,7 +226,7 @@ export class ThreeNodes implements Cluster {
         log,
         state,
         machines: Object.values(machines),
-        transport: this.#network.transport({ id, storeId: log.storeId, time: machine }, () => undefined),
+        transport: this.#network.transport({ id, storeId: log.storeId, time: machine }),
         clock: machine,
         timers: machine,
         randomness: { uint32: () => ids.uint32(), id: () => ids.id() },

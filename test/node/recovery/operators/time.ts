@@ -29,17 +29,12 @@ export class Time implements Clock {
   }
 
   after(delayMs: number, callback: () => void): Timer {
-    const event = this.queue.schedule(Math.ceil(delayMs), "world", undefined, callback);
-    return {
-      cancel: () => {
-        event.cancelled = true;
-      },
-    };
+    return this.queue.after(Math.ceil(delayMs), callback);
   }
 
   /** A machine's clock and event loop. */
   newMachine(): NodeTime {
-    return new NodeTime(this.queue, this.#calendar, { rate: 1, offsetMs: 0 });
+    return new NodeTime(this.queue, this.#calendar);
   }
 
   /** Runs each event at its time, and all promises that it settles. */
@@ -48,12 +43,9 @@ export class Time implements Clock {
     const endMs = queue.nowMs + ms;
     await drainMicrotasks();
     while (queue.nextAtMs <= endMs) {
-      const event = queue.take();
+      const event = queue.step();
       if (event === undefined || event.cancelled) continue;
-      if (event.node instanceof NodeTime) {
-        event.node.offer(event);
-        event.node.runAfterInput();
-      } else event.run();
+      if (event.node instanceof NodeTime) event.node.runAfterInput();
       await drainMicrotasks();
     }
     queue.advanceTo(endMs);

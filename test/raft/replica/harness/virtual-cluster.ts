@@ -13,16 +13,19 @@ import type {
   ChangeMembersReply,
   ChangeMembersRequest,
   PeerAddress,
-  PeerMessage,
   Transport,
 } from "../../../../src/raft/transport/transport.js";
+import { EventQueue } from "../../../simulation/engine/event-queue.js";
 import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
-import { MemoryNetwork, type NetworkEvent } from "../../../simulation/engine/memory-transport.js";
+import { SimulatedNetwork, steadyWeather } from "../../../simulation/engine/network.js";
+import { NodeTime } from "../../../simulation/engine/node-time.js";
+import { Random } from "../../../simulation/engine/random.js";
 import { TallyMachine } from "./tally.js";
-import { NodeTime, VirtualTime } from "./virtual-time.js";
 
 const SYNC_MS = 0.5;
 const NETWORK_MS = 0.2;
+const ROUND_MS = 0.01;
+const CALENDAR = { originMs: 1_800_000_000_000 };
 
 export interface Answer {
   result: number | undefined;
@@ -71,22 +74,21 @@ export class VirtualNode {
     this.#cluster = cluster;
     this.id = id;
     this.address = `node-${id}:7070`;
-    this.time = new NodeTime(cluster.time);
+    this.time = new NodeTime(cluster.time, CALENDAR, { roundMs: ROUND_MS });
   }
 
   async start(): Promise<void> {
     const { id, time } = this;
-    const randomId = () => this.#cluster.randomId();
-    const defer = (callback: () => void) => {
-      this.#cluster.time.schedule(this.syncMs, time.guard(callback));
-    };
+    const { random, network } = this.#cluster;
+    const randomId = () => random.id();
+    const defer = (callback: () => void) => void this.#cluster.time.schedule(this.syncMs, "input", time, callback);
     const log = openMemoryLogStore({ disk: this.logDisk, nodeId: id, randomId, defer });
     const { storeId, recovery } = log;
     this.storeId = storeId;
     const generation = recovery.stateGeneration;
     const state = openMemoryStateStore({ disk: this.stateDisks, generation, nodeId: id, storeId, defer });
     this.machine = new TallyMachine(state);
-    const transport = this.#cluster.network.transport(id, this.address);
+    const transport = network.transport({ id, storeId, time });
     this.#transport = {
       ...transport,
       setPeers: (peers) => {
@@ -119,7 +121,7 @@ export class VirtualNode {
         transport: this.#transport,
         clock: time,
         timers: time,
-        randomness: { uint32: () => this.#cluster.random(), id: randomId },
+        randomness: random,
         observer: this.#observer(),
         fatal: (failure) => {
           this.failures.push(failure);
@@ -213,9 +215,9 @@ export class VirtualNode {
   }
 }
 
-/** Real replicas on simulated disks, network, clocks and randomness. */
+/** Real replicas on the simulator's event queue, clocks, network and randomness. Nothing fails unless a test says so. */
 export class VirtualCluster {
-  readonly time = new VirtualTime();
+  readonly time = new EventQueue();
   readonly nodes: VirtualNode[];
   /** Options for every node that starts from now on. */
   options: Partial<ReplicaOptions> = {};
@@ -224,35 +226,27 @@ export class VirtualCluster {
   /** Adds what a host would, such as an archiver. */
   beforeStart: (node: VirtualNode, replica: Replica, state: StateStore) => void = () => undefined;
   readonly founders: readonly { readonly id: number; readonly address: string }[];
-  readonly network: MemoryNetwork;
-  filter: (from: number, to: number, messages: readonly PeerMessage[]) => readonly PeerMessage[] = (
-    _from,
-    _to,
-    messages,
-  ) => messages;
-  /** The one-way latency. */
-  networkMs: (from: number, to: number) => number = () => NETWORK_MS;
-  /** Whether a part of a snapshot or of a call gets lost. */
-  loses: (event: NetworkEvent) => boolean = () => false;
-  #random: number;
+  readonly network: SimulatedNetwork;
+  readonly random: Random;
 
   constructor(size: number, seed = 1) {
-    this.#random = seed;
+    this.random = new Random(seed, "node");
     this.founders = Array.from({ length: size }, (_, place) => ({ id: place + 1, address: `node-${place + 1}:7070` }));
-    this.network = new MemoryNetwork({
-      defer: (callback, { from, to }) => {
-        const node = this.nodes.find(({ id }) => id === to);
-        this.time.schedule(this.networkMs(from, to), node === undefined ? callback : node.time.guard(callback));
-      },
-      wall: (id) => this.node(id).time.wall(),
-      filter: (from, to, messages) => this.filter(from, to, messages),
-      loses: (event) => this.loses(event),
-      timer: (delayMs, callback) => {
-        const timer = this.time.schedule(delayMs, callback);
-        return () => timer.cancel();
-      },
+    const random = new Random(seed, "network");
+    this.network = new SimulatedNetwork({
+      queue: this.time,
+      random,
+      calm: steadyWeather(NETWORK_MS),
+      keepsContract: true,
     });
     this.nodes = this.founders.map(({ id }) => new VirtualNode(this, id));
+  }
+
+  /** Sets the one-way latency of the links that `isAffected` selects. */
+  setLatency(delayMs: number, isAffected = (_from: number, _to: number) => true): void {
+    for (const { id: from } of this.nodes) {
+      for (const { id: to } of this.nodes) if (isAffected(from, to)) this.network.weather(from, to).delayMs = delayMs;
+    }
   }
 
   async start(): Promise<this> {
@@ -277,10 +271,10 @@ export class VirtualCluster {
       reply = asked?.reply;
       if (reply?.outcome === "done") return true;
       if (asked !== undefined && reply === undefined) return false;
-      if (asked !== undefined) notBefore = this.time.now + 50;
+      if (asked !== undefined) notBefore = this.time.nowMs + 50;
       asked = undefined;
       const leader = this.nodes.find((node) => node.replica?.isLeader === true);
-      if (leader !== undefined && this.time.now >= notBefore) asked = leader.change(request);
+      if (leader !== undefined && this.time.nowMs >= notBefore) asked = leader.change(request);
       return false;
     }, limitMs);
     if (reply === undefined) throw new Error("the membership change got no reply");
@@ -340,14 +334,5 @@ export class VirtualCluster {
         return `n${id} ${storeId.slice(0, 4)} ${replica === undefined ? "down" : replica.view().reason} [${members}] ${figures} applied ${replica?.appliedIndex} ${failures[0]?.message ?? ""} ${failed}`;
       })
       .join("\n");
-  }
-
-  random(): number {
-    this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) >>> 0;
-    return this.#random;
-  }
-
-  randomId(): string {
-    return Array.from({ length: 4 }, () => this.random().toString(16).padStart(8, "0")).join("");
   }
 }

@@ -12,7 +12,7 @@ async function handsOverInTheEnd(t: Test, ails: (leader: VirtualNode) => void): 
   cluster.untilReady();
   const { leader, followers } = cluster;
   const [voteless, well] = followers;
-  cluster.filter = (from, to, messages) =>
+  cluster.network.filter = (from, to, messages) =>
     messages.filter(
       (message) =>
         !(to === voteless?.id && message.type === "voteReply") &&

@@ -334,8 +334,9 @@ t.test("an initial member isn't bound to a cluster id that hasn't committed", as
     const [first, second, late] = [cluster.node(2), cluster.node(1), cluster.node(3)];
     second.syncMs = 20;
     // Node 3 does not hear that the others are of one mind: it first hears of the cluster from its first leader.
-    cluster.filter = (from, to, messages) =>
+    cluster.network.filter = (from, to, messages) =>
       messages.filter((message) => {
+        if (message.type === "voteRequest") return from === first.id;
         if (message.type !== "hello") return from !== first.id || message.type !== "appendRequest";
         const isComplete = message.seen.every(({ storeId }) => storeId !== "");
         const isNamed = (message.configuration?.clusterId ?? "") !== "";
@@ -350,11 +351,11 @@ t.test("an initial member isn't bound to a cluster id that hasn't committed", as
     await first.crash();
     for (const node of [first, second]) node.syncMs = 0.5;
     const isCut = (id: number) => id === late.id && !isBackFirst;
-    cluster.filter = (from, to, messages) =>
+    cluster.network.filter = (from, to, messages) =>
       messages.filter(({ type }) => type === "hello" || !(isCut(from) || isCut(to)));
     await first.start();
     cluster.time.until(() => first.isReady && second.isReady);
-    cluster.filter = (_from, _to, messages) => messages;
+    cluster.network.filter = (_from, _to, messages) => messages;
     cluster.untilReady();
     t.ok(late.isReady);
     const names = cluster.nodes.map(({ replica }) => replica?.core?.configuration.clusterId);

@@ -228,8 +228,7 @@ t.test("a sole initial member that lost its data stops serving when its former p
 
 /** Connects node 5, which has another cluster's directory, to node 1, and lets the test send its messages. */
 async function strangerTo(cluster: VirtualCluster) {
-  cluster.joiner(5);
-  const stranger = cluster.network.transport(5, "node-5:7070");
+  const stranger = cluster.network.transport({ id: 5, storeId: "stray", time: cluster.joiner(5).time });
   let isConnected = false;
   await stranger.start({
     connected: () => (isConnected = true),

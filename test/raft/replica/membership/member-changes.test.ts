@@ -133,7 +133,7 @@ t.test("a node can only request its own removal, and gets the response once the 
   cluster.changed({ kind: "remove", nodeId: 4, storeId: "first" });
   // Votes are heard, entries are not: nothing commits, so a leader that comes next may bring it back.
   cluster.changed({ kind: "add", nodeId: 5, storeId: "second", address: "x:1" });
-  cluster.filter = (_from, _to, messages) =>
+  cluster.network.filter = (_from, _to, messages) =>
     messages.filter((message) => message.type !== "appendRequest" || message.entries.length === 0);
   const first = leader.change({ kind: "remove", nodeId: 5, storeId: "second" });
   const again = leader.change({ kind: "remove", nodeId: 5, storeId: "second" });
@@ -161,16 +161,16 @@ t.test(
     const cluster = await readyCluster(3);
     const { leader } = cluster;
     // Votes are heard, entries are not: the leader goes on, and nothing commits.
-    cluster.filter = (_from, _to, messages) =>
+    cluster.network.filter = (_from, _to, messages) =>
       messages.filter((message) => message.type !== "appendRequest" || message.entries.length === 0);
     const first = leader.change({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" });
     const second = leader.change({ kind: "add", nodeId: 5, storeId: "b", address: "x:1" });
-    const startedAt = cluster.time.now;
+    const startedAt = cluster.time.nowMs;
     cluster.time.until(() => first.reply !== undefined && second.reply !== undefined);
-    t.ok(cluster.time.now - startedAt <= LIMITS.memberChangeMs + 200);
+    t.ok(cluster.time.nowMs - startedAt <= LIMITS.memberChangeMs + 200);
     t.match(first.reply, { outcome: "unknown", reason: "The change has not committed yet." });
     t.match(second.reply, { outcome: "refused", reason: "Another membership change is in progress." });
-    cluster.filter = (_from, _to, messages) => messages;
+    cluster.network.filter = (_from, _to, messages) => messages;
     t.equal(cluster.changed({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" }).outcome, "done");
   },
 );
@@ -201,7 +201,7 @@ t.test("leadership moves to the requested node, or to any node if none is named"
   cluster.time.until(() => asked.reply !== undefined);
   t.equal(asked.reply?.outcome, "done");
   t.not(cluster.leader, before);
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
+  cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
   const vain = cluster.leader.change({ kind: "transfer", nodeId: before.id });
   cluster.time.until(() => vain.reply !== undefined);
   t.match(vain.reply, { outcome: "refused", reason: `Node ${before.id} did not take over leadership in time.` });
@@ -288,7 +288,7 @@ t.test("a wiped voter can't rejoin by itself, but can be replaced under the same
 t.test("a stopping node responds to callers that are waiting for a membership change", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
-  cluster.filter = (_from, _to, messages) =>
+  cluster.network.filter = (_from, _to, messages) =>
     messages.filter((message) => message.type !== "appendRequest" || message.entries.length === 0);
   const begun = leader.change({ kind: "add", nodeId: 4, storeId: "a", address: "x:1" });
   cluster.time.advance(10);
@@ -305,7 +305,7 @@ t.test("a membership change whose log entry was overwritten stays pending until 
   const { leader } = cluster;
   const [bystander, usurper] = cluster.followers as [VirtualNode, VirtualNode];
   let [candidate, hearers] = [usurper.id, [bystander.id]];
-  cluster.filter = (from, to, messages) =>
+  cluster.network.filter = (from, to, messages) =>
     messages.filter((message) => {
       if (message.type === "voteRequest") return from === candidate;
       return message.type !== "appendRequest" || hearers.includes(to);

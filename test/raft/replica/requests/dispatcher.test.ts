@@ -2,9 +2,10 @@ import t from "tap";
 import { Dispatcher, SessionKeeper } from "../../../../src/raft/replica/requests/dispatcher.js";
 import { Gate } from "../../../../src/raft/replica/requests/gate.js";
 import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
-import type { Forward, ForwardRejected } from "../../../../src/raft/transport/transport.js";
+import type { Forward, ForwardRejected, PeerMessage } from "../../../../src/raft/transport/transport.js";
+import { EventQueue } from "../../../simulation/engine/event-queue.js";
+import { NodeTime } from "../../../simulation/engine/node-time.js";
 import { type Answer, VirtualCluster } from "../harness/virtual-cluster.js";
-import { NodeTime, VirtualTime } from "../harness/virtual-time.js";
 
 // Commands on their way into an entry, at leaders that cannot or may not take them.
 
@@ -19,13 +20,13 @@ t.test("commands pending during a leadership transfer move to the next leader an
   const [target, other] = followers;
   if (target === undefined || other === undefined) throw new Error("expected two followers");
   // The successor hears nothing for a while, so the old leader takes no proposals and its inbox fills.
-  cluster.filter = (_from, to, messages) => (to === target.id ? [] : messages);
+  cluster.network.filter = (_from, to, messages) => (to === target.id ? [] : messages);
   leader.replica?.transferLeadership(target.id);
   const answers = Array.from({ length: 50 }, (_, place) => other.propose(`line ${place}`));
   answers.push(leader.propose("the leader's own"));
   cluster.time.advance(50);
   t.equal(answers.filter(({ result }) => result !== undefined).length, 0, "no command completes during the transfer");
-  cluster.filter = (_from, _to, messages) => messages;
+  cluster.network.filter = (_from, _to, messages) => messages;
   cluster.time.until(() => settledOnce(answers));
   t.notOk(answers.some(({ failure }) => failure !== undefined));
   t.equal(new Set(cluster.settledLines()).size, 51);
@@ -36,7 +37,7 @@ t.test("a draining leader keeps leading and responding if its successor doesn't 
   cluster.untilReady();
   const { leader, followers } = cluster;
   const answer = followers[0]?.propose("on its way");
-  cluster.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
+  cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
   leader.replica?.drain();
   t.equal(leader.replica?.transferLeadership(), true);
   t.equal(leader.replica?.isHandingOver, true);
@@ -76,8 +77,8 @@ t.test("pending commands run exactly once even if a stale session registration c
   if (node === undefined) throw new Error("there is no follower");
   const { leader } = cluster;
   // The registration of its first life is kept back, and comes again in the middle of the second life.
-  let keptBack: readonly Parameters<typeof cluster.filter>[2][number][] = [];
-  cluster.filter = (from, _to, messages) => {
+  let keptBack: readonly PeerMessage[] = [];
+  cluster.network.filter = (from, _to, messages) => {
     const forwards = messages.filter(({ type }) => type === "forward");
     if (from === node.id && keptBack.length === 0 && forwards.length > 0) keptBack = forwards;
     return messages;
@@ -90,7 +91,7 @@ t.test("pending commands run exactly once even if a stale session registration c
   cluster.untilReady();
   t.equal(keptBack.length, 1);
   let isPlayed = false;
-  cluster.filter = (from, to, messages) => {
+  cluster.network.filter = (from, to, messages) => {
     if (isPlayed || from !== node.id || to !== leader.id) return messages;
     isPlayed = true;
     return [...keptBack, ...messages];
@@ -113,7 +114,7 @@ t.test("a rejection addressed to a node before it restarted is ignored after the
   const [node, next] = followers;
   if (node === undefined || next === undefined) throw new Error("expected two followers");
   let refusals = 0;
-  cluster.filter = (from, to, messages) => {
+  cluster.network.filter = (from, to, messages) => {
     if (to === node.id) refusals += messages.filter(({ type }) => type === "forwardRejected").length;
     // Not the restarted node shall lead, but the other one.
     return messages.filter(({ type }) => from !== node.id || type !== "voteRequest");
@@ -128,7 +129,7 @@ t.test("a rejection addressed to a node before it restarted is ignored after the
   old.time.pause();
   await node.crash();
   await node.start();
-  cluster.time.until(() => node.isReady && cluster.time.now > 4000);
+  cluster.time.until(() => node.isReady && cluster.time.nowMs > 4000);
   // A command of the new life is at the new leader, its answer lost, when the old one refuses what it still holds.
   const lastIndex = next.replica?.core?.lastIndex ?? 0;
   const answer = node.propose("of the present life", 300);
@@ -160,7 +161,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
     proposals,
     sessions,
     clock: { monotonic: () => 0, wall: () => 0 },
-    timers: new NodeTime(new VirtualTime()),
+    timers: new NodeTime(new EventQueue(), { originMs: 0 }),
     wake: () => {},
     observer: { entryPacked: () => {} },
     level: { raiseDue: () => undefined, proposed: () => {} },

@@ -20,15 +20,15 @@ async function started(size = 3): Promise<VirtualCluster> {
 /** Callers that send their next command as soon as they have a result, and start at different times. */
 function loop({ time }: VirtualCluster, nodes: readonly VirtualNode[], forMs: number, joined?: CommandPart[]) {
   const waits: number[] = [];
-  const end = time.now + forMs;
+  const end = time.nowMs + forMs;
   const call = (node: VirtualNode, answer?: Answer, since = 0) => {
-    if (answer !== undefined && answer.result === undefined) time.schedule(0.01, () => call(node, answer, since));
-    else if (time.now < end) {
-      if (answer !== undefined) waits.push(time.now - since);
-      call(node, node.propose("line", 10_000, joined), time.now);
+    if (answer !== undefined && answer.result === undefined) time.after(0.01, () => call(node, answer, since));
+    else if (time.nowMs < end) {
+      if (answer !== undefined) waits.push(time.nowMs - since);
+      call(node, node.propose("line", 10_000, joined), time.nowMs);
     }
   };
-  for (const [place, node] of nodes.entries()) time.schedule(0.3 * place, () => call(node));
+  for (const [place, node] of nodes.entries()) time.after(0.3 * place, () => call(node));
   time.advance(forMs);
   return waits;
 }
@@ -37,8 +37,8 @@ function loop({ time }: VirtualCluster, nodes: readonly VirtualNode[], forMs: nu
 function stream({ time }: VirtualCluster, node: VirtualNode, count: number, intervalMs: number): number[] {
   const waits: number[] = [];
   for (let sent = 0; sent < count; sent++) {
-    const since = time.now;
-    const settle = () => void waits.push(time.now - since);
+    const since = time.nowMs;
+    const settle = () => void waits.push(time.nowMs - since);
     node.replica?.propose({ machine: 7, payload: Buffer.from("line") }, 1000, { settle, fail: () => undefined });
     time.advance(intervalMs);
   }
@@ -85,11 +85,11 @@ t.test("callers in a loop don't wait for each part of their transactions", async
 
 t.test("commands that didn't fit into an entry don't wait", async (t) => {
   const { leader, time } = await started();
-  const since = time.now;
+  const since = time.nowMs;
   const answers = Array.from({ length: 8 }, () => leader.propose("x".repeat(40_000)));
   time.until(() => answers.every(({ result }) => result !== undefined), 100);
   t.equal(leader.packed.length, 8);
-  t.ok(time.now - since < 8 * UNPACED_MS, `${time.now - since} ms`);
+  t.ok(time.nowMs - since < 8 * UNPACED_MS, `${time.nowMs - since} ms`);
 });
 
 for (const role of ["leader", "follower"]) {

@@ -49,7 +49,7 @@ t.test("a node at an earlier feature level receives snapshot chunks unsplit", as
     cluster.time.advance(50);
   }
   let steps = 0;
-  cluster.loses = () => {
+  cluster.network.loses = () => {
     steps++;
     return false;
   };
@@ -68,16 +68,17 @@ t.test("a re-added node discards a snapshot that lists its node id with a differ
   cluster.time.advance(2000);
 
   // The request for the snapshot is slow, and arrives while another store has the id.
-  let slowMs = 0;
-  cluster.networkMs = (from) => (from === node.id ? slowMs : 0) + 0.2;
-  cluster.filter = (_from, to, messages) => {
-    if (to === node.id && messages.some(({ type }) => type === "installSnapshot")) slowMs = 200;
+  let isSlow = false;
+  cluster.network.filter = (_from, to, messages) => {
+    if (to !== node.id || !messages.some(({ type }) => type === "installSnapshot") || isSlow) return messages;
+    isSlow = true;
+    cluster.setLatency(200, (from) => from === node.id);
     return messages;
   };
   cluster.changed(add);
-  cluster.time.until(() => slowMs > 0);
+  cluster.time.until(() => isSlow);
   cluster.time.advance(20);
-  cluster.networkMs = () => 0.2;
+  cluster.setLatency(0.2);
   cluster.changed(remove);
   cluster.changed({ ...add, storeId: "another" });
   cluster.time.advance(400);

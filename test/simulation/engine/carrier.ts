@@ -1,0 +1,9 @@
+import type { NodeId } from "../../../src/raft/core/types.js";
+
+/** How the steps of snapshot transfers and calls travel. They use no stream. */
+export interface Carrier {
+  /** Calls back later at `to`. */
+  carry(callback: () => void, from: NodeId, to: NodeId): void;
+  /** Decides on arrival whether a step gets through. */
+  reaches(from: NodeId, to: NodeId): boolean;
+}
