@@ -1,6 +1,6 @@
 import { invariant } from "../../../src/lib/assert.js";
-import type { LogIndex, NodeId } from "../../../src/raft/core/types.js";
 import type { Timer, Timers } from "../../../src/lib/clock.js";
+import type { LogIndex, NodeId } from "../../../src/raft/core/types.js";
 import {
   SNAPSHOT_IDLE_MS,
   SNAPSHOTS_SERVED_MAX,

@@ -42,6 +42,23 @@ t.test("a wiped node can replace its previous instance only after that instance 
   t.equal(members(cluster), "1v 2v 3v");
 });
 
+t.test("a replacement waits until the membership change before it has committed", async (t) => {
+  const cluster = await clusterOf(3, {});
+  const lost = aFollower(cluster);
+  await lost.crash();
+  cluster.time.advance(LONG_MS);
+  const { leader } = cluster;
+  aFollower(cluster).syncMs = 100;
+  leader.change({ kind: "add", nodeId: 4, storeId: "learner", address: "node-4:7070" });
+  cluster.time.until(() => members(cluster) === "1v 2v 3v 4l");
+  const asked = leader.change(replacement({ id: lost.id, storeId: "new", address: lost.address }));
+  cluster.time.advance(50);
+  t.same([asked.reply, members(cluster)], [undefined, "1v 2v 3v 4l"]);
+  cluster.time.until(() => asked.reply !== undefined);
+  t.match(asked.reply, { outcome: "done" });
+  t.match(members(cluster), `${lost.id}l`);
+});
+
 t.test("a connected member is never replaced, even after the leader has stalled", async (t) => {
   const cluster = await clusterOf(3, {});
   const twin = replacement({ id: aFollower(cluster).id, storeId: "twin", address: "twin:7070" });
