@@ -1,9 +1,9 @@
 import { createReadStream } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { invariant } from "../../lib/assert.js";
-import { readSnapshotFile, scanProgress, type SnapshotHeader } from "../../raft/offline.js";
+import { ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { readSnapshotFile, type SnapshotHeader, scanProgress } from "../../raft/offline.js";
 
 // The files of `folio backup`.
 
