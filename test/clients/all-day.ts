@@ -2,8 +2,9 @@ import t, { type Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { agreedLeader, realCluster, statusOf } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { go } from "./go.js";
-import { type Driver, type Fields, folderFor } from "./language.js";
+import type { Driver, Fields } from "./language.js";
 import { python } from "./python.js";
 import { typescriptDriver } from "./typescript.js";
 
@@ -21,7 +22,7 @@ t.test(
       await t.test(language.name, async (t) => {
         const missing = language.missing();
         if (missing !== undefined) return void t.fail(missing);
-        const { drivers } = await language.install(await folderFor(t));
+        const { drivers } = await language.install(temporaryFolder(t));
         for (const [name, driver] of Object.entries(drivers)) {
           await t.test(`with ${name}`, (t) => drawsAll(t, cluster, driver(t), name));
         }

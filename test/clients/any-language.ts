@@ -11,7 +11,8 @@ import { FolioRestClient } from "../../src/client/rest/client.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import { once, until, WAIT_MS } from "../cluster/harness/wait.js";
 import { root } from "../docs/page.js";
-import { codeIn, folderFor, outputOf } from "./language.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { codeIn, outputOf } from "./language.js";
 import { CLIENT_KEY, leaderOf } from "./run.js";
 
 interface Toolchain {
@@ -141,7 +142,7 @@ async function buildPrograms(
   unreadyUrl: string,
   mustHaveAll: boolean,
 ): Promise<readonly Program[]> {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await mkdir(join(folder, "node_modules"));
   await symlink(root, join(folder, "node_modules/folio-numbers"));
   const grpcAddresses = cluster.ids.map((id) => cluster.grpc(id));
@@ -170,7 +171,7 @@ async function buildPrograms(
     const env = { FOLIO_API_KEY: CLIENT_KEY, PYTHONPATH: join(root, "clients/python/src") };
     // PHP remembers its node in a temporary file.
     const draw = async (id: string) =>
-      shell(run, { ...env, TMPDIR: await folderFor(t), DOCUMENT: encodeURIComponent(id) });
+      shell(run, { ...env, TMPDIR: temporaryFolder(t), DOCUMENT: encodeURIComponent(id) });
     programs.push({ language, prefix, draw });
   }
   return programs;

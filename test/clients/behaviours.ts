@@ -8,11 +8,12 @@ import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
 import { WAIT_MS } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { testAnyLanguage } from "./any-language.js";
 import type { Certificate } from "./faulty-proxy.js";
 import { go } from "./go.js";
 import { drawsInLanes } from "./lanes.js";
-import { type Driver, folderFor, outputOf, type Workbench } from "./language.js";
+import { type Driver, outputOf, type Workbench } from "./language.js";
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
 import { testSparseDraws } from "./sparse-draws.js";
@@ -66,7 +67,7 @@ t.test("all clients behave the same", async (t) => {
   const cluster = await realCluster(t, { env: { API_KEYS: CLIENT_KEY } });
   // As `npm start` runs it, for the examples: no caller needs a key.
   const open = await inProcessCluster(t, { nodes: 1 });
-  const certificate = selfSigned(await folderFor(t));
+  const certificate = selfSigned(temporaryFolder(t));
   let clients = 0;
 
   const behaves = async (t: Test, language: string, driver: Driver): Promise<void> => {
@@ -91,7 +92,7 @@ t.test("all clients behave the same", async (t) => {
     const skip = missing === undefined || mustHaveAll ? false : `left out: ${missing}`;
     await t.test(language.name, { skip }, async (t) => {
       if (missing !== undefined) return void t.fail(missing);
-      const workbench = await language.install(await folderFor(t));
+      const workbench = await language.install(temporaryFolder(t));
       for (const [name, driver] of Object.entries(workbench.drivers)) {
         await t.test(`with ${name}`, (t) => behaves(t, language.name, driver(t)));
       }

@@ -3,7 +3,8 @@ import { delimiter, join } from "node:path";
 import t from "tap";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
-import { folderFor, outputOf } from "./language.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { outputOf } from "./language.js";
 
 // Not part of `npm test`: installing the generators takes a minute. They need Node 22 or later.
 const TOOLS = "node@24.21.0 orval@8.48.0 @hey-api/openapi-ts@0.99.0 typescript@5.9.3 @types/node@20.19.43 tsx@4";
@@ -34,7 +35,7 @@ const GENERATORS = {
 t.test(
   "clients generated from an unauthenticated node's API description compile and work against a node that requires API keys",
   async (t) => {
-    const cwd = await folderFor(t);
+    const cwd = temporaryFolder(t);
     const env = { PATH: [join(cwd, "node_modules/.bin"), process.env["PATH"]].join(delimiter) };
     const shell = (line: string) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
     await writeFile(

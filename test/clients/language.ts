@@ -1,6 +1,4 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Test } from "tap";
@@ -56,12 +54,6 @@ export interface Language {
   missing(): string | undefined;
   /** Installs the client into a folder that is the language's own. */
   install(folder: string): Promise<Workbench>;
-}
-
-export async function folderFor(t: Test): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-clients-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
 }
 
 /** @returns what it printed; rejects if it did not end well, with what it complained of */

@@ -1,9 +1,9 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { networkInterfaces, tmpdir } from "node:os";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { until } from "./harness/wait.js";
 
@@ -37,8 +37,7 @@ async function node(t: Test, ports: NodePorts, folder: string, env: NodeJS.Proce
 }
 
 t.test("IPv6 nodes create and join a cluster, and their addresses are shown in brackets", { skip }, async (t) => {
-  const dataDir = await mkdtemp(join(tmpdir(), "folio-ipv6-"));
-  t.teardown(() => rm(dataDir, { recursive: true, force: true }));
+  const dataDir = temporaryFolder(t);
   const portsOf = await freePorts(2, host);
   const [one, two] = [portsOf(1), portsOf(2)];
   const peer = (ports: NodePorts) => `[::1]:${ports.peer}`;

@@ -9,7 +9,7 @@ import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.
 import type { Command } from "../../src/sequence/command.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import { VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 
 /** Builds the API's backend over a node of the virtual cluster. */
 function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false): NodeBackend {
@@ -45,8 +45,7 @@ function roleOf(backend: NodeBackend, id: number): MemberView["role"] | undefine
 }
 
 t.test("an unreachable node's role is reported as unknown, regardless of its last known role", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [asked, other] = followers;
   if (asked === undefined || other === undefined) throw new Error("expected two followers");
@@ -84,8 +83,7 @@ t.test("a command isn't available until every member supports it", async (t) => 
 });
 
 t.test("number lookups have no concurrency limit, but searches across all sequences do", async (t) => {
-  const cluster = await new VirtualCluster(1).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(1);
   const backend = backendOf(cluster.leader);
   const ask = (prefix: string | undefined) => backend.query({ kind: "number", fullNumber: "INV1", prefix }, "local");
   const answersTo = (prefix: string | undefined) => Promise.allSettled(Array.from({ length: 200 }, () => ask(prefix)));
@@ -115,8 +113,7 @@ t.test(
 );
 
 t.test("a node whose disk is almost full is not ready", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const readiness = (freeBytesMin: number) => backendOf(cluster.leader, fullDiskCheck(".", freeBytesMin)).cluster();
   t.match(readiness(1), { ready: true });
   t.match(readiness(Number.MAX_SAFE_INTEGER), { ready: false, reason: /disk is almost full/ });

@@ -1,6 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
@@ -12,17 +10,13 @@ import { probeNamedPeers } from "../../src/raft/host/peers.js";
 import { openLevelLogStore } from "../../src/raft/storage/leveldb/log-store.js";
 import { openLevelStateStore } from "../../src/raft/storage/leveldb/state-store.js";
 import { PeerCallFailure } from "../../src/raft/transport/transport.js";
+import { draw as drawCommand } from "../sequence/world.js";
 import { nodeLogger } from "../support/node-logger.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 const LONG_MS = 60_000;
 const STORE_ID = "0123456789abcdef0123456789abcdef";
-
-async function directoryOf(t: Test): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), "folio-node-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
-  return directory;
-}
 
 async function configOf(dataDir: string): Promise<NodeConfig> {
   const portsOf = await freePorts(1, HOST);
@@ -62,26 +56,14 @@ async function takenPort(t: Test): Promise<number> {
 }
 
 async function draw(node: RunningNode): Promise<number> {
-  const provenance = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
-  const result = await node.backend.propose({
-    kind: "draw",
-    prefix: "SG",
-    count: 1,
-    provenance,
-    batch: false,
-    contiguous: false,
-    scope: { site: "", partition: "", documentType: "" },
-    documentDate: "",
-    documentRef: "",
-    idempotencyKey: "",
-  });
+  const result = await node.backend.propose(drawCommand("SG"));
   if (result.kind !== "drawn") throw new Error(JSON.stringify(result));
   return result.ranges[0]?.first ?? 0;
 }
 
 for (const name of ["port", "grpcPort", "peerPort"] as const) {
   t.test(`a node whose ${name} is in use reports the port conflict and releases all its resources`, async (t) => {
-    const config = await configOf(await directoryOf(t));
+    const config = await configOf(temporaryFolder(t));
     const taken = await takenPort(t);
     await t.rejects(start({ ...config, [name]: taken }), { message: new RegExp(String(taken)) });
     const node = await start(config);
@@ -92,7 +74,7 @@ for (const name of ["port", "grpcPort", "peerPort"] as const) {
 
 for (const name of ["port", "grpcPort", "peerPort"] as const) {
   t.test(`a node whose ${name} is in use doesn't ask to join a cluster`, async (t) => {
-    const config = await configOf(await directoryOf(t));
+    const config = await configOf(temporaryFolder(t));
     const [port, joined] = [await takenPort(t), await takenPort(t)];
     const wanted = { ...config, peers: [], join: [`${HOST}:${joined}`], [name]: port };
     const sentenceOf = (starting: Promise<unknown>) =>
@@ -109,7 +91,7 @@ for (const name of ["port", "grpcPort", "peerPort"] as const) {
 }
 
 t.test("a second node on the same data directory doesn't start, and the first keeps running", async (t) => {
-  const directory = await directoryOf(t);
+  const directory = temporaryFolder(t);
   const node = await start(await configOf(directory));
   await t.rejects(start(await configOf(directory)), { code: "OPEN_FAILED" });
   t.equal(await draw(node), 1);
@@ -117,7 +99,7 @@ t.test("a second node on the same data directory doesn't start, and the first ke
 });
 
 t.test("if the state store can't be opened, the log store's lock is released", async (t) => {
-  const directory = await directoryOf(t);
+  const directory = temporaryFolder(t);
   const own = { directory: join(directory, "log"), nodeId: 1, randomId: () => "f".repeat(32) };
   await (await openLevelLogStore(own)).close();
   const stranger = await openLevelStateStore({
@@ -135,7 +117,7 @@ t.test("if the state store can't be opened, the log store's lock is released", a
 });
 
 t.test("a node keeps all its data after a clean shutdown", async (t) => {
-  const config = await configOf(await directoryOf(t));
+  const config = await configOf(temporaryFolder(t));
   const first = await start(config);
   for (let number = 1; number <= 5; number++) t.equal(await draw(first), number);
   await first.stop(1000);
@@ -180,7 +162,7 @@ for (const variable of ["peers", "join"] as const) {
   t.test(
     `a data directory is rejected if it doesn't belong to the cluster specified by ${variable.toUpperCase()}`,
     async (t) => {
-      const [running, swapped] = [await configOf(await directoryOf(t)), await configOf(await directoryOf(t))];
+      const [running, swapped] = [await configOf(temporaryFolder(t)), await configOf(temporaryFolder(t))];
       const [theirs, before] = [await start(running), await start(swapped)];
       await draw(before);
       await before.stop(1000);
@@ -205,7 +187,7 @@ for (const variable of ["peers", "join"] as const) {
 }
 
 t.test("a node opens the inventory port when configured to", async (t) => {
-  const config = await configOf(await directoryOf(t));
+  const config = await configOf(temporaryFolder(t));
   const [taken, portsOf] = [await takenPort(t), await freePorts(1, HOST)];
   const stock = {
     port: taken,

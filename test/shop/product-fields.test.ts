@@ -1,11 +1,10 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { levelFor } from "../../src/shop/domain/inventory/levels.js";
 import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
 import { folio } from "../cli/harness/command-line.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { LoneReplica, startStockServer, stockOf } from "./api/inventory/stock-edge.js";
 
 /** These tests follow the table, so they cover a new field without a change. */
@@ -32,8 +31,7 @@ async function start(t: Test) {
 t.test(
   "every product field is preserved when created through REST, exported, and imported into another cluster",
   async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), "folio-fields-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const source = await start(t);
     await source.create(PRODUCT);
     for (const kind of ["csv", "xlsx", "json"]) {

@@ -1,9 +1,8 @@
 import t from "tap";
-import { VirtualCluster } from "../raft/replica/harness/virtual-cluster.js";
+import { readyCluster } from "../raft/replica/harness/virtual-cluster.js";
 
 t.test("a leader with clock skew transfers leadership to a node that it can reach (seed 900)", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [deaf, well] = followers;
   cluster.network.filter = (_from, to, messages) => (to === deaf?.id ? [] : messages);
@@ -17,8 +16,7 @@ t.test("a leader with clock skew transfers leadership to a node that it can reac
 });
 
 t.test("the leader stops trying to transfer leadership to a node that never takes over (seed 5805)", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [deaf, well] = followers;
   cluster.network.filter = (_from, to, messages) =>

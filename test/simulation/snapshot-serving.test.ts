@@ -1,6 +1,11 @@
 import t from "tap";
 import type { ReplicaOptions } from "../../src/raft/replica/options.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
+import {
+  type Answer,
+  readyCluster,
+  VirtualCluster,
+  type VirtualNode,
+} from "../raft/replica/harness/virtual-cluster.js";
 import { damageRow } from "./engine/disk-damage.js";
 import { Random } from "./engine/random.js";
 
@@ -8,10 +13,7 @@ import { Random } from "./engine/random.js";
 async function clusterWithStraggler(
   options: Partial<ReplicaOptions> = {},
 ): Promise<{ cluster: VirtualCluster; straggler: VirtualNode }> {
-  const cluster = new VirtualCluster(3);
-  cluster.options = { logEntriesMax: 20, logTailEntries: 0, ...options };
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, { logEntriesMax: 20, logTailEntries: 0, ...options });
   const [straggler] = cluster.followers;
   if (straggler === undefined) throw new Error("there is no follower");
   await straggler.crash();

@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Test } from "tap";
 import { type PostgresqlAddress, postgresqlPrograms, startPostgresql } from "../../bench/systems/postgresql-server.js";
+import { temporaryFolder } from "./temporary-folder.js";
 
 /** The `skip` option for tests that need PostgreSQL. With FOLIO_TEST_ALL=1 nothing is skipped. */
 export function withoutPostgres(): string | false {
@@ -12,8 +10,7 @@ export function withoutPostgres(): string | false {
 
 /** Starts a PostgreSQL server with an empty database, until the test ends. */
 export async function postgres(t: Test): Promise<PostgresqlAddress> {
-  const folder = mkdtempSync(join(tmpdir(), "folio-pg-"));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const server = await startPostgresql(folder, { fsync: "off" });
   t.teardown(() => server.stop());
   return server.address;

@@ -11,6 +11,7 @@ import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateView } from "../../../src/raft/storage/state-store.js";
 import { within } from "../../cluster/harness/wait.js";
+import { draw as drawCommand } from "../../sequence/world.js";
 import { nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";
@@ -46,18 +47,7 @@ export async function soloNode(
 export async function draw(node: RunningNode, prefix: string, count: number): Promise<number[]> {
   const drawn: number[] = [];
   for (let place = 0; place < count; place++) {
-    const result = await node.backend.propose({
-      kind: "draw",
-      prefix,
-      count: 1,
-      provenance: PROVENANCE,
-      batch: false,
-      contiguous: false,
-      scope: { site: "", partition: "", documentType: "" },
-      documentDate: "",
-      documentRef: "",
-      idempotencyKey: "",
-    });
+    const result = await node.backend.propose(drawCommand(prefix, { provenance: PROVENANCE }));
     if (result.kind !== "drawn") throw new Error(JSON.stringify(result));
     drawn.push(result.ranges[0]?.first ?? 0);
   }

@@ -1,10 +1,10 @@
 import { spawn, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 import { byName, CHART, type Container, type Resource, render, resourcesIn } from "./render.js";
 
 const manifests = join(root, "cluster/kubernetes");
@@ -191,8 +191,7 @@ t.test(
     }
     t.match(learner?.pod.spec.volumes?.at(-1), { name: "tls", secret: { secretName: "folio-node-auto" } });
 
-    const folder = mkdtempSync(join(tmpdir(), "folio-certificates-"));
-    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     for (const id of [1, 2, 3]) {
       mkdirSync(join(folder, `certificates/node-${id}`), { recursive: true });
       writeFileSync(join(folder, `certificates/node-${id}/tls.key`), `key ${id}`);

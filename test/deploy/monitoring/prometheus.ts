@@ -1,7 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -9,6 +8,7 @@ import type { Test } from "tap";
 import { stringify } from "yaml";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { fetch, until, within } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const { PATH = "", FOLIO_TEST_ALL: all } = process.env;
 const hasPrometheus = PATH.split(delimiter).some((folder) => existsSync(join(folder, "promtool")));
@@ -18,12 +18,6 @@ export const noPrometheus = hasPrometheus || all === "1" ? false : "left out: th
 
 /** The folder that Compose mounts into the monitoring containers. */
 export const MONITORING = fileURLToPath(new URL("../../../../cluster/monitoring/", import.meta.url));
-
-export async function temporaryFolder(t: Test): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-monitoring-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 /** Runs promtool. @throws Error with its message */
 export async function promtool(...parameters: string[]): Promise<string> {
@@ -48,7 +42,7 @@ export async function startPrometheus(
   t: Test,
   { targets, rules }: { readonly targets: readonly string[]; readonly rules: string },
 ): Promise<Prometheus> {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const ports = await freePorts(1, "127.0.0.1");
   const address = `127.0.0.1:${ports(1).rest}`;
   const settings = {

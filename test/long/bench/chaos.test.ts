@@ -1,6 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
@@ -9,13 +8,13 @@ import type { ChaosReport } from "../../../bench/chaos/page.js";
 import { SLOW_DISK_MS } from "../../../bench/chaos/schedule.js";
 import { isInstalled } from "../../../bench/child.js";
 import { within } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
 
 async function chaos(t: Test, line: string) {
   // The path of tap's own folder is too long for the sockets of worker processes.
-  const folder = mkdtempSync(join(tmpdir(), "folio-test-"));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const outputs = ["page", "json", "history"].flatMap((name) => [`--${name}`, join(folder, name)]);
   const options = [
     "--seed",

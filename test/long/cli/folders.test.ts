@@ -1,7 +1,5 @@
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { makeFolders } from "../../../src/lib/atomic-file.js";
@@ -15,6 +13,7 @@ import {
 import { backUp, leave } from "../../cli/harness/single-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { once } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** Under /proc, mkdir fails with ENOENT although the parent exists. */
 const noPlace = "/proc/folio-test/node-1";
@@ -104,8 +103,7 @@ t.test(
 
 /** Imitates the root of a volume, with a lost+found that the node's user can't read. */
 async function volume(t: Test, names: readonly string[]): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-volume-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   // A link to itself keeps the superuser out, too.
   symlinkSync("lost+found", join(folder, "lost+found"));
   for (const name of names) mkdirSync(join(folder, name));

@@ -1,5 +1,4 @@
-import { copyFile, mkdtemp, readdir, rename, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { copyFile, readdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
@@ -9,6 +8,7 @@ import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { faultsOf, startLoad } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, inProcessCluster, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 
@@ -25,8 +25,7 @@ t.test(
   "a cluster restored from a backup taken under load never reissues a number contained in the backup",
   async (t) => {
     const cluster = await inProcessCluster(t);
-    const folder = await mkdtemp(join(tmpdir(), "folio-backup-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const file = join(folder, "folio.backup");
     const load = startClientLoad(
       "SG",

@@ -1,5 +1,4 @@
-import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
@@ -13,6 +12,7 @@ import { agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../../c
 import { until } from "../../cluster/harness/wait.js";
 import { checkTarget } from "../../node/recovery/archive/target-contract.js";
 import { BUCKET, seaweed, withoutSeaweed } from "../../support/seaweedfs.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const LOST_MS_MAX = 2000;
 const CALLERS = 8;
@@ -118,8 +118,7 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
 t.test(
   "when all disks are lost, restoring from a folder archive loses at most two seconds of data and repeats no number",
   async (t) => {
-    const root = await mkdtemp(join(tmpdir(), "folio-disaster-"));
-    t.teardown(() => rm(root, { recursive: true, force: true }));
+    const root = temporaryFolder(t);
     const [folder, away] = [join(root, "archive"), join(root, "unmounted")];
     await mkdir(folder);
     await loseEveryDisk(t, {

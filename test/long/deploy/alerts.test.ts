@@ -2,7 +2,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { parse, stringify } from "yaml";
-import { MONITORING, noPrometheus, promtool, temporaryFolder } from "../../deploy/monitoring/prometheus.js";
+import { MONITORING, noPrometheus, promtool } from "../../deploy/monitoring/prometheus.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** Values of series as promtool writes them: first+step x times. */
 type Series = Readonly<Record<string, string>>;
@@ -147,7 +148,7 @@ function testOf({ series, every = "1m" }: Situation, firing: readonly string[]):
 t.test("each alert scenario fires the expected alert and no others", { skip: noPrometheus }, async (t) => {
   const alerts = (await alertRules()).map(({ alert }) => alert);
   t.same(Object.keys(SITUATIONS), alerts, "every alert has a scenario");
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   for (const [alert, situation] of Object.entries(SITUATIONS)) {
     const file = join(folder, `${alert}.yml`);
     await writeFile(file, testOf(situation, [alert]));

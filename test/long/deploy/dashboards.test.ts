@@ -16,9 +16,9 @@ import {
   type Prometheus,
   promtool,
   startPrometheus,
-  temporaryFolder,
 } from "../../deploy/monitoring/prometheus.js";
 import { create, startStockServer } from "../../shop/api/inventory/stock-edge.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 interface Dashboard {
   readonly title: string;
@@ -51,7 +51,7 @@ function queriesOf(all: readonly Dashboard[]): readonly { readonly name: string;
 /** The alert rules without their waiting times. */
 async function impatientRules(t: Test): Promise<string> {
   const rules = await readFile(join(MONITORING, "alerts.yml"), "utf8");
-  const file = join(await temporaryFolder(t), "alerts.yml");
+  const file = join(temporaryFolder(t), "alerts.yml");
   await writeFile(file, rules.replace(/\bfor: \w+/g, "for: 1s"));
   return file;
 }
@@ -94,7 +94,7 @@ t.test("the usage dashboard shows an event even if it has occurred only once", {
   const found = (await dashboards()).filter(({ title }) => title === "Folio: usage");
   const panels = queriesOf(found);
   t.equal(panels.length, FIRST_VALUES.length);
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   for (const [place, { name, expression }] of panels.entries()) {
     const file = join(folder, `${place}.yml`);
     // Absent for half an hour, then 3 for as long.

@@ -1,6 +1,5 @@
 import { spawn, spawnSync } from "node:child_process";
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, existsSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
@@ -11,6 +10,7 @@ import { backupCommand } from "../../../src/cli/backup/backup.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
 import { once, serves, until, WAIT_MS } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const folder = fileURLToPath(new URL("../../../../cluster/systemd/", import.meta.url));
 const units = readdirSync(folder);
@@ -59,8 +59,7 @@ async function playedUnit(t: Test) {
   const allowed = valuesOf("folio.service", "SystemCallFilter").flatMap((groups) => groups.split(" "));
   const calls = allowed.flatMap(systemCalls);
   t.ok(calls.length > 100);
-  const home = mkdtempSync(join(tmpdir(), "folio-unit-"));
-  t.teardown(() => rmSync(home, { recursive: true, force: true }));
+  const home = temporaryFolder(t);
   // npm makes the entry point executable, too.
   chmodSync(cliEntry, 0o755);
   symlinkSync(cliEntry, join(home, "folio"));

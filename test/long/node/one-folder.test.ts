@@ -1,6 +1,5 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
@@ -8,6 +7,7 @@ import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { once } from "../../cluster/harness/wait.js";
 import { FILLED_TERM, type Order, type Report } from "../../node/recovery/folder-process.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const ROUNDS = 25;
 
@@ -41,12 +41,6 @@ class OtherProcess {
   }
 }
 
-async function temporaryFolder(t: Test): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-folder-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 function lineInSheet(dataDir: string) {
   return { dataDir, nodeId: 1, notice: () => undefined };
 }
@@ -61,7 +55,7 @@ async function assertFilled(t: Test, dataDir: string, storeId: string): Promise<
 t.test(
   "a data directory that another process is restoring is left untouched, and is usable once the restore finishes",
   async (t) => {
-    const dataDir = join(await temporaryFolder(t), "node-1");
+    const dataDir = join(temporaryFolder(t), "node-1");
     const other = new OtherProcess(t);
     const filling = await other.tell({ kind: "fill", dataDir });
     t.equal(filling.kind, "holds");
@@ -82,7 +76,7 @@ t.test(
 );
 
 t.test("a data directory left partially restored by a killed process is replaced", async (t) => {
-  const dataDir = join(await temporaryFolder(t), "node-1");
+  const dataDir = join(temporaryFolder(t), "node-1");
   const other = new OtherProcess(t);
   t.match(await other.tell({ kind: "fill", dataDir }), { kind: "holds" });
   await other.kill();
@@ -93,7 +87,7 @@ t.test("a data directory left partially restored by a killed process is replaced
 });
 
 t.test("when two restores into the same folder run concurrently, one succeeds and its data is kept", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const both = [new OtherProcess(t), new OtherProcess(t)];
   let wins = 0;
   for (let round = 0; round < ROUNDS; round++) {
@@ -110,7 +104,7 @@ t.test("when two restores into the same folder run concurrently, one succeeds an
 t.test(
   "a node started while its data directory is being restored either fails to start or keeps its data intact",
   async (t) => {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const filler = new OtherProcess(t);
     const node = new OtherProcess(t);
     for (let round = 0; round < ROUNDS; round++) {

@@ -1,5 +1,4 @@
 import { cp, mkdir, mkdtemp, readdir, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
@@ -18,6 +17,7 @@ import { close, leadAlone, type OpenStores, replicatedOf } from "../../node/reco
 import { FOUNDERS, LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { failureOf } from "../../raft/storage/fixtures.js";
 import { batch, draw } from "../../sequence/world.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const CLUSTER: NewCluster = {
   nodeId: 1,
@@ -83,14 +83,8 @@ async function* inOrder(parts: readonly SnapshotPart[]): AsyncGenerator<Snapshot
   yield* parts;
 }
 
-async function temporaryFolder(t: Test): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-recovery-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 t.test("on LevelDB, numbering continues through a restore, a second loss and a recovery", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const parts = await backedUp(join(folder, "old"));
   const target = join(folder, "new");
   const fresh = await openStores(target);
@@ -132,7 +126,7 @@ const LOSSES: Readonly<Record<string, (log: string) => Promise<void>>> = {
 };
 
 t.test("if the log is lost but the state store exists, the log isn't recreated and nothing is deleted", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const parts = await backedUp(join(folder, "first"));
   const restored = await openStores(join(folder, "later"));
   await restoreStores(restored, inOrder(parts), CLUSTER);
@@ -161,7 +155,7 @@ t.test("if the log is lost but the state store exists, the log isn't recreated a
 });
 
 t.test("the state store isn't deleted when the log has lost everything except its identity record", async (t) => {
-  const dataDir = await temporaryFolder(t);
+  const dataDir = temporaryFolder(t);
   const parts = await backedUp(join(dataDir, "old"));
   const restored = await openStores(dataDir);
   await restoreStores(restored, inOrder(parts), CLUSTER);
@@ -177,7 +171,7 @@ t.test("the state store isn't deleted when the log has lost everything except it
 });
 
 t.test("a node can restart after a crash at any point during its first startup", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const nothing = async () => undefined;
   const emptyLog = (dataDir: string) => mkdir(join(dataDir, "log"));
   const beginnings: Readonly<Record<string, (dataDir: string) => Promise<unknown>>> = {
@@ -211,7 +205,7 @@ t.test("a node can restart after a crash at any point during its first startup",
 });
 
 t.test("a partly restored data directory is rejected, and the interrupted restore can be rerun", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const parts = await backedUp(join(folder, "old"));
   const filled = (dataDir: string, then: () => Promise<void>) => {
     const notices: string[] = [];
@@ -243,7 +237,7 @@ t.test("a partly restored data directory is rejected, and the interrupted restor
 });
 
 t.test("a failed restore leaves the data directory unchanged", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const full = new Error("no space left on device");
   const fail = async () => {
     throw full;
@@ -271,7 +265,7 @@ t.test("a failed restore leaves the data directory unchanged", async (t) => {
 t.test(
   "a failed recovery leaves a marker file with its parameters, and a corrupt marker file blocks startup",
   async (t) => {
-    const folder = await temporaryFolder(t);
+    const folder = temporaryFolder(t);
     const parts = await backedUp(join(folder, "old"));
     const place = { dataDir: join(folder, "node"), nodeId: 1, notice: (message: string) => t.fail(message) };
     await fillStores(place, (fresh) => restoreStores(fresh, inOrder(parts), CLUSTER));

@@ -1,5 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
@@ -10,26 +9,15 @@ import { type RunningNode, startNode } from "../../../src/node/node.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { fetch } from "../../cluster/harness/wait.js";
+import { draw as drawCommand } from "../../sequence/world.js";
 import { nodeLogger } from "../../support/node-logger.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
-const NOBODY = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
-const DRAW: Draw = {
-  kind: "draw",
-  prefix: "INV",
-  count: 1,
-  provenance: NOBODY,
-  batch: false,
-  contiguous: false,
-  scope: { site: "", partition: "", documentType: "" },
-  documentDate: "",
-  documentRef: "",
-  idempotencyKey: "",
-};
+const DRAW: Draw = drawCommand("INV");
 
 async function configOf(t: Test, content: string, env: NodeJS.ProcessEnv = {}): Promise<NodeConfig> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-founding-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const file = join(folder, "sequences.yaml");
   await writeFile(file, content);
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);

@@ -9,6 +9,7 @@ import { FolioClient } from "../../../src/client/folio-client.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { fetch, until, within } from "../../cluster/harness/wait.js";
+import { draw as drawCommand } from "../../sequence/world.js";
 import { nodeLogger } from "../../support/node-logger.js";
 import { StallingProxy } from "../../support/stalling-proxy.js";
 
@@ -112,24 +113,12 @@ t.test(
   { timeout: 60_000 },
   async (t) => {
     const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "500" });
-    const provenance = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
     const leader = await trio.settledLeader();
     const { backend, stop } = trio.life(leader).node;
     // All logs are equal, so the first follower is chosen as the successor. It won't get the request to stand.
     trio.stall(leader, IDS.find((id) => id !== leader) ?? 0);
     const stopped = stop(HOUR_MS);
-    const underWay = backend.propose({
-      kind: "draw",
-      prefix: "SG",
-      count: 1,
-      provenance,
-      batch: false,
-      contiguous: false,
-      scope: { site: "", partition: "", documentType: "" },
-      documentDate: "",
-      documentRef: "",
-      idempotencyKey: "",
-    });
+    const underWay = backend.propose(drawCommand("SG"));
     t.match(await underWay, { kind: "drawn", ranges: [{ first: 1, last: 1 }] });
     t.equal(backend.cluster().leaderId, leader, "the leader hasn't changed");
     await stopped;

@@ -1,11 +1,12 @@
 import t from "tap";
-import { aFollower, clusterOf, isFetching, LARGE_LINES, SMALL } from "../../raft/replica/harness/lagging-node.js";
+import { aFollower, isFetching, LARGE_LINES, SMALL } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
+import { readyCluster } from "../../raft/replica/harness/virtual-cluster.js";
 
 // The log is cut, and stays bounded.
 
 t.test("the log size stays bounded under sustained load, on both the leader and the followers", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
+  const cluster = await readyCluster(3, SMALL);
   const load = new Load(cluster);
   let most = 0;
   for (let round = 0; round < 100; round++) {
@@ -24,7 +25,7 @@ t.test("the log size stays bounded under sustained load, on both the leader and 
 });
 
 t.test("the log stays within its byte limit even when it contains only a few large entries", async (t) => {
-  const cluster = await clusterOf(3, { logEntriesMax: 1_000_000, logTailEntries: 500_000, logBytesMax: 1_000_000 });
+  const cluster = await readyCluster(3, { logEntriesMax: 1_000_000, logTailEntries: 500_000, logBytesMax: 1_000_000 });
   const load = new Load(cluster, { lineBytes: 50_000 });
   let most = 0;
   for (let round = 0; round < 40; round++) {
@@ -37,7 +38,7 @@ t.test("the log stays within its byte limit even when it contains only a few lar
 });
 
 t.test("log entries that follow a snapshot being transferred are retained, but not indefinitely", async (t) => {
-  const cluster = await clusterOf(3, { ...SMALL, snapshotBytesPerSecond: 100_000 });
+  const cluster = await readyCluster(3, { ...SMALL, snapshotBytesPerSecond: 100_000 });
   const load = new Load(cluster, LARGE_LINES);
   const away = aFollower(cluster);
   const others = cluster.nodes.filter((node) => node !== away);

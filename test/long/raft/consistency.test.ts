@@ -3,9 +3,14 @@ import { possibleLoss } from "../../../src/node/recovery/recover.js";
 import { allMachines } from "../../../src/node/state-machines.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import { aFollower, clusterOf, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
+import { aFollower, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import {
+  type Answer,
+  readyCluster,
+  VirtualCluster,
+  type VirtualNode,
+} from "../../raft/replica/harness/virtual-cluster.js";
 import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 
 // A node whose state may be wrong answers nothing, and a healthy cluster notices none of it.
@@ -53,7 +58,7 @@ function makeOld(cluster: VirtualCluster, old: readonly VirtualNode[]): void {
 
 /** Three voters, of which one is down and another differs from the leader. */
 async function tie(options: VirtualCluster["options"] = {}) {
-  const cluster = await clusterOf(3, options);
+  const cluster = await readyCluster(3, options);
   const { leader } = cluster;
   const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
   cluster.time.advance(1000);
@@ -73,7 +78,7 @@ function trust(cluster: VirtualCluster, node: VirtualNode) {
 
 for (const size of [1, 2, 3]) {
   t.test(`a command that throws on all ${size} nodes fails without affecting other callers`, async (t) => {
-    const cluster = await clusterOf(size, {});
+    const cluster = await readyCluster(size, {});
     breakRules(cluster.nodes);
     const load = new Load(cluster);
     const doomed = cluster.nodes.map((node) => node.propose("doomed"));
@@ -87,7 +92,7 @@ for (const size of [1, 2, 3]) {
 t.test(
   "if applying an entry throws on only one node, that node returns no results for that entry or later ones",
   async (t) => {
-    const cluster = await clusterOf(3, {});
+    const cluster = await readyCluster(3, {});
     const wrong = aFollower(cluster);
     call(cluster, wrong, "before");
     cluster.time.advance(1000);
@@ -108,7 +113,7 @@ t.test(
 t.test(
   "a command's failure stays unconfirmed across a restart until another voter applies the same command",
   async (t) => {
-    const cluster = await clusterOf(3, {});
+    const cluster = await readyCluster(3, {});
     const [node, away] = cluster.followers as [VirtualNode, VirtualNode];
     const { leader } = cluster;
     breakRules(cluster.nodes);
@@ -129,7 +134,7 @@ t.test(
   "when peers run an older version, a command's failure is checked against their state at the next multiple of 64 entries",
   async (t) => {
     for (const isEverywhere of [true, false]) {
-      const cluster = await clusterOf(3, {});
+      const cluster = await readyCluster(3, {});
       const node = aFollower(cluster);
       makeOld(
         cluster,
@@ -147,7 +152,7 @@ t.test(
 );
 
 t.test("in an idle cluster, divergence is detected within a second and logged with its entry", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const wrong = aFollower(cluster);
   cluster.time.advance(5000);
   miscount(cluster, wrong);
@@ -162,7 +167,7 @@ t.test("in an idle cluster, divergence is detected within a second and logged wi
 });
 
 t.test("under load, divergence is detected within a second", async (t) => {
-  const cluster = await clusterOf(5, {});
+  const cluster = await readyCluster(5, {});
   const wrong = aFollower(cluster);
   const load = new Load(cluster);
   load.run([cluster.leader], 300, 1);
@@ -174,7 +179,7 @@ t.test("under load, divergence is detected within a second", async (t) => {
 });
 
 t.test("a diverged leader transfers leadership, and stays out of service until its state is replaced", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
+  const cluster = await readyCluster(3, SMALL);
   const wrong = cluster.leader;
   miscount(cluster, wrong);
   cluster.time.until(() => cluster.nodes.some((node) => node !== wrong && node.replica?.isLeader === true), 1000);
@@ -211,7 +216,7 @@ t.test("a diverged leader transfers leadership, and stays out of service until i
 });
 
 t.test("a diverged node still replicates its log if no other node can win an election without it", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const { leader } = cluster;
   const [wrong, behind] = cluster.followers as [VirtualNode, VirtualNode];
   miscount(cluster, wrong);
@@ -252,7 +257,7 @@ t.test(
 );
 
 t.test("an incorrect state that was copied by snapshot doesn't outvote the correct state", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
+  const cluster = await readyCluster(3, SMALL);
   const wrong = cluster.leader;
   const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
   await copy.crash();
@@ -270,7 +275,7 @@ t.test("an incorrect state that was copied by snapshot doesn't outvote the corre
 });
 
 t.test("a voter that installed a snapshot of a verified state gets a full vote in divergence checks", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
+  const cluster = await readyCluster(3, SMALL);
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   await copy.crash();
   new Load(cluster).run([cluster.leader], 300);
@@ -297,7 +302,7 @@ t.test(
 );
 
 t.test("`members trust` is rejected on a node that can't reach a majority", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const { leader } = cluster;
   const wrong = aFollower(cluster);
   breakRules([wrong]);
@@ -315,7 +320,7 @@ t.test("`members trust` is rejected on a node that can't reach a majority", asyn
 });
 
 t.test("a majority running an older version overrules a node that an operator marked as trusted", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const { leader } = cluster;
   const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
   makeOld(cluster, [leader, third]);
@@ -348,7 +353,7 @@ t.test("`folio recover` warns if the surviving node's state has diverged or is u
 });
 
 t.test("three different states result in a tie, and no node is marked as diverged", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const [first, second] = cluster.followers as [VirtualNode, VirtualNode];
   cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "status");
   miscount(cluster, first);
@@ -361,7 +366,7 @@ t.test("three different states result in a tie, and no node is marked as diverge
 });
 
 t.test("a diverged learner goes out of service without stopping the only voter", async (t) => {
-  const cluster = await clusterOf(1, {});
+  const cluster = await readyCluster(1, {});
   const learner = cluster.joiner(2);
   await learner.start();
   cluster.changed({ kind: "add", nodeId: 2, storeId: learner.storeId, address: learner.address });
@@ -372,7 +377,7 @@ t.test("a diverged learner goes out of service without stopping the only voter",
 });
 
 t.test("the row digest detects a corrupt row that no command ever reads", async (t) => {
-  const cluster = await clusterOf(3, ROWS);
+  const cluster = await readyCluster(3, ROWS);
   const load = new Load(cluster);
   load.run(cluster.nodes, 200);
   cluster.time.advance(1000);
@@ -391,7 +396,7 @@ t.test("the row digest detects a corrupt row that no command ever reads", async 
 });
 
 t.test("corrupt rows that were copied by a snapshot don't outvote intact rows in divergence checks", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
+  const cluster = await readyCluster(3, SMALL);
   const wrong = cluster.leader;
   const [right, copy] = cluster.followers as [VirtualNode, VirtualNode];
   await copy.crash();
@@ -412,7 +417,7 @@ t.test("corrupt rows that were copied by a snapshot don't outvote intact rows in
 });
 
 t.test("rows installed from a snapshot count in divergence checks once all voters agree on them", async (t) => {
-  const cluster = await clusterOf(3, { ...SMALL, ...ROWS });
+  const cluster = await readyCluster(3, { ...SMALL, ...ROWS });
   const [wrong, copy] = cluster.followers as [VirtualNode, VirtualNode];
   const load = new Load(cluster);
   await copy.crash();
@@ -428,8 +433,7 @@ t.test("rows installed from a snapshot count in divergence checks once all voter
 });
 
 t.test("on a low-traffic cluster, row digests are compared at the first log entry of each day", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const load = new Load(cluster);
   load.run(cluster.nodes, 10);
   const [wrong] = cluster.followers;
@@ -450,8 +454,7 @@ t.test("on a low-traffic cluster, row digests are compared at the first log entr
 });
 
 t.test("a node that was offline at midnight runs the daily row digest comparison when it catches up", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const load = new Load(cluster);
   load.run(cluster.nodes, 10);
   const [away] = cluster.followers;
@@ -473,10 +476,7 @@ t.test("a node that was offline at midnight runs the daily row digest comparison
 });
 
 t.test("nodes that restart, fall behind and install snapshots reach the same digests", async (t) => {
-  const cluster = new VirtualCluster(3);
-  cluster.options = { rowsDigestIntervalEntries: 32, logEntriesMax: 50, logTailEntries: 5 };
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, { rowsDigestIntervalEntries: 32, logEntriesMax: 50, logTailEntries: 5 });
   const load = new Load(cluster);
   for (let round = 0; round < 6; round++) {
     const [away] = cluster.followers;
@@ -500,7 +500,7 @@ t.test("nodes that restart, fall behind and install snapshots reach the same dig
 });
 
 t.test("an unreadable row stops the node before any caller requests it", async (t) => {
-  const cluster = await clusterOf(3, ROWS);
+  const cluster = await readyCluster(3, ROWS);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
   cluster.time.advance(1000);
@@ -527,7 +527,7 @@ for (const [from, to] of [
   t.test(
     `a wrong leader resigns if a follower needs a snapshot, and the ${from} node can't reach the ${to} one`,
     async (t) => {
-      const cluster = await clusterOf(3, SMALL);
+      const cluster = await readyCluster(3, SMALL);
       const wrong = cluster.leader;
       const [right, behind] = cluster.followers as [VirtualNode, VirtualNode];
       await behind.crash();

@@ -1,13 +1,14 @@
 import t from "tap";
-import { type Test, temporaryDirectory } from "../../raft/storage/fixtures.js";
+import type { Test } from "../../raft/storage/fixtures.js";
 import { type DamageOutcome, type Harm, sampleDamage } from "../../raft/storage/leveldb/corrupt-files.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** A sample; `FOLIO_DAMAGE_SAMPLE` draws a larger one, and `FOLIO_DAMAGE_SEED` another. */
 const COUNT = Number(process.env["FOLIO_DAMAGE_SAMPLE"] ?? 40);
 const SEED = Number(process.env["FOLIO_DAMAGE_SEED"] ?? 1);
 
 async function sample(t: Test, harm: Harm, count: number): Promise<readonly DamageOutcome[]> {
-  const outcomes = await sampleDamage({ parent: await temporaryDirectory(t), seed: SEED, count, harm });
+  const outcomes = await sampleDamage({ parent: temporaryFolder(t), seed: SEED, count, harm });
   const tally = new Map<string, number>();
   for (const { file, result } of outcomes) {
     const kind = `${file.replace(/^\d+/, "*").replace(/\d+$/, "*")} ${result}`;

@@ -3,8 +3,9 @@ import { join } from "node:path";
 import t from "tap";
 import { openLevelStateStore } from "../../../src/raft/storage/leveldb/state-store.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import { noNotice, STORE_ID, temporaryDirectory } from "../../raft/storage/fixtures.js";
+import { noNotice, STORE_ID } from "../../raft/storage/fixtures.js";
 import { stateBuildContract } from "../../raft/storage/state/build-contract.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const identity = { nodeId: 1, storeId: STORE_ID };
 
@@ -21,7 +22,7 @@ t.test("views and generations in memory", (t) => {
 
 t.test("views and generations on LevelDB", (t) => {
   stateBuildContract(t, async (t) => {
-    const directory = await temporaryDirectory(t);
+    const directory = temporaryFolder(t);
     // What looks alike and is not a generation is left alone.
     await mkdir(join(directory, "state-of-things"));
     return {

@@ -1,18 +1,10 @@
 import t from "tap";
 import { Load } from "../../raft/replica/harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 // Members come and go while the cluster serves.
 
 const SMALL = { logEntriesMax: 100, logTailEntries: 20 };
-
-async function readyCluster(size: number, seed = 1): Promise<VirtualCluster> {
-  const cluster = new VirtualCluster(size, seed);
-  cluster.options = SMALL;
-  await cluster.start();
-  cluster.untilReady();
-  return cluster;
-}
 
 /** Starts an empty node and adds it as a learner. */
 async function admit(cluster: VirtualCluster, id: number): Promise<VirtualNode> {
@@ -36,7 +28,7 @@ function isReadable(cluster: VirtualCluster, node: VirtualNode): boolean {
 
 t.test("an empty node joins as a learner under load, serves reads and forwards writes", async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
-    const cluster = await readyCluster(3, seed);
+    const cluster = await readyCluster(3, SMALL, seed);
     const load = new Load(cluster);
     load.run(cluster.nodes, 300);
     const founders = [...cluster.nodes];
@@ -63,7 +55,7 @@ t.test("an empty node joins as a learner under load, serves reads and forwards w
 });
 
 t.test("a learner that loses contact with the leader is not ready until contact is restored", async (t) => {
-  const cluster = await readyCluster(3);
+  const cluster = await readyCluster(3, SMALL);
   const learner = await admit(cluster, 4);
   cluster.time.until(() => learner.isReady);
   for (const { id } of cluster.founders) cluster.network.cut(4, id);
@@ -75,7 +67,7 @@ t.test("a learner that loses contact with the leader is not ready until contact 
 });
 
 t.test("a learner that has caught up is promoted, and its vote counts from then on", async (t) => {
-  const cluster = await readyCluster(3);
+  const cluster = await readyCluster(3, SMALL);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
   const joiner = await admit(cluster, 4);
@@ -95,7 +87,7 @@ t.test("a learner that has caught up is promoted, and its vote counts from then 
 });
 
 t.test("a node that leaves on shutdown logs no warning about its removal", async (t) => {
-  const cluster = await readyCluster(4);
+  const cluster = await readyCluster(4, SMALL);
   const warned = cluster.followers.map((node, place) => {
     if (place === 0) node.replica?.drain();
     t.equal(cluster.changed({ kind: "remove", nodeId: node.id }).outcome, "done");
@@ -108,7 +100,7 @@ t.test("a node that leaves on shutdown logs no warning about its removal", async
 t.test(
   "a removed follower reports its removal and fails its pending calls without disrupting the cluster",
   async (t) => {
-    const cluster = await readyCluster(3);
+    const cluster = await readyCluster(3, SMALL);
     const [removed] = cluster.followers;
     if (removed === undefined) throw new Error("there is no follower");
     const load = new Load(cluster);
@@ -133,7 +125,7 @@ t.test(
 
 t.test("commands in flight on a removed node report the correct outcome", async (t) => {
   for (let seed = 1; seed <= 20; seed++) {
-    const cluster = await readyCluster(3, seed);
+    const cluster = await readyCluster(3, SMALL, seed);
     const [removed] = cluster.followers;
     if (removed === undefined) throw new Error("there is no follower");
     const load = new Load(cluster);
@@ -152,7 +144,7 @@ t.test("commands in flight on a removed node report the correct outcome", async 
 });
 
 t.test("a leader that is being removed transfers leadership first and redirects the caller", async (t) => {
-  const cluster = await readyCluster(3);
+  const cluster = await readyCluster(3, SMALL);
   const before = cluster.leader;
   const load = new Load(cluster);
   const others = cluster.nodes.filter((node) => node !== before);
@@ -173,7 +165,7 @@ t.test("a leader that is being removed transfers leadership first and redirects 
 t.test(
   "a leader that can't transfer leadership removes itself, and remains leader until the removal commits",
   async (t) => {
-    const cluster = await readyCluster(3);
+    const cluster = await readyCluster(3, SMALL);
     const before = cluster.leader;
     const others = cluster.nodes.filter((node) => node !== before);
     cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
@@ -199,7 +191,7 @@ t.test(
 t.test("a removed node can rejoin with its old data directory or an empty one", async (t) => {
   for (const isWiped of [false, true]) {
     for (const isAway of [false, true]) {
-      const cluster = await readyCluster(3);
+      const cluster = await readyCluster(3, SMALL);
       const [node] = cluster.followers;
       if (node === undefined) throw new Error("there is no follower");
       const others = cluster.nodes.filter((other) => other !== node);
@@ -229,7 +221,7 @@ t.test("a removed node can rejoin with its old data directory or an empty one", 
 
 t.test("a cluster grows from one node to five and shrinks to three with no failed or duplicated draws", async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
-    const cluster = await readyCluster(1, seed);
+    const cluster = await readyCluster(1, SMALL, seed);
     const load = new Load(cluster);
     let drawing = [...cluster.nodes];
     load.run(drawing, 150);
@@ -308,7 +300,7 @@ t.test("an initial member that lost its state but not its log accepts a leader t
 
 // Found by the simulator (seed 700079): the joiner's answers were kept from the leader, whose id it knew as another store's.
 t.test("a node with an outdated configuration follows a leader whose storage id has since changed", async (t) => {
-  const cluster = await readyCluster(3);
+  const cluster = await readyCluster(3, SMALL);
   const load = new Load(cluster);
   load.run(cluster.nodes, 150);
   cluster.network.loses = (from, to) => to === 4 || from === 4;
@@ -347,7 +339,7 @@ t.test("a node with an outdated configuration follows a leader whose storage id 
 t.test(
   "a node that was removed while offline reports its removal instead of silently waiting for a leader",
   async (t) => {
-    const cluster = await readyCluster(3);
+    const cluster = await readyCluster(3, SMALL);
     // In this network the node with the higher id dials.
     const node = cluster.followers.at(-1);
     if (node === undefined) throw new Error("there is no follower");
@@ -363,7 +355,7 @@ t.test(
 );
 
 t.test("a removed initial member started with PEERS explains how to rejoin", async (t) => {
-  const cluster = await readyCluster(3);
+  const cluster = await readyCluster(3, SMALL);
   const node = cluster.followers.at(-1);
   if (node === undefined) throw new Error("there is no follower");
   await node.crash();

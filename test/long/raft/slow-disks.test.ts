@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 // A vote is a write, at the candidate and then at the voter: two of them may take longer than an election timeout.
 
@@ -38,8 +38,7 @@ function isQuick(t: Test, { took, winners }: Election): void {
 for (const slow of ["one survivor", "both survivors"]) {
   for (const syncMs of [ELECTION_MS, 500, 700, 1500]) {
     t.test(`a leader is elected when syncs on ${slow} take ${syncMs} ms`, async (t) => {
-      const cluster = await new VirtualCluster(3, 7).start();
-      cluster.untilReady();
+      const cluster = await readyCluster(3, {}, 7);
       const { leader, followers } = cluster;
       for (const node of slow === "one survivor" ? followers.slice(0, 1) : followers) node.syncMs = syncMs;
       await leader.crash();
@@ -55,8 +54,7 @@ for (const [nodes, syncMs] of [
 ] as const) {
   t.test(`with ${syncMs} ms disk writes, all ${nodes} nodes restart and elect one leader`, async (t) => {
     for (let seed = 1; seed <= 8; seed++) {
-      const cluster = await new VirtualCluster(nodes, seed).start();
-      cluster.untilReady();
+      const cluster = await readyCluster(nodes, {}, seed);
       for (const node of cluster.nodes) await node.crash();
       for (const node of cluster.nodes) node.syncMs = syncMs * cluster.random.between(0.9, 1.1);
       for (const node of cluster.nodes) await node.start();
@@ -66,8 +64,7 @@ for (const [nodes, syncMs] of [
 
   t.test(`with ${syncMs} ms disk writes, one of ${nodes} nodes takes over from a crashed leader`, async (t) => {
     for (let seed = 1; seed <= 8; seed++) {
-      const cluster = await new VirtualCluster(nodes, seed).start();
-      cluster.untilReady();
+      const cluster = await readyCluster(nodes, {}, seed);
       const { leader, followers } = cluster;
       for (const node of cluster.nodes) node.syncMs = syncMs * cluster.random.between(0.9, 1.1);
       await leader.crash();
@@ -79,8 +76,7 @@ for (const [nodes, syncMs] of [
 // Found by the simulator (seed 40017307).
 t.test("two candidates don't keep splitting the vote when messages from the third node are lost", async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
-    const cluster = await new VirtualCluster(3, seed).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3, {}, seed);
     const [lossy] = cluster.nodes;
     // Its granted PreVotes make one of the others stand; its votes for the third get lost.
     cluster.network.filter = (from, to, messages) =>
@@ -96,10 +92,7 @@ t.test("two candidates don't keep splitting the vote when messages from the thir
 // Found by the simulator (seed 110003281): the repetition of a registration took an entry, and so a write, before all draws.
 t.test("a starting node's repeated session registrations don't queue up at a slow leader", async (t) => {
   const syncMs = 3000;
-  const cluster = new VirtualCluster(3, 7);
-  cluster.options = { requestDeadlineMs: 60_000 };
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, { requestDeadlineMs: 60_000 }, 7);
   const { leader, followers } = cluster;
   for (const node of followers) await node.crash();
   leader.syncMs = syncMs;
@@ -116,8 +109,7 @@ t.test("a starting node's repeated session registrations don't queue up at a slo
 
 for (const role of ["follower", "leader"]) {
   t.test(`a ${role} whose disk hangs reports it and rejects commands until the disk recovers`, async (t) => {
-    const cluster = await new VirtualCluster(3, 7).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3, {}, 7);
     const node = role === "leader" ? cluster.leader : (cluster.followers[0] as VirtualNode);
     const { syncMs } = node;
     node.syncMs = 20_000;

@@ -1,6 +1,7 @@
 import t from "tap";
-import { aFollower, clusterOf, fetched, isFetching, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
+import { aFollower, fetched, isFetching, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
+import { readyCluster } from "../../raft/replica/harness/virtual-cluster.js";
 
 // Commands and reads that are pending when a snapshot replaces entries.
 
@@ -8,7 +9,7 @@ t.test(
   "commands that were pending while a node was offline run exactly once after it installs a snapshot",
   async (t) => {
     for (let seed = 1; seed <= 10; seed++) {
-      const cluster = await clusterOf(3, SMALL, seed);
+      const cluster = await readyCluster(3, SMALL, seed);
       const away = aFollower(cluster);
       const others = cluster.nodes.filter((node) => node !== away);
       const acted = away.propose("acted while away");
@@ -48,7 +49,7 @@ t.test(
 t.test(
   "if a node's session closes while it is offline, its pending commands fail with OUTCOME_UNKNOWN and never run twice",
   async (t) => {
-    const cluster = await clusterOf(3, SMALL);
+    const cluster = await readyCluster(3, SMALL);
     const away = aFollower(cluster);
     const others = cluster.nodes.filter((node) => node !== away);
     const acted = away.propose("acted while away");
@@ -79,7 +80,7 @@ t.test("a crash during a snapshot install leaves either the old state or the new
   let diedInstalled = 0;
   let diedBefore = 0;
   for (let moment = 0; moment < 40; moment++) {
-    const cluster = await clusterOf(3, SMALL);
+    const cluster = await readyCluster(3, SMALL);
     const away = aFollower(cluster);
     const others = cluster.nodes.filter((node) => node !== away);
     const load = new Load(cluster);
@@ -108,7 +109,7 @@ t.test("a crash during a snapshot install leaves either the old state or the new
 });
 
 t.test("a node stopped during a snapshot install shuts down with the new state", async (t) => {
-  const cluster = await clusterOf(3, SMALL);
+  const cluster = await readyCluster(3, SMALL);
   const load = new Load(cluster);
   const away = aFollower(cluster);
   const others = cluster.nodes.filter((node) => node !== away);

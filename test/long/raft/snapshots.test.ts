@@ -1,16 +1,8 @@
 import t from "tap";
 import { LIMITS } from "../../../src/raft/replica/options.js";
-import {
-  aFollower,
-  clusterOf,
-  fetched,
-  isFetching,
-  LARGE_LINES,
-  SLOW,
-  SMALL,
-} from "../../raft/replica/harness/lagging-node.js";
+import { aFollower, fetched, isFetching, LARGE_LINES, SLOW, SMALL } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
-import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { readyCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 // Nodes that were away for longer than the log reaches back.
 
@@ -18,7 +10,7 @@ t.test(
   "a node that was offline while the log was compacted fetches a snapshot and catches up under load",
   async (t) => {
     for (let seed = 1; seed <= 10; seed++) {
-      const cluster = await clusterOf(3, SMALL, seed);
+      const cluster = await readyCluster(3, SMALL, seed);
       const away = aFollower(cluster);
       const others = cluster.nodes.filter((node) => node !== away);
       const load = new Load(cluster);
@@ -43,7 +35,7 @@ t.test(
 );
 
 t.test("if the leader dies while sending a snapshot, the next leader sends its own", async (t) => {
-  const cluster = await clusterOf(5, SLOW);
+  const cluster = await readyCluster(5, SLOW);
   const away = aFollower(cluster);
   const load = new Load(cluster, LARGE_LINES);
   await away.crash();
@@ -69,7 +61,7 @@ t.test("if the leader dies while sending a snapshot, the next leader sends its o
 t.test(
   "a new leader sends its own snapshot without waiting for the previous leader's stalled transfer (seed 100198)",
   async (t) => {
-    const cluster = await clusterOf(3, SLOW);
+    const cluster = await readyCluster(3, SLOW);
     const away = aFollower(cluster);
     const load = new Load(cluster, LARGE_LINES);
     await away.crash();
@@ -95,7 +87,7 @@ t.test(
 );
 
 t.test("a joining node recovers from a crash and a membership change during its snapshot transfer", async (t) => {
-  const cluster = await clusterOf(3, SLOW);
+  const cluster = await readyCluster(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const founders = [...cluster.nodes];
   load.run(founders, 300);
@@ -130,7 +122,7 @@ t.test("a joining node recovers from a crash and a membership change during its 
 });
 
 t.test("at most two snapshots are sent at once, and further requests wait", async (t) => {
-  const cluster = await clusterOf(1, SLOW);
+  const cluster = await readyCluster(1, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const [first] = cluster.nodes;
   if (first === undefined) throw new Error("expected a node");
@@ -160,7 +152,7 @@ t.test("at most two snapshots are sent at once, and further requests wait", asyn
 });
 
 t.test("an abandoned snapshot transfer ends automatically and frees its slot", async (t) => {
-  const cluster = await clusterOf(3, SLOW);
+  const cluster = await readyCluster(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   load.run(cluster.nodes, 300);
   const { leader } = cluster;
@@ -186,7 +178,7 @@ t.test("an abandoned snapshot transfer ends automatically and frees its slot", a
 
 t.test("stopping either side cancels a snapshot transfer and cleans up", async (t) => {
   for (const side of ["sender", "receiver"] as const) {
-    const cluster = await clusterOf(3, SLOW);
+    const cluster = await readyCluster(3, SLOW);
     const load = new Load(cluster, LARGE_LINES);
     const away = aFollower(cluster);
     const others = cluster.nodes.filter((node) => node !== away);
@@ -214,7 +206,7 @@ t.test("stopping either side cancels a snapshot transfer and cleans up", async (
 });
 
 t.test("lost snapshot chunks only delay the transfer", async (t) => {
-  const cluster = await clusterOf(3, SLOW);
+  const cluster = await readyCluster(3, SLOW);
   const load = new Load(cluster, LARGE_LINES);
   const away = aFollower(cluster);
   const others = cluster.nodes.filter((node) => node !== away);
@@ -244,7 +236,7 @@ t.test(
   "the leader retains a bounded number of log entries for a node that is catching up slowly after a snapshot",
   async (t) => {
     const entriesMax = 1200;
-    const cluster = await clusterOf(3, {
+    const cluster = await readyCluster(3, {
       logEntriesMax: entriesMax,
       logTailEntries: 100,
       snapshotBytesPerSecond: 2_800_000,
@@ -277,7 +269,7 @@ t.test(
 );
 
 t.test("a node that can't fetch its snapshot doesn't flood the log with session registrations", async (t) => {
-  const cluster = await clusterOf(3, { logEntriesMax: 10, logTailEntries: 0 });
+  const cluster = await readyCluster(3, { logEntriesMax: 10, logTailEntries: 0 });
   const away = aFollower(cluster);
   await away.crash();
   for (let line = 0; line < 40; line++) {
@@ -295,7 +287,7 @@ t.test("a node that can't fetch its snapshot doesn't flood the log with session 
 });
 
 t.test("a node whose id is reassigned during a log write finishes the write and can still be stopped", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const node = aFollower(cluster);
   const core = node.replica?.core;
   if (core === undefined) throw new Error("expected the node to be a member");

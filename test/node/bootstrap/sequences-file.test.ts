@@ -1,12 +1,12 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parseSequences, readSequencesFile } from "../../../src/node/bootstrap/sequences-file.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 async function fileOf(t: Test, content: string | Uint8Array): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "folio-sequences-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const path = join(folder, "sequences.yaml");
   await writeFile(path, content);
   return path;

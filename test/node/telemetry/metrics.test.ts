@@ -10,19 +10,9 @@ import { createMetrics } from "../../../src/node/telemetry/metrics/registry.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { definition, drawn, ScriptedBackend } from "../../api/harness/rest.js";
+import { draw as drawCommand } from "../../sequence/world.js";
 
-const draw: Draw = {
-  kind: "draw",
-  provenance: { principal: "anonymous", clientId: "", generatedBy: "", correlationId: "", requestId: "" },
-  prefix: "SG",
-  count: 1,
-  batch: false,
-  contiguous: false,
-  scope: { site: "", partition: "", documentType: "" },
-  documentDate: "",
-  documentRef: "",
-  idempotencyKey: "",
-};
+const draw: Draw = drawCommand("SG");
 
 function measured(): { backend: ScriptedBackend; edge: Backend; registry: Registry } {
   const registry = new Registry();

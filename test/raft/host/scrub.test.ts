@@ -1,5 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pino } from "pino";
 import t, { type Test } from "tap";
@@ -7,6 +6,7 @@ import { closeStores, directoriesOf, openStores } from "../../../src/raft/data-d
 import { startScrub } from "../../../src/raft/host/scrub.js";
 import type { Stores } from "../../../src/raft/offline/stores.js";
 import type { StorageFailure } from "../../../src/raft/storage/log-store.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const logger = pino({ level: "silent" });
 
@@ -16,8 +16,7 @@ function opened(dataDir: string): Promise<Stores> {
 
 /** The directories of open stores that have tables. */
 async function storesWithTables(t: Test): Promise<readonly string[]> {
-  const dataDir = await mkdtemp(join(tmpdir(), "folio-scrub-"));
-  t.teardown(() => rm(dataDir, { recursive: true, force: true }));
+  const dataDir = temporaryFolder(t);
   const stores = await opened(dataDir);
   for (let row = 0; row < 1000; row++) stores.state.put(`a/${row}`, new Uint8Array(100).fill(row));
   await new Promise<void>((resolve, reject) => {

@@ -1,10 +1,9 @@
 import t from "tap";
 import { LIMITS } from "../../../src/raft/replica/options.js";
-import { VirtualCluster } from "./harness/virtual-cluster.js";
+import { readyCluster } from "./harness/virtual-cluster.js";
 
 t.test("a follower that is far behind receives the log in bounded batches, and catches up", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   const [behind] = cluster.followers;
   if (behind === undefined) throw new Error("there is no follower");

@@ -1,5 +1,5 @@
 import t from "tap";
-import { type Answer, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+import { type Answer, readyCluster, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
 // The failures that end a node, after which it must promise nothing.
 
@@ -7,8 +7,7 @@ const FULL = new Error("no space left on device");
 
 t.test("a failed log write halts all activity on the node and requires the process to exit", async (t) => {
   for (const fate of ["lost", "durable"] as const) {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3);
     const { leader } = cluster;
     const answers: Answer[] = [leader.propose("before")];
     cluster.time.until(() => answers[0]?.result !== undefined);
@@ -40,8 +39,7 @@ t.test("a failed log write halts all activity on the node and requires the proce
 });
 
 t.test("a failed flush stops the node, just as a failed log write does", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.followers;
   node?.stateDisks.failWrites(FULL);
   const answer = node?.propose("applied, but its flush fails");
@@ -54,8 +52,7 @@ t.test("a failed flush stops the node, just as a failed log write does", async (
 });
 
 t.test("shutdown waits until everything applied is flushed, even with a flush in flight", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.followers;
   if (node?.replica === undefined) throw new Error("there is no follower");
   node.syncMs = 20;
@@ -72,8 +69,7 @@ t.test("shutdown waits until everything applied is flushed, even with a flush in
 });
 
 t.test("shutdown completes and reports the error when the last flush fails", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.followers;
   const answer = node?.propose("not in any flush");
   cluster.time.until(() => answer?.result !== undefined);
@@ -86,8 +82,7 @@ t.test("shutdown completes and reports the error when the last flush fails", asy
 });
 
 t.test("a state machine that throws stops the node at once, without a retry or a response", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.followers;
   if (node?.machine === undefined) throw new Error("there is no follower");
   node.machine.brokenBy = "poison";
@@ -207,8 +202,7 @@ for (const { where, happen } of breaks) {
   t.test(
     `an exception ${where} halts the node, which then sends no messages, writes nothing and returns no responses`,
     async (t) => {
-      const cluster = await new VirtualCluster(3).start();
-      cluster.untilReady();
+      const cluster = await readyCluster(3);
       cluster.settledLines();
       const { leader: node } = cluster;
       happen(cluster, node);

@@ -1,10 +1,11 @@
 import t from "tap";
-import { aFollower, clusterOf } from "./harness/lagging-node.js";
+import { aFollower } from "./harness/lagging-node.js";
+import { readyCluster } from "./harness/virtual-cluster.js";
 
 t.test(
   "a leader with writes disabled rejects writes from its own clients, but still serves reads and forwarded writes",
   async (t) => {
-    const cluster = await clusterOf(3, {});
+    const cluster = await readyCluster(3, {});
     const { leader } = cluster;
     const queued = leader.propose("queued");
     leader.replica?.setGate("first", { scope: "writes", reason: "First." });
@@ -24,7 +25,7 @@ t.test(
 t.test(
   "while request handling is paused, responses are held until it resumes, and each command executes once",
   async (t) => {
-    const cluster = await clusterOf(3, {});
+    const cluster = await readyCluster(3, {});
     const node = aFollower(cluster);
     const inFlight = node.propose("in flight");
     cluster.time.until(() => cluster.leader.machine?.lines.length === 1);
@@ -40,7 +41,7 @@ t.test(
 );
 
 t.test("a node with all requests disabled returns no command results, reads or backups", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const node = aFollower(cluster);
   const inFlight = node.propose("in flight");
   cluster.time.until(() => cluster.leader.machine?.lines.length === 1);

@@ -1,8 +1,8 @@
 import t from "tap";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
-import { clusterOf, SMALL } from "./harness/lagging-node.js";
-import { VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+import { SMALL } from "./harness/lagging-node.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
 /** A copy of the disk, for rolling it back later. */
 function copyOf(disk: MemoryDisk): MemoryDisk {
@@ -19,8 +19,7 @@ function drawsOf(cluster: VirtualCluster, node: VirtualNode, count: number): voi
 }
 
 t.test("a node is stopped when the leader finds its log shorter than what it acknowledged", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   const [node] = cluster.followers;
   if (node === undefined) throw new Error("there is no follower");
@@ -43,8 +42,7 @@ t.test("a node is stopped when the leader finds its log shorter than what it ack
 t.test(
   "a node that fell behind or had an unacknowledged tail truncated isn't reported as having lost data",
   async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3);
     const { leader } = cluster;
     const [behind, other] = cluster.followers;
     await behind?.crash();
@@ -66,7 +64,7 @@ t.test(
 );
 
 t.test("a node whose state is older than the start of its log stops and reports the lost state", async (t) => {
-  const cluster = await clusterOf(1, SMALL);
+  const cluster = await readyCluster(1, SMALL);
   const { leader: node } = cluster;
   const early = copyOf(node.logDisk);
   drawsOf(cluster, node, 100);

@@ -1,9 +1,8 @@
 import t from "tap";
-import { type Answer, VirtualCluster } from "./harness/virtual-cluster.js";
+import { type Answer, readyCluster } from "./harness/virtual-cluster.js";
 
 t.test("three empty nodes create one cluster, elect one leader and register their sessions", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const views = cluster.nodes.map((node) => node.replica?.view());
   t.equal(new Set(views.map((view) => view?.clusterId)).size, 1);
   t.match(views[0]?.clusterId, /^[0-9a-f]{32}$/);
@@ -13,8 +12,7 @@ t.test("three empty nodes create one cluster, elect one leader and register thei
 t.test(
   "a command submitted to any node is applied once on every node, and the node that received it responds",
   async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3);
     const answers = cluster.nodes.map((node) => node.propose(`from ${node.id}`));
     cluster.time.until(() => answers.every((answer) => answer.result !== undefined));
     t.same(new Set(answers.map((answer) => answer.result)), new Set([1, 2, 3]));
@@ -23,8 +21,7 @@ t.test(
 );
 
 t.test("commands that arrive during a log write are batched into the next entry", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   const first = leader.propose("first");
   cluster.time.advance(0.1);
@@ -36,8 +33,7 @@ t.test("commands that arrive during a log write are batched into the next entry"
 
 t.test("when the leader dies under load, the remaining nodes respond to every request exactly once", async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
-    const cluster = await new VirtualCluster(3, seed).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3, {}, seed);
     const { leader, followers } = cluster;
     const answers: { readonly line: string; readonly answer: Answer }[] = [];
     for (let round = 0; round < 20; round++) {
@@ -64,8 +60,7 @@ t.test("when the leader dies under load, the remaining nodes respond to every re
 
 t.test("every acknowledged command survives a crash of all nodes", async (t) => {
   for (let seed = 1; seed <= 20; seed++) {
-    const cluster = await new VirtualCluster(3, seed).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3, {}, seed);
     const answers: { readonly line: string; readonly answer: Answer }[] = [];
     for (let round = 0; round < 30; round++) {
       for (const node of cluster.nodes)
@@ -84,8 +79,7 @@ t.test("every acknowledged command survives a crash of all nodes", async (t) => 
 });
 
 t.test("a follower that stalls for five seconds causes no election and no failed request", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [paused, awake] = followers;
   paused?.time.pause();
@@ -109,8 +103,7 @@ t.test("a follower that stalls for five seconds causes no election and no failed
 });
 
 t.test("a wiped voter doesn't vote, because its storage id has changed", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [first, second] = cluster.followers;
   const { leader } = cluster;
   await first?.crash();
@@ -128,8 +121,7 @@ t.test("a wiped voter doesn't vote, because its storage id has changed", async (
 });
 
 t.test("a wiped node rejects draws and reads immediately, with a definite outcome and a reason", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [wiped] = cluster.followers;
   if (wiped === undefined) throw new Error("there is no follower");
   await wiped.crash();
@@ -150,8 +142,7 @@ t.test("a wiped node rejects draws and reads immediately, with a definite outcom
 });
 
 t.test("reads wait for everything that was committed before them", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   for (let round = 0; round < 50; round++) {
     const writer = cluster.node(1 + (round % 3));
     const reader = cluster.node(1 + ((round + 1) % 3));
@@ -170,8 +161,7 @@ t.test("reads wait for everything that was committed before them", async (t) => 
 });
 
 t.test("no requests fail during a leadership transfer", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const before = cluster.leader;
   const answers: Answer[] = [];
   for (let round = 0; round < 60; round++) {
@@ -187,8 +177,7 @@ t.test("no requests fail during a leadership transfer", async (t) => {
 t.test(
   'without a majority, an unsent draw fails as "not executed" and a sent draw fails as "outcome unknown"',
   async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3);
     const { leader, followers } = cluster;
     for (const follower of followers) await follower.crash();
     const sent = leader.propose("appended, never committed", 400);
@@ -202,8 +191,7 @@ t.test(
 );
 
 t.test("a leader with clock skew transfers leadership to a node with an accurate clock", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   leader.time.wallOffsetMs = 5000;
   cluster.time.until(() => !leader.replica?.isLeader && cluster.nodes.some((node) => node.replica?.isLeader === true));
@@ -213,8 +201,7 @@ t.test("a leader with clock skew transfers leadership to a node with an accurate
 });
 
 t.test("requests lost when the stream to the leader breaks are resent as soon as it reconnects", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [node] = followers;
   if (node === undefined) throw new Error("there is no follower");
@@ -234,8 +221,7 @@ t.test("requests lost when the stream to the leader breaks are resent as soon as
 t.test(
   "a leader whose disk lags far behind transfers leadership, so that clients of other nodes aren't delayed",
   async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3);
     const { leader, followers } = cluster;
     const [asked] = followers;
     const before = asked?.propose("before");
@@ -255,8 +241,7 @@ t.test(
 );
 
 t.test("the leader doesn't transfer leadership when all disks are equally slow", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   for (const node of cluster.nodes) node.syncMs = 2000;
   for (let draw = 0; draw < 5; draw++) {
@@ -267,8 +252,7 @@ t.test("the leader doesn't transfer leadership when all disks are equally slow",
 });
 
 t.test("a lagging leader tries each successor in turn until one takes over", async (t) => {
-  const cluster = await new VirtualCluster(5).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(5);
   const { leader, followers } = cluster;
   leader.syncMs = 60_000;
   const deaf = new Set<number>();
@@ -286,8 +270,7 @@ t.test("a lagging leader tries each successor in turn until one takes over", asy
 });
 
 t.test("a command for a machine that isn't mounted is rejected before it reaches the log", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const stray = { machine: 99, payload: new Uint8Array(1) };
   const waiter = { settle: () => t.fail("it was applied"), fail: () => t.fail("it was submitted") };
   for (const command of [stray, { ...stray, machine: 7, joined: [stray] }])

@@ -1,7 +1,7 @@
 import t from "tap";
 import { Group } from "../../../src/generated/folio/log/v1/log.js";
 import type { PeerMessage } from "../../../src/raft/transport/transport.js";
-import { type Answer, VirtualCluster } from "../replica/harness/virtual-cluster.js";
+import { type Answer, readyCluster, VirtualCluster } from "../replica/harness/virtual-cluster.js";
 
 // Stories about whole replicas: commands with tags, sessions, forwarding. The cluster is
 // test/raft/replica/harness/virtual-cluster.ts; time is virtual.
@@ -39,8 +39,7 @@ t.test(
 );
 
 t.test("a deposed leader's entry may still commit, so its outcome is unknown, not rejected", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   // Its entry reaches the followers, but no answer comes back.
   cluster.network.filter = (_from, to, messages) => (to === leader.id ? [] : messages);
@@ -60,8 +59,7 @@ t.test("a deposed leader's entry may still commit, so its outcome is unknown, no
 });
 
 t.test("given enough time, the deposed leader's client gets the result of the committed entry", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   cluster.network.filter = (_from, to, messages) => (to === leader.id ? [] : messages);
   const answer = leader.propose("committed by another");
@@ -90,8 +88,7 @@ function passageOf(message: PeerMessage, from: number, to: number): Passage | un
 }
 
 t.test("a non-leader returns a forwarded command to its sender instead of forwarding it again", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader: former, followers } = cluster;
   const [origin, next] = followers;
   if (origin === undefined || next === undefined) throw new Error("expected two followers");
@@ -139,8 +136,7 @@ t.test("a non-leader returns a forwarded command to its sender instead of forwar
 });
 
 t.test("a command that is retried with the same tag across leader changes executes only once", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [origin] = cluster.followers;
   if (origin === undefined) throw new Error("there is no follower");
   // Every frame with a forward arrives twice, and leadership moves meanwhile.
@@ -159,8 +155,7 @@ t.test("a command that is retried with the same tag across leader changes execut
 });
 
 t.test("a paused node reads its buffered heartbeats before acting on its election timer", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [stopped] = followers;
   const askers: number[] = [];
@@ -178,8 +173,7 @@ t.test("a paused node reads its buffered heartbeats before acting on its electio
 });
 
 t.test("a ReadIndex reply from before a restart doesn't complete a read after it", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [reader, other] = followers;
   if (reader === undefined || other === undefined) throw new Error("expected two followers");

@@ -1,15 +1,9 @@
 import t from "tap";
-import { VirtualCluster, type VirtualNode } from "../replica/harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../replica/harness/virtual-cluster.js";
 
 /** The virtual cluster's shortest election timeout. */
 const ELECTION_TIMEOUT_MS = 300;
 const SEEDS = Array.from({ length: 10 }, (_, index) => index + 1);
-
-async function readyCluster(size: number, seed: number): Promise<VirtualCluster> {
-  const cluster = await new VirtualCluster(size, seed).start();
-  cluster.untilReady();
-  return cluster;
-}
 
 function termOf(node: VirtualNode): number {
   return node.replica?.core?.term ?? 0;
@@ -43,7 +37,7 @@ for (const { size, returning } of [
     async (t) => {
       const slow: object[] = [];
       for (const seed of SEEDS) {
-        const cluster = await readyCluster(size, seed);
+        const cluster = await readyCluster(size, {}, seed);
         await killAll(cluster);
         const { electionMs, terms } = await restart(cluster, cluster.nodes.slice(0, returning));
         if (electionMs >= ELECTION_TIMEOUT_MS || terms !== 1) slow.push({ seed, electionMs, terms });
@@ -60,7 +54,7 @@ for (const { name, syncMs, networkMs } of [
   t.test(`nodes with ${name} that restart at once don't keep splitting the vote`, async (t) => {
     const split: object[] = [];
     for (const seed of SEEDS) {
-      const cluster = await readyCluster(3, seed);
+      const cluster = await readyCluster(3, {}, seed);
       await killAll(cluster);
       cluster.setLatency(networkMs);
       for (const node of cluster.nodes) node.syncMs = syncMs;
@@ -72,7 +66,7 @@ for (const { name, syncMs, networkMs } of [
 }
 
 t.test("a node that stalls right after its restart doesn't postpone the election", async (t) => {
-  const cluster = await readyCluster(3, 1);
+  const cluster = await readyCluster(3, {}, 1);
   await killAll(cluster);
   for (const node of cluster.nodes) node.time.timersLateMs = 60;
   t.ok((await restart(cluster, cluster.nodes)).electionMs < ELECTION_TIMEOUT_MS);
@@ -87,7 +81,7 @@ for (const { size, restarting } of [
     async (t) => {
       const outcomes = new Set<string>();
       for (const seed of SEEDS) {
-        const cluster = await readyCluster(size, seed);
+        const cluster = await readyCluster(size, {}, seed);
         // The cluster is idle, so only the live leader is a reason to reject the PreVotes.
         cluster.settledLines();
         const { leader } = cluster;
@@ -116,7 +110,7 @@ for (const { size, restarting } of [
 }
 
 t.test("once a restarted node has heard the leader, a new connection doesn't make it campaign", async (t) => {
-  const cluster = await readyCluster(3, 1);
+  const cluster = await readyCluster(3, {}, 1);
   const [node, other] = cluster.followers as [VirtualNode, VirtualNode];
   await node.crash();
   await node.start();

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Test as TapTest } from "tap";
 import type { Configuration, Entry, LogIndex, LogWrite, Term } from "../../../src/raft/core/types.js";
 import { type LogStore, StorageFailure } from "../../../src/raft/storage/log-store.js";
@@ -31,13 +28,6 @@ export function plain(entries: readonly Entry[]): unknown[] {
     term,
     body: body.kind === "command" ? `command ${Buffer.from(body.payload).toString("latin1")}` : body,
   }));
-}
-
-/** A directory that is gone after the test. */
-export async function temporaryDirectory(t: Test): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), "folio-storage-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
-  return directory;
 }
 
 export function writeLog(store: LogStore, write: LogWrite): Promise<void> {

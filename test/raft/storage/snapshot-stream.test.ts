@@ -7,11 +7,11 @@ import fc from "fast-check";
 import t from "tap";
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
-import type { SnapshotHeader } from "../../../src/raft/storage/snapshot/header.js";
-import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/header.js";
+import { SnapshotDamaged, type SnapshotHeader } from "../../../src/raft/storage/snapshot/header.js";
 import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow } from "../../../src/raft/storage/state-store.js";
-import { FOUNDING, temporaryDirectory } from "./fixtures.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { FOUNDING } from "./fixtures.js";
 
 const HEADER: SnapshotHeader = {
   clusterId: "c1",
@@ -228,7 +228,7 @@ t.test("the encoder requires exactly one header first, and rejects any chunk aft
 });
 
 t.test("a reader that stops early closes the file", async (t) => {
-  const path = join(await temporaryDirectory(t), "backup");
+  const path = join(temporaryFolder(t), "backup");
   await writeFile(path, await fileOf([[{ key: "a", value: Buffer.alloc(1_000_000) }]]));
   const stream = createReadStream(path);
   for await (const part of readSnapshotFile(stream)) if (part.kind === "header") break;

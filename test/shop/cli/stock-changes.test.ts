@@ -1,13 +1,12 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio } from "../../cli/harness/command-line.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 import { startStockServer } from "../api/inventory/stock-edge.js";
 
 async function start(t: Test) {
-  const folder = await mkdtemp(join(tmpdir(), "folio-stock-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const { app, replica } = await startStockServer(t);
   replica.inventory.tables.putStore("s1", { journal: "j", setAside: 0 });
   const server = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;

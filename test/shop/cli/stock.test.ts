@@ -1,9 +1,9 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 import { startStockServer } from "../api/inventory/stock-edge.js";
 
 async function stockAt(t: Test): Promise<string> {
@@ -12,8 +12,7 @@ async function stockAt(t: Test): Promise<string> {
 }
 
 t.test("the old system's product file round-trips through import and export", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "folio-stock-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   const path = join(directory, "inventory.json");
   const product = (productId: string, version: number) => ({
     productId,

@@ -6,14 +6,6 @@ export const SMALL = { logEntriesMax: 60, logTailEntries: 10 };
 export const SLOW = { logEntriesMax: 200, logTailEntries: 10, snapshotBytesPerSecond: 2_000_000 };
 export const LARGE_LINES = { lineBytes: 2000 };
 
-export async function clusterOf(size: number, options: VirtualCluster["options"], seed = 1): Promise<VirtualCluster> {
-  const cluster = new VirtualCluster(size, seed);
-  cluster.options = options;
-  await cluster.start();
-  cluster.untilReady();
-  return cluster;
-}
-
 export function aFollower(cluster: VirtualCluster): VirtualNode {
   const [follower] = cluster.followers;
   if (follower === undefined) throw new Error("there is no follower");

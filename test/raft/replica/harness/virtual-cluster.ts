@@ -336,3 +336,12 @@ export class VirtualCluster {
       .join("\n");
   }
 }
+
+/** Starts a cluster, and runs it until all nodes are ready. */
+export async function readyCluster(size: number, options: VirtualCluster["options"] = {}, seed = 1) {
+  const cluster = new VirtualCluster(size, seed);
+  cluster.options = options;
+  await cluster.start();
+  cluster.untilReady();
+  return cluster;
+}

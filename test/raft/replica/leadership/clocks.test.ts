@@ -1,6 +1,6 @@
 import t from "tap";
 import { ClockOffsets } from "../../../../src/raft/replica/health/guards.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { type Answer, readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 const HOUR_MS = 3_600_000;
 
@@ -23,8 +23,7 @@ function soundWall(node: VirtualNode): number {
 }
 
 t.test("a new leader whose clock is ahead doesn't use that clock to timestamp entries", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [ahead] = cluster.followers;
   if (ahead === undefined) throw new Error("there is no follower");
   ahead.time.wallOffsetMs = HOUR_MS;
@@ -39,8 +38,7 @@ t.test("a new leader whose clock is ahead doesn't use that clock to timestamp en
 });
 
 t.test("a leader whose clock jumps ahead immediately stops using that clock to timestamp entries", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   load(cluster, 3000);
   leader.time.wallOffsetMs = HOUR_MS;
@@ -82,8 +80,7 @@ t.test(
 );
 
 async function twoOfThree() {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader } = cluster;
   const [follower, stopped] = cluster.followers as [VirtualNode, VirtualNode];
   await stopped.crash();
@@ -123,8 +120,7 @@ for (const [whose, jumpMs] of [
 }
 
 t.test("the leader names a member whose clock is wrong, until it is corrected", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const wrong = cluster.followers[0] as VirtualNode;
   const warningWith = (offsetMs: number) => {
     wrong.time.wallOffsetMs = offsetMs;

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { ReplicaObserver } from "../../../../src/raft/replica/ports.js";
 import { ElectionTimer } from "../../../../src/raft/replica/timers.js";
-import { VirtualCluster } from "../harness/virtual-cluster.js";
+import { readyCluster } from "../harness/virtual-cluster.js";
 
 const SILENT: ReplicaObserver = {
   transition: () => undefined,
@@ -16,8 +16,7 @@ const SILENT: ReplicaObserver = {
 };
 
 t.test("nodes whose timers always fire late still elect a leader", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   for (const node of followers) node.time.timersLateMs = 120;
   await leader.crash();
@@ -28,8 +27,7 @@ t.test("nodes whose timers always fire late still elect a leader", async (t) => 
 });
 
 t.test("a stalled node reads pending input before acting on its election timer", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   for (let stall = 0; stall < 5; stall++) {
     followers[0]?.time.pause();
@@ -95,8 +93,7 @@ t.test("when its deadline has been postponed, the election timer is rearmed inst
 t.test(
   "a node that stalls just before checking its timers polls for messages again (seeds 20000283, 20010370)",
   async (t) => {
-    const cluster = await new VirtualCluster(3).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3);
     const core = cluster.followers[0]?.replica?.core;
     if (core === undefined) throw new Error("the follower has no core");
     const { timer, loop } = handDriven();
@@ -124,8 +121,7 @@ t.test(
 );
 
 t.test("a stall resets the election timer only once per term (seed 3107057)", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.followers;
   const core = node?.replica?.core;
   if (core === undefined) throw new Error("the follower has no core");

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { readyCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // A successor that starts a term but wins no votes gets the old leader re-elected.
 
@@ -8,8 +8,7 @@ import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js"
  * re-elected until it hands over to the second.
  */
 async function handsOverInTheEnd(t: Test, ails: (leader: VirtualNode) => void): Promise<void> {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [voteless, well] = followers;
   cluster.network.filter = (from, to, messages) =>

@@ -6,7 +6,7 @@ import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import type { Hello } from "../../../../src/raft/transport/transport.js";
 import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
-import { VirtualCluster } from "../harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster } from "../harness/virtual-cluster.js";
 
 const IDS = [1, 2, 3];
 const MAJORITY = 2;
@@ -281,8 +281,7 @@ t.test("initial members with different sequences files don't create a cluster, a
 });
 
 t.test("a single node bootstraps its own cluster", async (t) => {
-  const cluster = await new VirtualCluster(1).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(1);
   const answer = cluster.node(1).propose("first");
   cluster.time.until(() => answer.result === 1);
   t.equal(cluster.leader.id, 1);
@@ -291,8 +290,7 @@ t.test("a single node bootstraps its own cluster", async (t) => {
 t.test(
   "the sole initial member of a cluster that has since grown isn't readmitted after its disk is wiped (seed 101627)",
   async (t) => {
-    const cluster = await new VirtualCluster(1).start();
-    cluster.untilReady();
+    const cluster = await readyCluster(1);
     for (const nodeId of [2, 3]) {
       const joiner = cluster.joiner(nodeId);
       await joiner.start();
@@ -314,8 +312,7 @@ t.test(
 );
 
 t.test("a member's address in PEERS overrides the one recorded at bootstrap", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.nodes;
   await node?.crash();
   if (node === undefined) throw new Error("expected three nodes");

@@ -1,7 +1,7 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { Load } from "../harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Nodes of two versions in one cluster: nothing that the older ones do not know comes before they know it.
 
@@ -82,9 +82,7 @@ t.test(
 );
 
 t.test("a joining node that pins the feature level is admitted, even if it restarts before catching up", async (t) => {
-  const cluster = new VirtualCluster(3, 1);
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, {}, 1);
   const joiner = cluster.joiner(4);
   joiner.holdsLevel = true;
   await joiner.start();

@@ -2,7 +2,7 @@ import t from "tap";
 import { type Configuration, NO_HISTORY } from "../../../../src/raft/core/types.js";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
-import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /**
  * Writes what `folio recover` writes. No flush follows, so the node only knows that the new cluster id has
@@ -29,10 +29,7 @@ async function goAlone(node: VirtualNode): Promise<void> {
 
 t.test("a node recovered on its own and its former cluster ignore each other", async (t) => {
   for (let seed = 1; seed <= 6; seed++) {
-    const cluster = new VirtualCluster(3, seed);
-    cluster.options = seed % 2 === 0 ? { logEntriesMax: 10, logTailEntries: 2 } : {};
-    await cluster.start();
-    cluster.untilReady();
+    const cluster = await readyCluster(3, seed % 2 === 0 ? { logEntriesMax: 10, logTailEntries: 2 } : {}, seed);
     const before = Array.from({ length: 30 }, (_, place) => {
       const answer = cluster.node(1 + (place % 3)).propose(`before ${place}`);
       cluster.time.until(() => answer.result !== undefined);
@@ -110,8 +107,7 @@ const NAMED = ["node-2:7070", "node-3:7070"];
 
 /** Replaces the directory of node 1 with another cluster's, while its two peers can't reach it. */
 async function swapped(foreign: VirtualCluster): Promise<{ cluster: VirtualCluster; node: VirtualNode }> {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   cluster.options = { named: NAMED };
   const node = cluster.node(1);
   await node.crash();
@@ -125,8 +121,7 @@ async function swapped(foreign: VirtualCluster): Promise<{ cluster: VirtualClust
 }
 
 async function clusterOf(size: number): Promise<VirtualCluster> {
-  const cluster = await new VirtualCluster(size, 77).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(size, {}, 77);
   const answer = cluster.node(1).propose("foreign");
   cluster.time.until(() => answer.result !== undefined);
   cluster.time.advance(2000);
@@ -319,10 +314,7 @@ t.test("a single voter serves if its configured peers are unreachable or in its 
 });
 
 t.test("a cluster with a majority keeps serving, regardless of which node responds at a PEERS address", async (t) => {
-  const cluster = new VirtualCluster(3);
-  cluster.options = { named: NAMED };
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, { named: NAMED });
   for (const node of cluster.nodes) node.replica?.noteCluster("node-3:7070", "theirs");
   cluster.time.advance(3000);
   t.ok(cluster.nodes.every(({ isReady }) => isReady));
@@ -347,10 +339,7 @@ t.test("a single voter with followers keeps serving when it sees another cluster
 });
 
 t.test("a removed node whose peers belong to a new cluster names its foreign data and the cure", async (t) => {
-  const cluster = new VirtualCluster(3);
-  cluster.options = { autoRejoin: true };
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, { autoRejoin: true });
   const removed = cluster.followers[0] as VirtualNode;
   cluster.changed({ kind: "remove", nodeId: removed.id });
   cluster.time.advance(2000);

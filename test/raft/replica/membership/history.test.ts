@@ -1,8 +1,8 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { ChangeMembersRequest } from "../../../../src/raft/transport/transport.js";
-import { clusterOf, SMALL, setApart } from "../harness/lagging-node.js";
-import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { SMALL, setApart } from "../harness/lagging-node.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 const by = { principal: "admin", requestId: "" };
 
@@ -103,7 +103,7 @@ t.test(
 );
 
 t.test("an existing cluster keeps serving when it discovers a newly created cluster", async (t) => {
-  const cluster = await clusterOf(1, {});
+  const cluster = await readyCluster(1, {});
   const lost = cluster.node(1);
   const survivors = [await addNode(cluster, 2, "voter"), await addNode(cluster, 3, "voter")];
   for (const node of cluster.nodes) await node.crash("durable");
@@ -119,7 +119,7 @@ t.test("an existing cluster keeps serving when it discovers a newly created clus
 });
 
 t.test("after a permanent removal, only an administrator can add that node id again", async (t) => {
-  const cluster = await clusterOf(5, {});
+  const cluster = await readyCluster(5, {});
   const { leader: retired } = cluster;
   cluster.changed({ kind: "retire", nodeId: retired.id, by });
   cluster.time.until(() => /removal is permanent/.test(retired.replica?.view().reason ?? ""));
@@ -149,7 +149,7 @@ t.test(
 );
 
 t.test("a learner's request to be promoted is deferred while a voter is unreachable", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   await (await addNode(cluster, 4, "voter")).crash();
   await addNode(cluster, 5, "learner");
   await addNode(cluster, 6, "learner");
@@ -165,7 +165,7 @@ t.test("a learner's request to be promoted is deferred while a voter is unreacha
 });
 
 t.test("an expired learner's node id is never reassigned, even after restarts", async (t) => {
-  const cluster = await clusterOf(3, { ...SMALL, learnerExpiry: { leastId: 10_000, silenceMs: 5000 } });
+  const cluster = await readyCluster(3, { ...SMALL, learnerExpiry: { leastId: 10_000, silenceMs: 5000 } });
   const voters = [...cluster.nodes];
   const first = await addNode(cluster, 10_000, "learner");
   setApart(cluster, first, true);

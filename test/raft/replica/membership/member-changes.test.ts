@@ -1,28 +1,16 @@
 import t from "tap";
 import { freeId } from "../../../../src/raft/replica/membership/member-changes.js";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { aFollower } from "../harness/lagging-node.js";
 import { Load } from "../harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // The replies to requests for membership changes.
-
-async function readyCluster(size: number, seed = 1): Promise<VirtualCluster> {
-  const cluster = new VirtualCluster(size, seed);
-  await cluster.start();
-  cluster.untilReady();
-  return cluster;
-}
 
 async function startJoiner(cluster: VirtualCluster, id: number): Promise<VirtualNode> {
   const node = cluster.joiner(id);
   await node.start();
   return node;
-}
-
-function aFollower(cluster: VirtualCluster): VirtualNode {
-  const [follower] = cluster.followers;
-  if (follower === undefined) throw new Error("there is no follower");
-  return follower;
 }
 
 function add(node: VirtualNode, nodeId = node.id) {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
-import { aFollower, clusterOf, setApart } from "../harness/lagging-node.js";
-import type { VirtualCluster, VirtualNode } from "../harness/virtual-cluster.js";
+import { aFollower, setApart } from "../harness/lagging-node.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 const LONG_MS = 3 * LIMITS.replaceAfterSilenceMs;
 
@@ -26,7 +26,7 @@ async function restartEmpty(node: VirtualNode): Promise<void> {
 }
 
 t.test("a wiped node can replace its previous instance only after that instance has become unreachable", async (t) => {
-  const cluster = await clusterOf(3, { autoRejoin: true, awaitsVote: true });
+  const cluster = await readyCluster(3, { autoRejoin: true, awaitsVote: true });
   const lost = cluster.leader;
   cluster.time.advance(2000);
   await restartEmpty(lost);
@@ -43,7 +43,7 @@ t.test("a wiped node can replace its previous instance only after that instance 
 });
 
 t.test("a replacement waits until the membership change before it has committed", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const lost = aFollower(cluster);
   await lost.crash();
   cluster.time.advance(LONG_MS);
@@ -60,7 +60,7 @@ t.test("a replacement waits until the membership change before it has committed"
 });
 
 t.test("a connected member is never replaced, even after the leader has stalled", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   const twin = replacement({ id: aFollower(cluster).id, storeId: "twin", address: "twin:7070" });
   cluster.time.advance(LONG_MS);
   t.match(ask(cluster, twin), { outcome: "refused" });
@@ -72,7 +72,7 @@ t.test("a connected member is never replaced, even after the leader has stalled"
 });
 
 t.test("an unreachable learner isn't replaced by a node at a different address", async (t) => {
-  const cluster = await clusterOf(3, {});
+  const cluster = await readyCluster(3, {});
   cluster.changed({ kind: "add", nodeId: 4, storeId: "till", address: "till:7070" });
   cluster.time.advance(LONG_MS);
   const request = replacement({ id: 4, storeId: "new", address: "node-4:7070" });
@@ -81,7 +81,7 @@ t.test("an unreachable learner isn't replaced by a node at a different address",
 });
 
 t.test("a learner expires only if it is unreachable and its id was assigned automatically", async (t) => {
-  const cluster = await clusterOf(3, { learnerExpiry: { leastId: 5, silenceMs: LONG_MS } });
+  const cluster = await readyCluster(3, { learnerExpiry: { leastId: 5, silenceMs: LONG_MS } });
   for (const id of [4, 5, 6, 7]) {
     const node = cluster.joiner(id);
     await node.start();
@@ -97,7 +97,7 @@ t.test("a learner expires only if it is unreachable and its id was assigned auto
 
 t.test("a learner's silence starts over when it asks to be added, whether or not it has just expired", async (t) => {
   for (const hasExpired of [false, true]) {
-    const cluster = await clusterOf(3, { learnerExpiry: { leastId: 4, silenceMs: LONG_MS } });
+    const cluster = await readyCluster(3, { learnerExpiry: { leastId: 4, silenceMs: LONG_MS } });
     const request = { kind: "add", nodeId: 4, storeId: "till", address: "till:7070" } as const;
     cluster.changed(request);
     cluster.time.advance(LONG_MS - 2000);
@@ -111,7 +111,7 @@ t.test("a learner's silence starts over when it asks to be added, whether or not
 t.test(
   "wiped initial members never create a new cluster once any of them has contacted a surviving member",
   async (t) => {
-    const cluster = await clusterOf(3, { autoRejoin: true });
+    const cluster = await readyCluster(3, { autoRejoin: true });
     const survivor = cluster.joiner(4);
     await survivor.start();
     cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });
@@ -136,7 +136,7 @@ t.test(
 t.test(
   "initial members don't create a cluster while any of them is still waiting to hear from surviving members",
   async (t) => {
-    const cluster = await clusterOf(3, { autoRejoin: true });
+    const cluster = await readyCluster(3, { autoRejoin: true });
     const survivor = cluster.joiner(4);
     await survivor.start();
     cluster.changed({ kind: "add", nodeId: 4, storeId: survivor.storeId, address: survivor.address });

@@ -5,7 +5,7 @@ import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
 import type { Forward, ForwardRejected, PeerMessage } from "../../../../src/raft/transport/transport.js";
 import { EventQueue } from "../../../simulation/engine/event-queue.js";
 import { NodeTime } from "../../../simulation/engine/node-time.js";
-import { type Answer, VirtualCluster } from "../harness/virtual-cluster.js";
+import { type Answer, readyCluster, VirtualCluster } from "../harness/virtual-cluster.js";
 
 // Commands on their way into an entry, at leaders that cannot or may not take them.
 
@@ -14,8 +14,7 @@ function settledOnce(answers: readonly Answer[]): boolean {
 }
 
 t.test("commands pending during a leadership transfer move to the next leader and execute once", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const [target, other] = followers;
   if (target === undefined || other === undefined) throw new Error("expected two followers");
@@ -33,8 +32,7 @@ t.test("commands pending during a leadership transfer move to the next leader an
 });
 
 t.test("a draining leader keeps leading and responding if its successor doesn't take over", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader, followers } = cluster;
   const answer = followers[0]?.propose("on its way");
   cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== "timeoutNow");
@@ -61,8 +59,7 @@ t.test("commands accepted before a session exists wait for one, or fail as not e
 });
 
 t.test("commands near the entry size limit are sent one at a time, from any node", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const sizes = [900_000, 1_048_000, 10, 700_000, 1_100_000];
   const answers = cluster.nodes.flatMap((node) => sizes.map((size) => node.propose(`${node.id}${"x".repeat(size)}`)));
   cluster.time.until(() => settledOnce(answers));
@@ -71,8 +68,7 @@ t.test("commands near the entry size limit are sent one at a time, from any node
 });
 
 t.test("pending commands run exactly once even if a stale session registration closes their session", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const [node] = cluster.followers;
   if (node === undefined) throw new Error("there is no follower");
   const { leader } = cluster;
@@ -108,8 +104,7 @@ t.test("pending commands run exactly once even if a stale session registration c
 });
 
 t.test("a rejection addressed to a node before it restarted is ignored after the restart", async (t) => {
-  const cluster = await new VirtualCluster(3).start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3);
   const { leader: old, followers } = cluster;
   const [node, next] = followers;
   if (node === undefined || next === undefined) throw new Error("expected two followers");

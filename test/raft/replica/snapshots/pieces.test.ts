@@ -1,7 +1,8 @@
 import t from "tap";
 import { ChunkJoiner, splitChunk } from "../../../../src/raft/replica/snapshots/pieces.js";
 import { Random } from "../../../simulation/engine/random.js";
-import { aFollower, clusterOf, fetched } from "../harness/lagging-node.js";
+import { aFollower, fetched } from "../harness/lagging-node.js";
+import { readyCluster } from "../harness/virtual-cluster.js";
 
 t.test("snapshot chunks of any size are split and reassembled without loss", async (t) => {
   const random = new Random(1, "pieces");
@@ -25,7 +26,7 @@ t.test("a split snapshot chunk that is truncated or oversized is reported as cor
 });
 
 t.test("two nodes that share a low rate limit fetch a snapshot with 1 MB rows without retrying", async (t) => {
-  const cluster = await clusterOf(5, { logEntriesMax: 20, logTailEntries: 0, snapshotBytesPerSecond: 40_000 });
+  const cluster = await readyCluster(5, { logEntriesMax: 20, logTailEntries: 0, snapshotBytesPerSecond: 40_000 });
   const stragglers = cluster.followers.slice(0, 2);
   for (const node of stragglers) await node.crash();
   for (let draw = 0; draw < 60; draw++) {
@@ -41,7 +42,7 @@ t.test("two nodes that share a low rate limit fetch a snapshot with 1 MB rows wi
 });
 
 t.test("a node at an earlier feature level receives snapshot chunks unsplit", async (t) => {
-  const cluster = await clusterOf(3, { logEntriesMax: 20, logTailEntries: 0, newestLevel: 6 });
+  const cluster = await readyCluster(3, { logEntriesMax: 20, logTailEntries: 0, newestLevel: 6 });
   const straggler = aFollower(cluster);
   await straggler.crash();
   for (let draw = 0; draw < 60; draw++) {
@@ -59,7 +60,7 @@ t.test("a node at an earlier feature level receives snapshot chunks unsplit", as
 });
 
 t.test("a re-added node discards a snapshot that lists its node id with a different storage id", async (t) => {
-  const cluster = await clusterOf(3, { snapshotBytesPerSecond: 1_000_000 });
+  const cluster = await readyCluster(3, { snapshotBytesPerSecond: 1_000_000 });
   for (let line = 0; line < 4; line++) cluster.leader.propose(`${line}`.padEnd(500_000));
   const node = aFollower(cluster);
   const add = { kind: "add", nodeId: node.id, storeId: node.storeId, address: node.address } as const;

@@ -6,6 +6,7 @@ import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-stor
 import { encodeRecord, recordKey } from "../../../../src/raft/storage/log/record.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { allocateRow, rowValue, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 import {
   command,
   FOUNDING,
@@ -16,7 +17,6 @@ import {
   plain,
   STORE_ID,
   type Test,
-  temporaryDirectory,
   thrownBy,
   writeLog,
 } from "../fixtures.js";
@@ -36,7 +36,7 @@ function open(directory: string): Promise<LogStore> {
 
 /** A closed log of five entries. */
 async function closedLog(t: Test): Promise<string> {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await foundLog(store, FOUNDING);
   await fillLog(store, 5);
@@ -156,7 +156,7 @@ t.test("a directory that another process has open, or that a newer version wrote
   t.equal(newer.code, "OPEN_FAILED");
   t.match(newer.message, /format 3 by a newer version; this one reads up to format 2/);
 
-  const blocked = join(await temporaryDirectory(t), "file");
+  const blocked = join(temporaryFolder(t), "file");
   await writeFile(blocked, "not a directory");
   t.equal((await refusal(blocked)).code, "OPEN_FAILED");
 });
@@ -172,7 +172,7 @@ t.test("a directory without LevelDB's CURRENT file isn't mistaken for a new one"
 });
 
 t.test("LevelDB keeps a single write-ahead log until the configured write buffer is full", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await fillLog(store, 1);
   for (let index = 2; index <= 11; index++) {
@@ -187,7 +187,7 @@ t.test("LevelDB keeps a single write-ahead log until the configured write buffer
 });
 
 t.test("a directory whose creation was interrupted still counts as new", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const level = new Level(directory);
   await level.open();
   await level.close();
@@ -195,14 +195,14 @@ t.test("a directory whose creation was interrupted still counts as new", async (
   t.equal(store.recovery.empty, true);
   await store.close();
 
-  const earlier = join(await temporaryDirectory(t), "log");
+  const earlier = join(temporaryFolder(t), "log");
   await mkdir(earlier);
   await writeFile(join(earlier, "MANIFEST-000001"), "");
   await (await open(earlier)).close();
 });
 
 t.test("a store that wasn't closed cleanly reopens with all acknowledged writes", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await fillLog(store, 20);
   const copy = `${directory}-killed`;
@@ -215,7 +215,7 @@ t.test("a store that wasn't closed cleanly reopens with all acknowledged writes"
 });
 
 t.test("a torn final write is discarded entirely, and the log ends at the previous write", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await fillLog(store, 20);
   const copy = `${directory}-torn`;
@@ -229,7 +229,7 @@ t.test("a torn final write is discarded entirely, and the log ends at the previo
 });
 
 t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as corruption", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await fillLog(store, 200, "x".repeat(1000));
   const copy = `${directory}-damaged`;
@@ -248,7 +248,7 @@ t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as corr
 t.test(
   "a compaction record missing from the middle of the write-ahead log is detected as long as a later write exists",
   async (t) => {
-    const directory = join(await temporaryDirectory(t), "log");
+    const directory = join(temporaryFolder(t), "log");
     const store = await open(directory);
     await foundLog(store, FOUNDING);
     await fillLog(store, 10);
@@ -303,7 +303,7 @@ t.test(
 );
 
 t.test("the latest vote is recovered even if earlier writes are missing from the write-ahead log", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   for (let term = 1; term <= 1000; term++) {
     await writeLog(store, { hardState: { term, votedFor: (term % 3) + 1 }, entries: [] });
@@ -318,7 +318,7 @@ t.test("the latest vote is recovered even if earlier writes are missing from the
 });
 
 t.test("a read detects a record that was damaged after the store was opened", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await writeLog(store, { hardState: { term: 1, votedFor: 1 }, entries: [] });
   for (let index = 1; index <= 40; index++) {
@@ -335,7 +335,7 @@ t.test("a read detects a record that was damaged after the store was opened", as
 });
 
 t.test("after a write fails, all later writes fail, but durable entries can still be read", async (t) => {
-  const directory = join(await temporaryDirectory(t), "log");
+  const directory = join(temporaryFolder(t), "log");
   const store = await open(directory);
   await fillLog(store, 1);
   // LevelDB fails when it has to begin a new file, which it does within two full write buffers.

@@ -3,17 +3,8 @@ import { join } from "node:path";
 import t from "tap";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
-import {
-  failureOf,
-  flush,
-  noNotice,
-  page,
-  put,
-  STORE_ID,
-  type Test,
-  temporaryDirectory,
-  thrownBy,
-} from "../fixtures.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { failureOf, flush, noNotice, page, put, STORE_ID, type Test, thrownBy } from "../fixtures.js";
 import { cutWriteAheadLog, damageTables, flipBit, loseBatch, stored, tamper } from "./raw-level.js";
 
 function open(directory: string): Promise<StateStore> {
@@ -21,7 +12,7 @@ function open(directory: string): Promise<StateStore> {
 }
 
 async function closedState(t: Test): Promise<string> {
-  const directory = join(await temporaryDirectory(t), "state");
+  const directory = join(temporaryFolder(t), "state");
   const store = await open(directory);
   for (const key of ["a", "b", "c"]) {
     put(store, key, `value of ${key}`);
@@ -33,7 +24,7 @@ async function closedState(t: Test): Promise<string> {
 
 /** A copy of a state of many flushes as a power loss would leave it: all in the write-ahead log. */
 async function unclosedState(t: Test, flushes: number): Promise<string> {
-  const directory = join(await temporaryDirectory(t), "state");
+  const directory = join(temporaryFolder(t), "state");
   const store = await open(directory);
   for (let number = 1; number <= flushes; number++) {
     put(store, "counter", `${number}`);
@@ -89,7 +80,7 @@ t.test(
 );
 
 t.test("a paginated scan reports an unreadable block even if the page ends before the end of the range", async (t) => {
-  const directory = join(await temporaryDirectory(t), "state");
+  const directory = join(temporaryFolder(t), "state");
   const store = await open(directory);
   for (let row = 0; row < 2000; row++) put(store, `row/${String(row).padStart(6, "0")}`, `${row * 7919}`.repeat(20));
   await flush(store);

@@ -5,7 +5,8 @@ import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-
 import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
 import { MARKER_RANGE } from "../../../../src/raft/storage/state/flush-markers.js";
 import type { StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
-import { flush, noNotice, STORE_ID, type Test, temporaryDirectory } from "../fixtures.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { flush, noNotice, STORE_ID, type Test } from "../fixtures.js";
 import { tamper } from "./raw-level.js";
 
 /** LevelDB merges its youngest tables when there are four; each open makes one of what was written before. */
@@ -47,7 +48,7 @@ async function read(view: StateView): Promise<string[]> {
 
 /** A closed state in which LevelDB is about to merge tables. */
 async function stateBeforeMerge(t: Test): Promise<string> {
-  const directory = join(await temporaryDirectory(t), "state");
+  const directory = join(temporaryFolder(t), "state");
   for (let opened = 0; opened < OPENS; opened++) {
     const store = await open(directory);
     for (const key of ["counter", "other"]) store.put(key, version(0));

@@ -3,13 +3,14 @@ import { AbstractChainedBatch } from "abstract-level";
 import t from "tap";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
-import { fillLog, noNotice, STORE_ID, temporaryDirectory } from "../fixtures.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { fillLog, noNotice, STORE_ID } from "../fixtures.js";
 
 // A process that is killed leaves its writes to the system. Only a power cut shows which of them were on the disk.
 
 t.test("a write is acknowledged only once it is synced, so it survives a power cut", async (t) => {
   const writes = t.capture(AbstractChainedBatch.prototype, "write", AbstractChainedBatch.prototype.write);
-  const folder = await temporaryDirectory(t);
+  const folder = temporaryFolder(t);
   const log = await openLevelLogStore({ directory: join(folder, "log"), nodeId: 1, randomId: () => STORE_ID });
   writes();
   await fillLog(log, 3);

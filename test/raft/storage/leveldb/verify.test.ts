@@ -8,7 +8,8 @@ import { readManifest } from "../../../../src/raft/storage/leveldb/verify/manife
 import { checkTable, decompressSnappy } from "../../../../src/raft/storage/leveldb/verify/sstable.js";
 import { verifyLevel, verifyTables } from "../../../../src/raft/storage/leveldb/verify/verify.js";
 import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
-import { failureOf, type Test, temporaryDirectory } from "../fixtures.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { failureOf, type Test } from "../fixtures.js";
 import { damageTables } from "./raw-level.js";
 import { recordLog } from "./wal-writer.js";
 
@@ -37,7 +38,7 @@ async function fill(level: Level, from: number, count: number): Promise<void> {
 
 /** A closed directory of a dozen tables, with something left in the write-ahead log. */
 async function tables(t: Test): Promise<string> {
-  const directory = join(await temporaryDirectory(t), "level");
+  const directory = join(temporaryFolder(t), "level");
   const level = await openLevel(directory);
   await fill(level, 0, 30_000);
   await level.compactRange("", "~");

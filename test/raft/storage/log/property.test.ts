@@ -6,7 +6,8 @@ import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-stor
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
-import { command, FOUNDING, plain, STORE_ID, temporaryDirectory, writeLog } from "../fixtures.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { command, FOUNDING, plain, STORE_ID, writeLog } from "../fixtures.js";
 
 /** What may happen next; numbers are taken modulo what is possible at that point. */
 type Step =
@@ -190,7 +191,7 @@ t.test("the in-memory log matches an array after any sequence of writes and reop
 });
 
 t.test("the LevelDB log matches an array after any sequence of writes and reopens", async (t) => {
-  const parent = await temporaryDirectory(t);
+  const parent = temporaryFolder(t);
   let run = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 30 }), async (steps) => {

@@ -3,7 +3,8 @@ import t from "tap";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
-import { STORE_ID, temporaryDirectory } from "../fixtures.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { STORE_ID } from "../fixtures.js";
 import { logStoreContract } from "./contract.js";
 
 const randomId = () => STORE_ID;
@@ -18,7 +19,7 @@ t.test("the log store in memory", (t) => {
 
 t.test("the log store on LevelDB", (t) => {
   logStoreContract(t, async (t) => {
-    const directory = join(await temporaryDirectory(t), "node-1", "log");
+    const directory = join(temporaryFolder(t), "node-1", "log");
     return { open: (nodeId = 1) => openLevelLogStore({ directory, nodeId, randomId }) };
   });
   t.end();
