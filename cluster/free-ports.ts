@@ -59,3 +59,8 @@ async function claimBlock(host: string): Promise<void> {
   }
   throw new Error(`no ports between ${lowest} and ${highest} are free on ${host}`);
 }
+
+/** The variables that make a node listen on these ports. */
+export function portVariables({ rest, grpc, peer }: NodePorts) {
+  return { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+}

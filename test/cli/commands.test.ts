@@ -1,6 +1,6 @@
 import t from "tap";
 import type { MemberView } from "../../src/api/backend.js";
-import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
+import { definition, drawn, LEADER, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { folio, restNode } from "./harness/command-line.js";
 
 t.test("folio next draws a number and prints the server's response", async (t) => {
@@ -210,23 +210,7 @@ t.test(
 
 t.test("folio members shows each member's role, term, log indices and replication lag", async (t) => {
   const { backend, url } = await restNode(t);
-  const leader: MemberView = {
-    id: 3,
-    kind: "voter",
-    role: "leader",
-    address: "127.0.0.1:7072",
-    restAddress: "127.0.0.1:8082",
-    grpcAddress: "127.0.0.1:9092",
-    reachable: true,
-    term: 4,
-    lastIndex: 51,
-    commitIndex: 50,
-    appliedIndex: 50,
-    matchIndex: 51,
-    version: "0.1.0",
-    newestLevel: 2,
-    lag: 0,
-  };
+  const leader = LEADER;
   const away: MemberView = {
     ...leader,
     id: 1,

@@ -1,5 +1,5 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import { Metadata, Server, ServerCredentials, type sendUnaryData, status } from "@grpc/grpc-js";
+import { Metadata, Server, type sendUnaryData, status } from "@grpc/grpc-js";
 import {
   type GetNextRequest,
   GetNextResponse,
@@ -7,6 +7,7 @@ import {
   SequentialIDServiceService,
 } from "../../src/generated/sequentialid/sequential_id.js";
 import { within } from "../cluster/harness/wait.js";
+import { listenOnLoopback } from "../support/grpc-port.js";
 
 /** What a scripted node does with one call. */
 export type Step = "answer" | "hang" | "drop" | keyof typeof FAILURES;
@@ -77,15 +78,7 @@ export async function scriptedNode(script: readonly Step[]): Promise<ScriptedNod
       },
     },
   );
-  const port = await within(
-    "the scripted node to listen",
-    new Promise<number>((resolve, reject) => {
-      server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
-        if (error === null) resolve(bound);
-        else reject(error);
-      });
-    }),
-  );
+  const port = await within("the scripted node to listen", listenOnLoopback(server));
   return { address: `127.0.0.1:${port}`, draws, statuses, stop: () => server.forceShutdown() };
 }
 

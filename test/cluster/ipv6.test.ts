@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../src/cli/launcher/ports.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { InProcessNode } from "./harness/in-process-node.js";
@@ -20,9 +20,7 @@ async function node(t: Test, ports: NodePorts, folder: string, env: NodeJS.Proce
     id: 1,
     env: {
       HOST: host,
-      PORT: String(ports.rest),
-      GRPC_PORT: String(ports.grpc),
-      PEER_PORT: String(ports.peer),
+      ...portVariables(ports),
       DATA_DIR: folder,
       FRONT_PROCESSES: "0",
       ...env,

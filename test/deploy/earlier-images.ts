@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { describeExit, NodeProcess } from "../../src/cli/launcher/node-process.js";
 import { commandOfVersion, hasCommit } from "../cluster/harness/earlier-version.js";
 import { exitOf, fetch, serves, until, WAIT_MS } from "../cluster/harness/wait.js";
@@ -85,9 +85,7 @@ async function start(t: Test, release: (typeof RELEASES)[number], nodes: Readonl
       ...Object.fromEntries(set),
       HOST,
       ADVERTISE_ADDRESS: HOST,
-      PORT: String(ports(id).rest),
-      GRPC_PORT: String(ports(id).grpc),
-      PEER_PORT: String(ports(id).peer),
+      ...portVariables(ports(id)),
       DATA_DIR: dataDir,
       // Long, because tests share the machine.
       ELECTION_TIMEOUT_MS: "1000",

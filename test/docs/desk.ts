@@ -1,6 +1,5 @@
 import { execFile, fork } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { parse } from "yaml";
@@ -12,6 +11,7 @@ import { folioCluster, freeOffset } from "../cluster/harness/folio-cluster.js";
 import { once } from "../cluster/harness/wait.js";
 import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { type Command, root } from "./page.js";
 
 const SAMPLES = "cluster/sequences.yaml";
@@ -87,13 +87,12 @@ export async function ordersEnvironment(t: Test, typist: string): Promise<PageEn
 
 /** The cluster of `npm start`, in its own folder, where `folio` finds it. */
 export async function clusterEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
-  const folder = mkdtempSync(join(tmpdir(), "folio-pages-"));
+  const folder = temporaryFolder(t);
   const offset = await freeOffset();
   const run = folioCluster(t, "--data-dir", join(folder, "data/cluster"), "--port-offset", String(offset));
   t.teardown(async () => {
     run.child.kill("SIGTERM");
     await run.exited;
-    rmSync(folder, { recursive: true, force: true });
   });
   await run.shows("Folio is up");
   copyFileSync(join(root, SAMPLES), join(folder, "sequences.yaml"));
@@ -117,13 +116,12 @@ export async function clusterEnvironment(t: Test, typist: string): Promise<PageE
 
 /** Starts the process that runs `folio` for all pages (typist.ts). @returns its folder */
 export async function typist(t: Test): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "folio-typist-"));
+  const folder = temporaryFolder(t);
   const program = join(import.meta.dirname, "typist.js");
   const child = fork(program, [join(folder, "door")], { stdio: ["ignore", "inherit", "inherit", "ipc"] });
   t.teardown(async () => {
     child.kill();
     await once(child, "exit");
-    rmSync(folder, { recursive: true, force: true });
   });
   await once(child, "message");
   return folder;

@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { Writable } from "node:stream";
 import { pino } from "pino";
 import t from "tap";
 import { ConnectionLimit } from "../../src/lib/net/connection-limit.js";
@@ -46,12 +45,7 @@ t.test("all addresses of a host name share one connection limit", { timeout: 20_
 /** A connection limit whose drops the test triggers by hand, with its log lines. */
 function scriptedCap(logIntervalMs: number) {
   const told: unknown[] = [];
-  const sink = new Writable({
-    write: (chunk: Buffer, _encoding, done) => {
-      told.push((JSON.parse(chunk.toString()) as { dropped: unknown }).dropped);
-      done();
-    },
-  });
+  const sink = { write: (line: string) => told.push((JSON.parse(line) as { dropped: unknown }).dropped) };
   const cap = new ConnectionLimit({ edge: "REST", connectionsMax: 2, logger: pino(sink), logIntervalMs });
   const server = createServer();
   cap.watch(server);

@@ -2,7 +2,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { loadConfig, type NodeConfig } from "../../src/node/config/config.js";
 import { claimNodeIdentity } from "../../src/node/join/membership.js";
 import { type RunningNode, startNode } from "../../src/node/node.js";
@@ -22,9 +22,7 @@ async function configOf(dataDir: string): Promise<NodeConfig> {
   const portsOf = await freePorts(1, HOST);
   const ports = portsOf(1);
   const config = loadConfig({
-    PORT: String(ports.rest),
-    GRPC_PORT: String(ports.grpc),
-    PEER_PORT: String(ports.peer),
+    ...portVariables(ports),
     PEERS: `1=${HOST}:${ports.peer}`,
     DATA_DIR: dataDir,
     ELECTION_TIMEOUT_MS: "50",

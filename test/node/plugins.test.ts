@@ -1,11 +1,9 @@
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { credentials, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { StockServiceClient } from "../../src/generated/stock/stock.js";
 import { loadConfig } from "../../src/node/config/config.js";
@@ -16,14 +14,15 @@ import { PLUGINS } from "../../src/node/plugins/registry.js";
 import { mountMachines } from "../../src/node/state-machines.js";
 import { MemoryReplica } from "../../src/raft/offline/memory-replica.js";
 import { nodeLogger } from "../support/node-logger.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 
 /** Draws over gRPC and REST at a real node, and looks for the shop wherever it would show. */
 async function visit(t: Test, plugins: readonly Plugin[]) {
-  const dataDir = await mkdtemp(join(tmpdir(), "folio-plugins-"));
+  const dataDir = temporaryFolder(t);
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+  const ports = portVariables({ rest, grpc, peer });
   const config = { ...loadConfig({ ...ports, DATA_DIR: dataDir, ORDERS_ENABLED: "true" }), nodeId: 1 };
   const logger = nodeLogger();
   const node = await startNode({ config, plugins, logger, version: "test", loneFounderMs: 0, fatal: t.error });
@@ -33,7 +32,6 @@ async function visit(t: Test, plugins: readonly Plugin[]) {
     client.close();
     stock.close();
     await node.stop(0);
-    await rm(dataDir, { recursive: true, force: true });
   });
   const get = (path: string) => fetch(`http://${HOST}:${rest}${path}`);
   const shows = async (path: string, text: string) => (await (await get(path)).text()).includes(text);

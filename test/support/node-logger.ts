@@ -5,3 +5,8 @@ import { appendLog } from "../runner/node-logs.js";
 export function nodeLogger(nodeId = 1) {
   return createLogger({ level: "info", nodeId }, { write: (line: string) => appendLog(`node-${nodeId}`, line) });
 }
+
+/** The `fatal` of a node that must not fail. */
+export function fatal(failure: Error): never {
+  throw failure;
+}

@@ -1,4 +1,3 @@
-import { Writable } from "node:stream";
 import { Client, credentials, type Metadata, type ServiceError } from "@grpc/grpc-js";
 import { pino } from "pino";
 import type { Test } from "tap";
@@ -33,12 +32,7 @@ export async function startTestServer(t: Test, options: Partial<GrpcServerOption
   const backend = new ScriptedBackend();
   const log: Record<string, unknown>[] = [];
   const violations: InvariantViolation[] = [];
-  const sink = new Writable({
-    write: (chunk: Buffer, _encoding, done) => {
-      log.push(JSON.parse(chunk.toString()) as Record<string, unknown>);
-      done();
-    },
-  });
+  const sink = { write: (line: string) => log.push(JSON.parse(line)) };
   const server = buildGrpcServer({
     backend,
     plugins: [stockService(stockOf(new LoneReplica(NEWEST_LEVEL)))],

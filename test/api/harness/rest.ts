@@ -1,4 +1,3 @@
-import { Writable } from "node:stream";
 import type { InjectOptions } from "fastify";
 import { pino } from "pino";
 import { Registry } from "prom-client";
@@ -58,12 +57,7 @@ export async function startTestServer(t: Test, options: Partial<RestOptions> = {
   const administration = new ScriptedAdministration();
   const log: Record<string, unknown>[] = [];
   const violations: InvariantViolation[] = [];
-  const sink = new Writable({
-    write: (chunk: Buffer, _encoding, done) => {
-      log.push(JSON.parse(chunk.toString()) as Record<string, unknown>);
-      done();
-    },
-  });
+  const sink = { write: (line: string) => log.push(JSON.parse(line)) };
   const app = await buildRestApp({
     backend,
     administration,

@@ -1,4 +1,4 @@
-import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
+import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
 import type { Consistency } from "../../../src/lib/administration.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
@@ -110,3 +110,21 @@ export class ScriptedBackend implements Backend {
     return this.view;
   }
 }
+
+export const LEADER: MemberView = {
+  id: 3,
+  kind: "voter",
+  role: "leader",
+  address: "127.0.0.1:7072",
+  restAddress: "127.0.0.1:8082",
+  grpcAddress: "127.0.0.1:9092",
+  reachable: true,
+  term: 4,
+  lastIndex: 51,
+  commitIndex: 50,
+  appliedIndex: 50,
+  matchIndex: 51,
+  version: "0.1.0",
+  newestLevel: 2,
+  lag: 0,
+};

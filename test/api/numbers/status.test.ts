@@ -4,6 +4,7 @@ import type { AuditRecord } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
+import { LEADER } from "../harness/scripted-backend.js";
 
 t.test("status is linearizable by default, and names the node that served it", async (t) => {
   const { app, backend } = await startTestServer(t);
@@ -230,23 +231,7 @@ t.test("the audit trail can be listed across all sequences, newest first, or for
 
 t.test("the cluster status reflects the view of the responding node", async (t) => {
   const { app, backend } = await startTestServer(t);
-  const member = {
-    id: 3,
-    kind: "voter",
-    role: "leader",
-    address: "127.0.0.1:7072",
-    restAddress: "127.0.0.1:8082",
-    grpcAddress: "127.0.0.1:9092",
-    reachable: true,
-    term: 4,
-    lastIndex: 51,
-    commitIndex: 50,
-    appliedIndex: 50,
-    matchIndex: 51,
-    version: "0.1.0",
-    newestLevel: 2,
-    lag: undefined,
-  } as const;
+  const member = { ...LEADER, lag: undefined };
   backend.view = { ...backend.view, leaderId: undefined, nodes: [member] };
   const { status, body } = await call(app, { url: "/api/v1/cluster" });
   t.equal(status, 200);

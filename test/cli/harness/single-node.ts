@@ -1,7 +1,7 @@
 import { createWriteStream } from "node:fs";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { allMachines } from "../../../src/node/state-machines.js";
@@ -12,7 +12,7 @@ import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateView } from "../../../src/raft/storage/state-store.js";
 import { within } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
-import { nodeLogger } from "../../support/node-logger.js";
+import { fatal, nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";
 const PROVENANCE = { principal: "test", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
@@ -26,18 +26,13 @@ export async function soloNode(
   const ports = (await freePorts(1, HOST))(1);
   const config = loadConfig({
     NODE_ID: String(nodeId),
-    PORT: String(ports.rest),
-    GRPC_PORT: String(ports.grpc),
-    PEER_PORT: String(ports.peer),
+    ...portVariables(ports),
     PEERS: `${nodeId}=${HOST}:${ports.peer}`,
     DATA_DIR: dataDir,
     ELECTION_TIMEOUT_MS: "50",
     HEARTBEAT_MS: "10",
     ADMIN_API_KEYS: adminKey,
   });
-  const fatal = (failure: Error) => {
-    throw failure;
-  };
   const logger = nodeLogger(nodeId);
   const node = await startNode({ config: { ...config, nodeId }, version: "test", logger, loneFounderMs: 0, fatal });
   return { node, peerPort: ports.peer, restPort: ports.rest };

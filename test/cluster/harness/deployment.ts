@@ -1,9 +1,9 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 import { InProcessNode } from "./in-process-node.js";
 import { ADMIN_KEY, getJson, HOST } from "./real-cluster.js";
 import { fetch, sourceOf, until, within } from "./wait.js";
@@ -23,7 +23,7 @@ interface View {
 
 /** Up to six nodes that share one environment, like the pods of a StatefulSet. */
 export async function deployment(t: Test, founders: readonly number[]) {
-  const root = await mkdtemp(join(tmpdir(), "folio-test-"));
+  const root = temporaryFolder(t);
   const ports = await freePorts(6, HOST);
   const running = new Map<number, InProcessNode>();
   const peer = (slot: number) => `${HOST}:${ports(slot).peer}`;
@@ -34,10 +34,7 @@ export async function deployment(t: Test, founders: readonly number[]) {
     for (const slot of slots) running.get(slot)?.signal("SIGTERM");
     await within(`nodes ${slots} to exit`, Promise.all(slots.map((slot) => running.get(slot)?.exited)));
   };
-  t.teardown(async () => {
-    await stop(...running.keys());
-    await rm(root, { recursive: true, force: true });
-  });
+  t.teardown(() => stop(...running.keys()));
   const view = (slot: number) => getJson<View>(`${origin(slot)}/api/v1/cluster`);
   const untilView = (slot: number, holds: (view: View) => boolean) =>
     until(() => view(slot).then(holds, () => false), { what: `node ${slot} to report ${sourceOf(holds)}` });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import { parse } from "yaml";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
@@ -43,7 +43,6 @@ export async function scale(t: Test): Promise<Scale> {
   const { cluster, dataDir, ports } = await realClusterIn(t, { run: InProcessNode.start });
   const free = await freePorts(2, "127.0.0.1");
   const spawn = async (learner: Omit<Learner, "process">) => {
-    const { rest, grpc, peer } = learner.ports;
     const child = await NodeProcess.start({
       id: 0,
       command: [cliEntry, "node"],
@@ -53,9 +52,7 @@ export async function scale(t: Test): Promise<Scale> {
         LEAVE,
         ADVERTISE_ADDRESS: "127.0.0.1",
         JOIN: cluster.ids.map((id) => `127.0.0.1:${ports(id).peer}`).join(","),
-        PORT: String(rest),
-        GRPC_PORT: String(grpc),
-        PEER_PORT: String(peer),
+        ...portVariables(learner.ports),
         DATA_DIR: learner.dataDir,
         FRONT_PROCESSES: "0",
       },

@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
-import { cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
@@ -9,12 +8,13 @@ import { folio } from "../../cli/harness/command-line.js";
 import { commandEnvironment } from "../../cli/harness/in-process.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 // Every command here is copied from what Folio printed, and pasted into a shell.
 
 /** The folders have names that a shell would split or expand. */
 async function machine(t: Test) {
-  const root = await mkdtemp(join(tmpdir(), "folio-advice-"));
+  const root = temporaryFolder(t);
   const [archive, dataDir] = [join(root, "the $archive"), join(root, "Ann's data")];
   await mkdir(archive);
   await writeFile(join(root, "folio"), `#!/bin/sh\nexec "${process.execPath}" "${cliEntry}" "$@"\n`, { mode: 0o755 });
@@ -22,7 +22,6 @@ async function machine(t: Test) {
   const running = new Set<() => Promise<unknown>>();
   t.teardown(async () => {
     for (const stop of running) await stop();
-    await rm(root, { recursive: true, force: true });
   });
   const paste = (line: string, id = 1, env: Record<string, string> = {}) => {
     const { rest, grpc, peer } = ports(id);

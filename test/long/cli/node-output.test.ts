@@ -3,7 +3,7 @@ import { closeSync, openSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { fetch, once, serves, until } from "../../cluster/harness/wait.js";
 import { namedPipe } from "../../node/telemetry/pipe.js";
@@ -22,9 +22,7 @@ async function nodeInto(t: Test, stdout: string, env: NodeJS.ProcessEnv = {}): P
   const fd = openSync(stdout, "w");
   const child = spawn(process.execPath, [cliEntry, "node"], {
     env: {
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(t.testdir(), "node-1"),
       FRONT_PROCESSES: "0",

@@ -1,29 +1,26 @@
 import { readdirSync, renameSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { exitOf, fetch, once, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 
 /** `folio node` as a process of its own, once it listens. */
 async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProcess> {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const folder = await mkdtemp(join(tmpdir(), "folio-process-"));
+  const folder = temporaryFolder(t);
   const node = await NodeProcess.start({
     id: 1,
     command: [cliEntry, "node"],
     env: {
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(folder, "node-1"),
       FRONT_PROCESSES: "0",
@@ -34,7 +31,6 @@ async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProc
   t.teardown(async () => {
     node.signal("SIGKILL");
     await exitOf(node);
-    await rm(folder, { recursive: true, force: true });
   });
   await until(() => {
     if (!node.running) throw new Error(`the node ended:\n${node.lastLines().join("\n")}`);

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { definition } from "../../api/harness/scripted-backend.js";
 import { restNode } from "../../cli/harness/command-line.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
@@ -26,9 +26,7 @@ async function nodeInTerminal(t: Test, before = ""): Promise<InTerminal> {
     env: {
       PATH: process.env["PATH"],
       SHELL: "/bin/sh",
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(folder, "node-1"),
       FRONT_PROCESSES: "0",

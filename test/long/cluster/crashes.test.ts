@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { foreignEnvironment } from "../../../src/cli/launcher/node-process.js";
 import { leave, soloNode } from "../../cli/harness/single-node.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
@@ -176,9 +176,7 @@ async function nodeWithoutRoom(t: Test, dataDir: string) {
       PEERS: `1=${host}:${ports.peer}`,
       DATA_DIR: dataDir,
       FRONT_PROCESSES: process.env["FRONT_PROCESSES"],
-      PORT: String(ports.rest),
-      GRPC_PORT: String(ports.grpc),
-      PEER_PORT: String(ports.peer),
+      ...portVariables(ports),
       ELECTION_TIMEOUT_MS: "50",
       HEARTBEAT_MS: "10",
     },

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { isVoter, poll, serves } from "../../../src/cli/launcher/readiness.js";
@@ -17,15 +17,12 @@ const host = "127.0.0.1";
 
 /** A node's process, killed with the test at the latest. */
 async function node(t: Test, at: { ports: NodePorts; dataDir: string }, env: NodeJS.ProcessEnv): Promise<NodeProcess> {
-  const { rest, grpc, peer } = at.ports;
   const child = await NodeProcess.start({
     id: 4,
     command: [cliEntry, "node"],
     env: {
       NODE_ID: "4",
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables(at.ports),
       DATA_DIR: at.dataDir,
       FRONT_PROCESSES: "0",
       ...env,

@@ -1,6 +1,4 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
@@ -10,15 +8,13 @@ import { whyNoQuorum } from "../../../src/cli/launcher/readiness.js";
 import { next } from "../../cluster/harness/folio-cluster.js";
 import { TestCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** Three nodes that may grow by one; they and their folder end with the test. */
 async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {
-  const dataDir = await mkdtemp(join(tmpdir(), "folio-test-"));
+  const dataDir = temporaryFolder(t);
   const cluster = new TestCluster({ nodes: 3, dataDir, ports: await freePorts(4, "127.0.0.1"), ...options });
-  t.teardown(async () => {
-    await cluster.stop();
-    await rm(dataDir, { recursive: true, force: true });
-  });
+  t.teardown(() => cluster.stop());
   await cluster.start();
   return cluster;
 }

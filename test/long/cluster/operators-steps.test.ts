@@ -1,13 +1,13 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { ADMIN_KEY, HOST as host } from "../../cluster/harness/real-cluster.js";
 import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 // Follows the steps of docs/operations.md, with in-process nodes instead of containers. As in containers, PEERS stays
 // in every initial member's environment.
@@ -25,11 +25,10 @@ class Machines {
   }
 
   static async of(t: Test, places: number): Promise<Machines> {
-    const folder = await mkdtemp(join(tmpdir(), "folio-steps-"));
+    const folder = temporaryFolder(t);
     const machines = new Machines(folder, await freePorts(places, host));
     t.teardown(async () => {
       for (const place of [...machines.#running.keys()]) await machines.stop(place);
-      await rm(folder, { recursive: true, force: true });
     });
     return machines;
   }
@@ -47,8 +46,7 @@ class Machines {
   }
 
   async start(place: number, env: NodeJS.ProcessEnv): Promise<void> {
-    const { rest, grpc, peer } = this.portsOf(place);
-    const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+    const ports = portVariables(this.portsOf(place));
     const node = await InProcessNode.start({
       id: place,
       env: {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { serves } from "../../../src/cli/launcher/readiness.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
@@ -22,9 +22,7 @@ t.test(
         command: [cliEntry, "node"],
         env: {
           NODE_ID,
-          PORT: String(own.rest),
-          GRPC_PORT: String(own.grpc),
-          PEER_PORT: String(own.peer),
+          ...portVariables(own),
           DATA_DIR: folder,
           FRONT_PROCESSES: "0",
           JOIN: `${host}:${ports(1).peer}`,

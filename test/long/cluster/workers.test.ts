@@ -1,15 +1,14 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { fetch, serves, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
@@ -17,14 +16,12 @@ const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
 /** Starts a single node with two worker processes. */
 async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const folder = await mkdtemp(join(tmpdir(), "folio-workers-"));
+  const folder = temporaryFolder(t);
   const node = await NodeProcess.start({
     id: 1,
     command: [cliEntry, "node"],
     env: {
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(folder, "node-1"),
       FRONT_PROCESSES: "2",
@@ -37,7 +34,6 @@ async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
   t.teardown(async () => {
     node.signal("SIGKILL");
     await node.exited;
-    await rm(folder, { recursive: true, force: true });
   });
   const origin = `http://${HOST}:${rest}`;
   await until(() => serves(origin));

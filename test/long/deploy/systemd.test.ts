@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { backupCommand } from "../../../src/cli/backup/backup.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
@@ -90,7 +90,7 @@ t.test(
     );
     const { messages, start } = await playedUnit(t);
     const { rest, grpc, peer } = (await freePorts(1, host))(1);
-    const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+    const ports = portVariables({ rest, grpc, peer });
     const { node, output, exited } = start({ ...ports, WATCHDOG_USEC: "900000", SHUTDOWN_DRAIN_MS: "1" });
     const unlessEnded = (holds: () => boolean) => until(() => (node.exitCode ?? node.signalCode) !== null || holds());
     await unlessEnded(() => messages.includes("READY=1"));

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { portVariables } from "../../../cluster/free-ports.js";
 import { askLauncher } from "../../../src/cli/launcher/control.js";
 import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
@@ -15,7 +16,6 @@ import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {
   const certs = join(dataDir, "certs");
   await issueCertificates(certs, { nodes: [{ id: "auto", hosts: [host] }], days: 1, now: Date.now() });
-  const { rest, grpc, peer } = localPorts(5, offset);
   const tls = join(certs, "node-auto");
   return NodeProcess.start({
     id: 0,
@@ -26,9 +26,7 @@ async function startLearner(dataDir: string, offset: number): Promise<NodeProces
       LEAVE: "true",
       PEER_TLS_DIR: tls,
       TLS_DIR: tls,
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables(localPorts(5, offset)),
       DATA_DIR: join(dataDir, "learner"),
       FRONT_PROCESSES: "0",
       JOIN: `${host}:${localPorts(1, offset).peer},${host}:${localPorts(3, offset).peer}`,

@@ -2,7 +2,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { Cluster } from "../../../src/admin/responses.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { getJson, HOST } from "../../cluster/harness/real-cluster.js";
@@ -39,7 +39,7 @@ t.test("a node whose archive share hangs keeps serving, reports the problem, and
   await rm(last);
   execFileSync("mkfifo", [last]);
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const ports = { PORT: String(rest), GRPC_PORT: String(grpc), PEER_PORT: String(peer) };
+  const ports = portVariables({ rest, grpc, peer });
   const env = { ...ports, HOST, DATA_DIR: world.path("node"), BACKUP_TO: world.archive, FRONT_PROCESSES: "0" };
   const child = spawn(process.execPath, [cliEntry, "node"], { env, stdio: "ignore" });
   t.teardown(() => child.kill("SIGKILL"));

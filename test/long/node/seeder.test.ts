@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { loadConfig, type NodeConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
@@ -10,7 +10,7 @@ import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
-import { nodeLogger } from "../../support/node-logger.js";
+import { fatal, nodeLogger } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
@@ -23,9 +23,7 @@ async function configOf(t: Test, content: string, env: NodeJS.ProcessEnv = {}): 
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const config = loadConfig({
     PEERS: `1=${HOST}:${peer}`,
-    PORT: String(rest),
-    GRPC_PORT: String(grpc),
-    PEER_PORT: String(peer),
+    ...portVariables({ rest, grpc, peer }),
     DATA_DIR: join(folder, "data"),
     ELECTION_TIMEOUT_MS: "50",
     HEARTBEAT_MS: "10",
@@ -36,9 +34,6 @@ async function configOf(t: Test, content: string, env: NodeJS.ProcessEnv = {}): 
 }
 
 function start(config: NodeConfig): Promise<RunningNode> {
-  const fatal = (failure: Error) => {
-    throw failure;
-  };
   return startNode({ loneFounderMs: 0, config, version: "test", logger: nodeLogger(), fatal });
 }
 

@@ -1,17 +1,16 @@
-import { mkdtemp, rm } from "node:fs/promises";
 import { Agent, request } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { FolioError } from "../../../src/client/error.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { fetch, until, within } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
-import { nodeLogger } from "../../support/node-logger.js";
+import { fatal, nodeLogger } from "../../support/node-logger.js";
 import { StallingProxy } from "../../support/stalling-proxy.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 // Tests how a node stops with requests in flight. A grace period of an hour means "unlimited": a test that used it up
 // would time out.
@@ -33,12 +32,11 @@ class Trio {
 
   static async start(t: Test, ids: readonly number[], env: NodeJS.ProcessEnv = {}): Promise<Trio> {
     const trio = new Trio();
-    const dataDir = await mkdtemp(join(tmpdir(), "folio-stop-"));
+    const dataDir = temporaryFolder(t);
     const portsOf = await freePorts(IDS.length, HOST);
     t.teardown(async () => {
       await Promise.all([...trio.lives.values()].map(({ node }) => node.stop(0)));
       for (const proxy of trio.#proxies.values()) await proxy.stop();
-      await rm(dataDir, { recursive: true, force: true });
     });
     const addressOf = async (dialler: number, id: number) => {
       const { peer } = portsOf(id);
@@ -52,16 +50,11 @@ class Trio {
       const peers = await Promise.all(IDS.map((other) => addressOf(id, other)));
       const config = loadConfig({
         NODE_ID: String(id),
-        PORT: String(rest),
-        GRPC_PORT: String(grpc),
-        PEER_PORT: String(peer),
+        ...portVariables({ rest, grpc, peer }),
         PEERS: peers.join(","),
         DATA_DIR: join(dataDir, `node-${id}`),
         ...env,
       });
-      const fatal = (failure: Error): never => {
-        throw failure;
-      };
       const node = await startNode({
         config: { ...config, nodeId: id },
         version: "test",

@@ -5,7 +5,7 @@ import { Agent, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { connectionsMaxFor, parseDescriptorLimit } from "../../../src/node/config/connection-limits.js";
 import { until } from "../../cluster/harness/wait.js";
@@ -49,9 +49,7 @@ async function limitedNode(t: Test) {
     stdio: "ignore",
     env: {
       PATH: process.env["PATH"],
-      PORT: String(rest),
-      GRPC_PORT: String(grpc),
-      PEER_PORT: String(peer),
+      ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(t.testdir(), "node-1"),
     },

@@ -1,4 +1,3 @@
-import { Writable } from "node:stream";
 import { Registry } from "prom-client";
 import t from "tap";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
@@ -8,12 +7,7 @@ import { LoggingObserver } from "../../../src/raft/host/logging-observer.js";
 
 function collecting(level: string) {
   const lines: Record<string, unknown>[] = [];
-  const sink = new Writable({
-    write: (chunk: Buffer, _encoding, done) => {
-      lines.push(JSON.parse(chunk.toString()) as Record<string, unknown>);
-      done();
-    },
-  });
+  const sink = { write: (line: string) => lines.push(JSON.parse(line)) };
   return { lines, logger: createLogger({ level, nodeId: 3 }, sink) };
 }
 

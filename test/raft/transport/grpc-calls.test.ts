@@ -1,4 +1,4 @@
-import { Client, credentials, Metadata, Server, ServerCredentials, type ServiceError, status } from "@grpc/grpc-js";
+import { Client, credentials, Metadata, Server, type ServiceError, status } from "@grpc/grpc-js";
 import t from "tap";
 import {
   ChangeMembersReply_Outcome as WireOutcome,
@@ -7,6 +7,7 @@ import {
 } from "../../../src/generated/folio/peer/v1/peer.js";
 import { PeerClient } from "../../../src/raft/transport/grpc/client.js";
 import { DIALLER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
+import { listenOnLoopback } from "../../support/grpc-port.js";
 import { callsContract } from "./calls-contract.js";
 import { GrpcWorld, worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
@@ -35,11 +36,7 @@ async function server(answer: Buffer | undefined) {
       { changeMembers: (_call: unknown, callback: (error: null, bytes: Buffer) => void) => callback(null, answer) },
     );
   }
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
+  const port = await listenOnLoopback(server);
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 

@@ -1,15 +1,8 @@
-import {
-  Client,
-  credentials,
-  Metadata,
-  Server,
-  ServerCredentials,
-  type ServerWritableStream,
-  status,
-} from "@grpc/grpc-js";
+import { Client, credentials, Metadata, Server, type ServerWritableStream, status } from "@grpc/grpc-js";
 import t from "tap";
 import { encodeChunk, encodeFetch } from "../../../src/raft/transport/codec/frames.js";
 import { FETCH_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
+import { listenOnLoopback } from "../../support/grpc-port.js";
 import { GrpcWorld, worldOf } from "./grpc-world.js";
 import { snapshotContract } from "./snapshot-contract.js";
 import { Basket, CountingSource, chunkOf, gate, offers } from "./snapshot-ends.js";
@@ -41,11 +34,7 @@ async function impersonate(name: Metadata, onCall: (call: ServerWritableStream<B
       onCall(call);
     },
   });
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
+  const port = await listenOnLoopback(server);
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 

@@ -1,17 +1,10 @@
 import { connect as connectHttp2 } from "node:http2";
 import net from "node:net";
 import { networkInterfaces } from "node:os";
-import {
-  Client,
-  credentials,
-  Metadata,
-  Server,
-  ServerCredentials,
-  type ServerDuplexStream,
-  status,
-} from "@grpc/grpc-js";
+import { Client, credentials, Metadata, Server, type ServerDuplexStream, status } from "@grpc/grpc-js";
 import t from "tap";
 import { DIALLER_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
+import { listenOnLoopback } from "../../support/grpc-port.js";
 import { GrpcWorld, worldOf } from "./grpc-world.js";
 import { transportContract } from "./transport-contract.js";
 import { connect, forward, meet, Witness } from "./witness.js";
@@ -49,11 +42,7 @@ async function impersonate(
       onStream(call);
     },
   });
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
+  const port = await listenOnLoopback(server);
   return { address: `127.0.0.1:${port}`, stop: () => server.forceShutdown() };
 }
 

@@ -1,9 +1,10 @@
-import { Server, ServerCredentials, type ServerDuplexStream, status } from "@grpc/grpc-js";
+import { Server, type ServerDuplexStream, status } from "@grpc/grpc-js";
 import t from "tap";
 import { PeerLink } from "../../../src/raft/transport/grpc/peer.js";
 import { PLAIN_PEERS } from "../../../src/raft/transport/grpc/tls.js";
 import { identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
 import { newCounters } from "../../../src/raft/transport/transport.js";
+import { listenOnLoopback } from "../../support/grpc-port.js";
 import { Witness } from "./witness.js";
 
 /** Node 2 as it is seen from outside: counts who calls, answers (or refuses the first few), and can hang up. */
@@ -21,11 +22,7 @@ async function listen(refusal?: { readonly code: status; readonly details: strin
       called();
     },
   });
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
+  const port = await listenOnLoopback(server);
   const untilCalled = async (times: number): Promise<void> => {
     while (calls.length < times) {
       await new Promise<void>((resolve) => {

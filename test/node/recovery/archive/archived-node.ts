@@ -1,5 +1,4 @@
-import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { loadConfig } from "../../../../src/node/config/config.js";
@@ -8,23 +7,23 @@ import { startNode } from "../../../../src/node/node.js";
 import type { ArchiveLimits } from "../../../../src/node/recovery/archive/limits.js";
 import { createLogger } from "../../../../src/node/telemetry/logger.js";
 import type { Command, Draw } from "../../../../src/sequence/command.js";
-import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { appendLog } from "../../../runner/node-logs.js";
+import { draw as drawCommand } from "../../../sequence/world.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 const ADMIN_KEY = "test-admin";
 export const PROVENANCE = { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
 
 /** Folders for an archive and for single nodes without ports, which run in this process. */
 export async function archiveWorld(t: Test) {
-  const root = await mkdtemp(join(tmpdir(), "folio-archive-"));
+  const root = temporaryFolder(t);
   const archive = join(root, "archive");
   await mkdir(archive);
   const running = new Set<() => Promise<void>>();
   t.teardown(async () => {
     for (const stop of running) await stop();
-    await rm(root, { recursive: true, force: true });
   });
   const path = (name: string) => join(root, name);
 
@@ -69,16 +68,7 @@ export async function archiveWorld(t: Test) {
       run: (command: Command) => backend.propose(command),
       /** @returns the last counter that was drawn */
       draw: async (prefix: string, fields: Partial<Draw> = {}) => {
-        const plain = {
-          count: 1,
-          batch: false,
-          contiguous: false,
-          documentDate: "",
-          documentRef: "",
-          idempotencyKey: "",
-        };
-        const draw = { kind: "draw", provenance: PROVENANCE, prefix, scope: EMPTY_SCOPE, ...plain, ...fields } as const;
-        const result = await backend.propose(draw);
+        const result = await backend.propose(drawCommand(prefix, { provenance: PROVENANCE, ...fields }));
         if (result.kind !== "drawn") throw new Error(JSON.stringify(result));
         return result.ranges.at(-1)?.last ?? 0;
       },
