@@ -2,12 +2,13 @@
 // Bundles `folio` and its libraries into a few files instead of 1600. Finding and loading those files was most of a node's
 // startup time, and users don't have to install them. Tests bundle earlier versions the same way:
 // bundle.mjs [ENTRY FOLDER], with both paths relative to the repository root.
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { build } from "esbuild";
+import { build, transform } from "esbuild";
 import { collectLicences } from "./licences.mjs";
 import { root } from "./paths.mjs";
 
+const target = "node20";
 const levelBinding = "classic-level/binding.js";
 /** Native modules, which stay in node_modules as dependencies of the package. */
 const external = [levelBinding, "@node-rs/crc32"];
@@ -29,24 +30,26 @@ const libraryFiles = {
   "thread-stream": [],
 };
 
-/** CommonJS libraries load Node's built-ins with `require`, which ES modules don't have. Some libraries import `createRequire` themselves. */
-const banner = `import { createRequire as requireFor } from "node:module";
-import { join as joinPath } from "node:path";
-import { fileURLToPath as pathOfUrl } from "node:url";
-const require = requireFor(import.meta.url);
-const folderIn = (library, folder) => joinPath(pathOfUrl(new URL("libraries", import.meta.url)), library, folder);`;
+const banner = `const folderIn = (library, folder) =>
+  require("node:path").join(require("node:url").fileURLToPath(new URL("libraries", import.meta.url)), library, folder);`;
 
-const scriptBanner = `(function (module, require, importMeta) {
-"use strict";
-const folderIn = (library, folder) =>
-  require("node:path").join(require("node:url").fileURLToPath(new URL("libraries", importMeta.url)), library, folder);`;
+/** CommonJS has no `import.meta`. */
+const chunkBanner = `"use strict";
+const importMeta = {
+  get url() { return require("node:url").pathToFileURL(__filename).href; },
+  resolve: (name) => require("node:url").pathToFileURL(require.resolve(name)).href,
+};`;
+
+/** ES modules have no `require`. Some libraries import `createRequire` themselves. */
+const programBanner = `import { createRequire as requireFor } from "node:module";
+const require = requireFor(import.meta.url);`;
 
 const [entry, folder = "dist/bin/folio"] = process.argv.slice(2);
-/** The command line, and the thread of an embedded node. Earlier versions only have the command line. */
-const entryPoints =
-  entry === undefined
-    ? { main: "src/cli/main.ts", "node-thread": "src/node/embedded/node-thread.ts" }
-    : { main: entry };
+const main = entry ?? "src/cli/main.ts";
+/** The ES modules that Node starts: the command line, and the thread of an embedded node. */
+const programs = { main, ...(entry === undefined && { "node-thread": "src/node/embedded/node-thread.ts" }) };
+/** `folio node` loads this file by its name, through the code cache. The oldest versions don't have it. */
+const node = join(dirname(main), "serve/node.ts");
 const outdir = join(root, folder);
 
 /** Lets libraries find their files beside the bundle. */
@@ -82,60 +85,65 @@ const pinnedLevel = {
   },
 };
 
-/** An `import` of node:http evaluates its lazy WebSocket export, and so loads all of undici. A `require` doesn't. */
-const lazyHttp = {
-  name: "node:http without undici",
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^node:http$/ }, ({ path, kind }) =>
-      kind === "import-statement" ? { path, namespace: "lazy" } : undefined,
-    );
-    onLoad({ filter: /^/, namespace: "lazy" }, ({ path }) => ({ contents: `module.exports = require("${path}");` }));
-  },
-};
-
-const options = {
-  absWorkingDir: root,
-  external: [...external, ...(entry === undefined ? [] : removedDependencies)],
-  bundle: true,
-  platform: "node",
-  target: "node20",
-  // Only clashing names are changed, by appending a digit. Keeping those too would redefine `name` on every closure that is
-  // created, which adds a tenth to the cost of a REST draw. Folio's errors set their names explicitly.
-  keepNames: false,
-  logLevel: "warning",
-};
-
-/** Bundles `folio node` again as one function, because src/cli/serve/code-cache.ts can't cache the code of ES modules. */
-async function bundleNodeScript(nodeEntry) {
-  const { outputFiles } = await build({
-    ...options,
-    entryPoints: [nodeEntry],
-    plugins: [folders, pinnedLevel],
-    format: "cjs",
-    define: { "import.meta": "importMeta" },
-    supported: { "dynamic-import": false },
-    banner: { js: scriptBanner },
-    footer: { js: "})" },
-    write: false,
-  });
+/** Turns a chunk into CommonJS, because src/cli/serve/code-cache.ts can't cache the code of ES modules. */
+async function toCommonJs(text, inputs) {
+  // Exports are getters, because some are assigned later. V8 inlines a prototype's getters, but not those esbuild writes.
+  const getter = (_, local, name = local) => `get ${name}() { return ${local}; }`;
+  const exported = (_, list) =>
+    `\nmodule.exports = Object.create(${list.replace(/([\w$]+)(?: as ([\w$]+))?/g, getter)});`;
+  const source = text
+    .replace(/\nexport (\{[^}]*\});(?=\n$|\n\/\*!)/, exported)
+    .replace(/^export default (?=require_\w+\(\);$)/m, "module.exports = ")
+    // Keep the comments that name the source files, for reading stack traces.
+    .replace(/^\/\/ (.+)$/gm, (comment, path) => (Object.hasOwn(inputs, path) ? `//! ${path}` : comment));
+  const define = { "import.meta": "importMeta" };
+  const { code } = await transform(source, { format: "cjs", target, define, banner: chunkBanner });
   // esbuild leaves other characters in comments and regular expressions. V8 stores an ASCII source in half the memory.
   const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  writeFileSync(join(outdir, "node-script.js"), outputFiles[0].text.replace(/[\u0080-\uffff]/g, escaped));
+  return code.replace(/[\u0080-\uffff]/g, escaped);
+}
+
+/** A program stays an ES module, for its top-level `await`. It requires its chunks, because `import` can't see their exports. */
+function toProgram(text) {
+  const required = (_, list = "{}", path) => `const ${list.replaceAll(" as ", ": ")} = require(${path});`;
+  return text
+    .replace(/^import (?:(\{[^}]*\}) from )?("\.\/[^"]+\.cjs");$/gm, required)
+    .replace(/^(#!.*\n)?/, `$1${programBanner}\n`);
 }
 
 // Chunk names contain a content hash, so stale chunks would pile up.
 rmSync(outdir, { recursive: true, force: true });
-const { metafile } = await build({
-  ...options,
-  entryPoints: Object.fromEntries(Object.entries(entryPoints).map(([name, path]) => [name, join(root, path)])),
-  outdir,
-  plugins: [folders, pinnedLevel, lazyHttp],
+mkdirSync(outdir, { recursive: true });
+// esbuild can only split ES modules.
+const { metafile, outputFiles } = await build({
+  absWorkingDir: root,
+  entryPoints: { ...programs, ...(existsSync(join(root, node)) && { node }) },
+  external: [...external, ...(entry === undefined ? [] : removedDependencies)],
+  plugins: [folders, pinnedLevel],
   banner: { js: banner },
+  bundle: true,
   splitting: true,
   format: "esm",
+  platform: "node",
+  target,
+  supported: { "dynamic-import": false },
+  // Only clashing names are changed, by appending a digit. Keeping those too would redefine `name` on every closure that is
+  // created, which adds a tenth to the cost of a REST draw. Folio's errors set their names explicitly.
+  keepNames: false,
+  logLevel: "warning",
+  outdir,
+  outExtension: { ".js": ".cjs" },
   metafile: true,
+  write: false,
 });
-// Earlier versions have no code cache.
-const serve = join(dirname(join(root, entryPoints.main)), "serve");
-if (existsSync(join(serve, "code-cache.ts"))) await bundleNodeScript(join(serve, "node.ts"));
+await Promise.all(
+  outputFiles.map(async ({ path, text }) => {
+    const name = basename(path, ".cjs");
+    if (!Object.hasOwn(programs, name)) writeFileSync(path, await toCommonJs(text, metafile.inputs));
+    else writeFileSync(join(outdir, `${name}.js`), toProgram(text), { mode: name === "main" ? 0o777 : 0o666 });
+  }),
+);
+// 0.10.0 starts its node from a script with this name.
+const forwarder = '(module, require) => { module.exports = require("./node.cjs"); }';
+if (entry !== undefined) writeFileSync(join(outdir, "node-script.js"), forwarder);
 writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));

@@ -27,7 +27,7 @@ if (args.length === 1 && args[0] === "--version") {
 /** A node loads no other command and reuses compiled code, because callers wait while it restarts. */
 async function runNode(): Promise<number> {
   const { runCached } = await import("./serve/code-cache.js");
-  const script = new URL("node-script.js", import.meta.resolve("#folio"));
-  const { exports, saveCode } = runCached<typeof import("./serve/node.js")>(script, import.meta);
+  const file = new URL("node.cjs", import.meta.resolve("#folio"));
+  const { exports, saveCode } = runCached<typeof import("./serve/node.js")>(file);
   return exports.runFolio(version, args, saveCode);
 }

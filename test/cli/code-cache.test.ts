@@ -27,23 +27,23 @@ const PROGRAM = `
   const [, path, user] = process.argv;
   if (user !== undefined) process.setuid(Number(user));
   process.umask(0o077);
-  let isCached;
+  let isCached = true;
   const { runInThisContext } = vm.Script.prototype;
   vm.Script.prototype.runInThisContext = function () {
-    isCached = this.cachedDataRejected === false;
+    isCached &&= this.cachedDataRejected === false;
     return runInThisContext.call(this);
   };
-  const { exports, saveCode } = runCached(pathToFileURL(path), import.meta);
+  const { exports, saveCode } = runCached(pathToFileURL(path));
   const result = exports.run();
   saveCode();
   console.log(JSON.stringify({ isCached, ...result }));`;
 
-function scriptThatSays(word: string): string {
-  return `(function (module) {
-  module.exports.run = function speak() {
-    return { word: "${word}", frame: new Error().stack.split("\\n")[1].trim() };
-  };
-})`;
+const ENTRY = 'module.exports.run = () => require("./chunk.cjs").speak();';
+
+function chunkThatSays(word: string): string {
+  return `module.exports.speak = function speak() {
+  return { word: "${word}", frame: new Error().stack.split("\\n")[1].trim() };
+};`;
 }
 
 interface RunOptions {
@@ -55,24 +55,25 @@ interface RunOptions {
 function installation(t: Test) {
   const root = fs.mkdtempSync(join(tmpdir(), "folio-code-cache-"));
   t.teardown(() => fs.rmSync(root, { recursive: true }));
-  const [script, folder] = [join(root, "script.js"), join(root, "code-cache")];
-  fs.writeFileSync(script, scriptThatSays("old"));
+  const [entry, chunk, folder] = [join(root, "entry.cjs"), join(root, "chunk.cjs"), join(root, "code-cache")];
+  fs.writeFileSync(entry, ENTRY);
+  fs.writeFileSync(chunk, chunkThatSays("old"));
   // A node in an earlier test may have made this process's umask private.
-  fs.chmodSync(script, 0o644);
+  for (const path of [entry, chunk]) fs.chmodSync(path, 0o644);
   const run = async ({ flags = [], user, node = { path: process.execPath, env: process.env } }: RunOptions = {}) => {
-    const parameters = [...flags, "--input-type=module", "-e", PROGRAM, script, ...(user ? [String(user)] : [])];
+    const parameters = [...flags, "--input-type=module", "-e", PROGRAM, entry, ...(user ? [String(user)] : [])];
     const { stdout } = await promisify(execFile)(node.path, parameters, { env: node.env, timeout: 60_000 });
     return JSON.parse(stdout) as { isCached: boolean; word: string; frame: string };
   };
-  return { root, script, folder, file: join(folder, `${process.version}-${process.arch}`), run };
+  return { root, entry, chunk, folder, file: join(folder, `${process.version}-${process.arch}`), run };
 }
 
 const UNCACHED = { isCached: false, word: "old" };
 const CACHED = { isCached: true, word: "old" };
 
 t.test("a second start reuses the code cache unchanged, and has the same stack traces", async (t) => {
-  const { script, file, run } = installation(t);
-  const frame = `at Object.speak [as run] (${script}:3:34)`;
+  const { chunk, file, run } = installation(t);
+  const frame = `at Object.speak (${chunk}:2:32)`;
   t.strictSame(await run(), { ...UNCACHED, frame });
   const { ino } = fs.statSync(file);
   t.strictSame(await run(), { ...CACHED, frame });
@@ -92,12 +93,23 @@ t.test("a damaged cache is ignored and replaced", async (t) => {
   t.has(await run(), CACHED);
 });
 
-t.test("the cache of another script with the same length is ignored and replaced", async (t) => {
-  const { script, run } = installation(t);
+t.test("the cache of another file with the same length is ignored and replaced", async (t) => {
+  const { chunk, run } = installation(t);
   await run();
-  fs.writeFileSync(script, scriptThatSays("new"));
+  fs.writeFileSync(chunk, chunkThatSays("new"));
   t.has(await run(), { isCached: false, word: "new" });
   t.has(await run(), { isCached: true, word: "new" });
+});
+
+t.test("a file still loads after an upgrade has deleted it, and runs only once", async (t) => {
+  const { entry, chunk, run } = installation(t);
+  fs.writeFileSync(
+    entry,
+    `require("node:fs").rmSync(${JSON.stringify(chunk)});
+    if (require("./chunk.cjs") !== require("./chunk.cjs")) throw new Error("ran twice");
+    ${ENTRY}`,
+  );
+  t.has(await run(), UNCACHED);
 });
 
 t.test("a cache that was made with other V8 flags is replaced", async (t) => {

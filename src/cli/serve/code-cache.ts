@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { deserialize, serialize } from "node:v8";
 import { Script } from "node:vm";
 import { crc32c } from "@node-rs/crc32";
 import { nodeBuild } from "./node-build.js";
@@ -10,37 +11,78 @@ import { nodeBuild } from "./node-build.js";
 const build = nodeBuild();
 const CHECKSUM_BYTES = 4;
 const WRITABLE_BY_OTHERS = 0o022;
+/** Wraps a file in a function. It adds no line, so stack traces have the file's line numbers. */
+const HEAD = Buffer.from("(function (module, require, __filename) {");
+const TAIL = Buffer.from("\n})");
 
-export interface CachedScript<Exports> {
+interface Source {
+  readonly filename: string;
+  readonly source: Buffer;
+}
+
+export interface CachedModule<Exports> {
   readonly exports: Exports;
   /** Caches the code compiled so far, unless it came from the cache. V8's flags must be the same as at the start. */
   readonly saveCode: () => void;
 }
 
 /**
- * Runs a script from scripts/bundle.mjs with the code that V8 compiled for it in an earlier process. Node's own compile
- * cache lacks the functions that are compiled on their first call, which is most of the work. If the cache can't be
- * read or written, the start is only slower.
+ * Loads a CommonJS file from scripts/bundle.mjs, and those that it requires from its folder, with the code that V8
+ * compiled for them in an earlier process. Node's own compile cache lacks the functions that are compiled on their first
+ * call, which is most of the work. If the cache can't be read or written, the start is only slower.
  */
-export function runCached<Exports>(url: URL, importMeta: ImportMeta): CachedScript<Exports> {
-  const filename = fileURLToPath(url);
-  const source = fs.readFileSync(filename);
-  const path = join(dirname(filename), "code-cache", `${process.version}-${process.arch}`);
+export function runCached<Exports>(url: URL): CachedModule<Exports> {
+  const entry = fileURLToPath(url);
+  const path = join(dirname(entry), "code-cache", `${process.version}-${process.arch}`);
+  const sources = readSources(dirname(entry));
   // V8 checks its own version and flags, but not the cached bytes, and only the length of the source. It also accepts
   // the code of another build with the same version, and then crashes.
-  const inputChecksum = crc32c(source, build && crc32c(build));
+  const inputChecksum = sources.reduce((sum, { source }) => crc32c(source, sum), build ? crc32c(build) : 0);
   const checksumOf = (code: Buffer) => crc32c(code, inputChecksum);
-  const cachedData = build && readCache(path, checksumOf);
-  const script = new Script(source.toString("latin1"), { filename, ...(cachedData && { cachedData }) });
-  const module = { exports: {} };
-  script.runInThisContext()(module, createRequire(url), importMeta);
-  const isCached = script.cachedDataRejected === false;
+  const scripts = compile(sources, build && readCache(path, checksumOf));
+  const isCached = [...scripts.values()].every((script) => script.cachedDataRejected === false);
   return {
-    exports: module.exports as Exports,
+    exports: requireFrom(scripts, url)(`./${basename(entry)}`) as Exports,
     saveCode: () => {
-      if (!isCached && build !== undefined) writeCache(path, script, checksumOf);
+      if (!isCached && build !== undefined) writeCache(path, [...scripts.values()], checksumOf);
     },
   };
+}
+
+/** Reads all files at once, because an upgrade may replace them before a running node needs one. */
+function readSources(folder: string): readonly Source[] {
+  const names = fs.readdirSync(folder).filter((name) => name.endsWith(".cjs"));
+  return names.sort().map((name) => {
+    const filename = join(folder, name);
+    return { filename, source: Buffer.concat([HEAD, fs.readFileSync(filename), TAIL]) };
+  });
+}
+
+/** @returns the scripts, by the names that they require each other with */
+function compile(sources: readonly Source[], cached?: readonly Buffer[]): ReadonlyMap<string, Script> {
+  return new Map(
+    sources.map(({ filename, source }, index) => [
+      `./${basename(filename)}`,
+      new Script(source.toString("latin1"), { filename, cachedData: cached?.[index] }),
+    ]),
+  );
+}
+
+/** A `require` that runs each of the scripts once, and leaves other modules to Node. */
+function requireFrom(scripts: ReadonlyMap<string, Script>, url: URL): (name: string) => unknown {
+  const requireOther = createRequire(url);
+  const loaded = new Map<string, unknown>();
+  const load = (name: string): unknown => {
+    const script = scripts.get(name);
+    if (script === undefined) return requireOther(name);
+    if (!loaded.has(name)) {
+      const module = { exports: {} };
+      script.runInThisContext()(module, load, fileURLToPath(new URL(name, url)));
+      loaded.set(name, module.exports);
+    }
+    return loaded.get(name);
+  };
+  return Object.assign(load, requireOther);
 }
 
 /** Whether only this user and root can change the file or folder. Windows reports no owners, so it has no cache. */
@@ -49,7 +91,7 @@ function isTrusted({ uid, mode }: fs.Stats): boolean {
   return user !== undefined && (uid === user || uid === 0) && (mode & WRITABLE_BY_OTHERS) === 0;
 }
 
-function readCache(path: string, checksumOf: (code: Buffer) => number): Buffer | undefined {
+function readCache(path: string, checksumOf: (code: Buffer) => number): readonly Buffer[] | undefined {
   let file: number | undefined;
   try {
     if (!isTrusted(fs.lstatSync(dirname(path)))) return undefined;
@@ -58,7 +100,7 @@ function readCache(path: string, checksumOf: (code: Buffer) => number): Buffer |
     if (!isTrusted(fs.fstatSync(file))) return undefined;
     const content = fs.readFileSync(file);
     const code = content.subarray(0, -CHECKSUM_BYTES);
-    return code.length > 0 && content.readUInt32LE(code.length) === checksumOf(code) ? code : undefined;
+    return code.length > 0 && content.readUInt32LE(code.length) === checksumOf(code) ? deserialize(code) : undefined;
   } catch {
     return undefined;
   } finally {
@@ -66,7 +108,7 @@ function readCache(path: string, checksumOf: (code: Buffer) => number): Buffer |
   }
 }
 
-function writeCache(path: string, script: Script, checksumOf: (code: Buffer) => number): void {
+function writeCache(path: string, scripts: readonly Script[], checksumOf: (code: Buffer) => number): void {
   const folder = dirname(path);
   // Several nodes may start at once, so each writes its own file and renames it.
   const partial = `${path}.${randomUUID()}.partial`;
@@ -79,7 +121,7 @@ function writeCache(path: string, script: Script, checksumOf: (code: Buffer) => 
     if (!isTrusted(fs.lstatSync(folder))) return;
     // In a read-only folder, fail before spending time on the code.
     fs.accessSync(folder, fs.constants.W_OK);
-    const code = script.createCachedData();
+    const code = serialize(scripts.map((script) => script.createCachedData()));
     const checksum = Buffer.alloc(CHECKSUM_BYTES);
     checksum.writeUInt32LE(checksumOf(code));
     fs.writeFileSync(partial, Buffer.concat([code, checksum]), { flag: "wx", mode: 0o600 });
