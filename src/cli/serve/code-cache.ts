@@ -11,13 +11,10 @@ import { nodeBuild } from "./node-build.js";
 const build = nodeBuild();
 const CHECKSUM_BYTES = 4;
 const WRITABLE_BY_OTHERS = 0o022;
-/** Wraps a file in a function. It adds no line, so stack traces have the file's line numbers. */
-const HEAD = Buffer.from("(function (module, require, __filename) {");
-const TAIL = Buffer.from("\n})");
 
 interface Source {
   readonly filename: string;
-  readonly source: Buffer;
+  readonly source: string;
 }
 
 export interface CachedModule<Exports> {
@@ -54,7 +51,8 @@ function readSources(folder: string): readonly Source[] {
   const names = fs.readdirSync(folder).filter((name) => name.endsWith(".cjs"));
   return names.sort().map((name) => {
     const filename = join(folder, name);
-    return { filename, source: Buffer.concat([HEAD, fs.readFileSync(filename), TAIL]) };
+    // The function starts on the file's first line, so that stack traces have the right line numbers.
+    return { filename, source: `(function (module, require, __filename) {${fs.readFileSync(filename, "utf8")}\n})` };
   });
 }
 
@@ -63,7 +61,7 @@ function compile(sources: readonly Source[], cached?: readonly Buffer[]): Readon
   return new Map(
     sources.map(({ filename, source }, index) => [
       `./${basename(filename)}`,
-      new Script(source.toString("latin1"), { filename, cachedData: cached?.[index] }),
+      new Script(source, { filename, cachedData: cached?.[index] }),
     ]),
   );
 }
