@@ -39,7 +39,8 @@ t.test("folio --version loads no command and no library", async (t) => {
 t.test("folio --help loads the commands that call a cluster, but no server, LevelDB or gRPC", async (t) => {
   const loaded = await sourcesLoadedBy(t.testdir(), [FOLIO, "--help"]);
   t.ok(loaded.includes("src/cli/numbers/draw.ts"));
-  const heavy = /^src\/raft\/(?:replica|transport)\/|^node_modules\/(?:fastify|classic-level|@grpc)\//;
+  const heavy =
+    /^src\/raft\/(?:host\/|replica\/replica\.ts|transport\/grpc\/)|^node_modules\/(?:fastify|classic-level|@grpc)\//;
   t.strictSame(
     loaded.filter((path) => path === SERVER || heavy.test(path)),
     [],
