@@ -46,7 +46,7 @@ t.test("all addresses of a host name share one connection limit", { timeout: 20_
 function scriptedCap(logIntervalMs: number) {
   const told: unknown[] = [];
   const sink = { write: (line: string) => told.push((JSON.parse(line) as { dropped: unknown }).dropped) };
-  const cap = new ConnectionLimit({ edge: "REST", connectionsMax: 2, logger: pino(sink), logIntervalMs });
+  const cap = new ConnectionLimit({ edge: "REST", connectionsMax: 2, logger: pino({}, sink), logIntervalMs });
   const server = createServer();
   cap.watch(server);
   return { cap, told, drop: () => server.emit("drop") };

@@ -58,7 +58,7 @@ export class ScriptedBackend implements Backend {
   readonly proposeOptions: (ProposeOptions | undefined)[] = [];
   readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
   result: (command: Command) => Promise<CommandResult> = async () => drawn;
-  answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = async () => ({ kind: "absent" });
+  answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = async ({ kind }) => emptyAnswer(kind);
   view: ClusterView = {
     clusterId: "cluster-1",
     nodeId: 2,
@@ -96,19 +96,19 @@ export class ScriptedBackend implements Backend {
       query.kind === "sharedNumbers"
         ? { kind: query.kind, shared: [], formatChanges: 0 }
         : await this.answer(query, options);
-    return {
-      answer: scripted as QueryAnswer<Kind>,
-      servedBy: 2,
-      leaderId: 3,
-      appliedIndex: 49,
-      lag: 1,
-      clusterHealthy: true,
-    };
+    const answer = scripted as QueryAnswer<Kind>;
+    return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };
   }
 
   cluster(): ClusterView {
     return this.view;
   }
+}
+
+function emptyAnswer(kind: QueryKind): QueryAnswer {
+  if (kind === "keyHolders") return { kind, holders: [] };
+  if (kind === "overlaps") return { kind, overlaps: [], isComplete: true };
+  return kind === "tenants" ? { kind, tenants: [], next: undefined } : { kind: "absent" };
 }
 
 export const LEADER: MemberView = {
