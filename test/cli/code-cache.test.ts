@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 const CODE_CACHE = new URL("../../src/cli/serve/code-cache.js", import.meta.url);
 const NOBODY = 65_534;
@@ -53,8 +53,7 @@ interface RunOptions {
 }
 
 function installation(t: Test) {
-  const root = fs.mkdtempSync(join(tmpdir(), "folio-code-cache-"));
-  t.teardown(() => fs.rmSync(root, { recursive: true }));
+  const root = temporaryFolder(t);
   const [entry, chunk, folder] = [join(root, "entry.cjs"), join(root, "chunk.cjs"), join(root, "code-cache")];
   fs.writeFileSync(entry, ENTRY);
   fs.writeFileSync(chunk, chunkThatSays("old"));

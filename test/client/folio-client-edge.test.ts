@@ -1,28 +1,21 @@
 import { status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { FolioError } from "../../src/client/error.js";
-import { FolioClient } from "../../src/client/folio-client.js";
+import type { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import { startTestServer, type TestServer } from "../api/harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { World } from "../sequence/world.js";
+import { failureOf, openClient } from "../support/client.js";
 
 /** Tests the client against the real gRPC server, so both sides must agree on errors and fields. */
 async function clientOf(t: Test): Promise<TestServer & { readonly folio: FolioClient }> {
   const edge = await startTestServer(t);
-  const folio = new FolioClient({
+  const folio = openClient(t, {
     addresses: [edge.address],
     apiKey: "admin-key",
     retry: { attemptsMax: 3, backoffFirstMs: 1, backoffMaxMs: 1 },
   });
-  t.teardown(() => folio.close());
   return { ...edge, folio };
-}
-
-async function failureOf(call: Promise<unknown>): Promise<FolioError> {
-  const [outcome] = await Promise.allSettled([call]);
-  if (outcome.status === "rejected" && outcome.reason instanceof FolioError) return outcome.reason;
-  throw new Error("the call should have failed with a FolioError");
 }
 
 t.test("a draw sends all of its options and its request id", async (t) => {
@@ -97,7 +90,7 @@ t.test("status returns the next number, or indicates that none is left", async (
 t.test("a prefix that was never used has no definition and no status", async (t) => {
   const { folio } = await clientOf(t);
   t.equal(await folio.getConfig("NEW"), undefined);
-  t.equal((await failureOf(folio.status("NEW"))).code, "NOT_FOUND");
+  t.equal((await failureOf(t, folio.status("NEW"))).code, "NOT_FOUND");
 });
 
 t.test("a definition can be read, updated conditionally, and read again", async (t) => {
@@ -133,12 +126,12 @@ t.test("health reports on the specific node that was queried", async (t) => {
 
 t.test("errors keep their code, field, message and request id across the wire", async (t) => {
   const { folio, backend } = await clientOf(t);
-  const invalid = await failureOf(folio.next("a b", { requestId: "r-2" }));
+  const invalid = await failureOf(t, folio.next("a b", { requestId: "r-2" }));
   t.match(invalid, { code: "VALIDATION_ERROR", field: "prefix", requestId: "r-2" });
   t.match(invalid.message, /^prefix must be 1 to 50 of/);
   t.match(invalid.cause, { code: status.INVALID_ARGUMENT });
   backend.result = () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "there is no leader", 2000));
-  t.match(await failureOf(folio.reset("SG", 1, { reason: "r" })), {
+  t.match(await failureOf(t, folio.reset("SG", 1, { reason: "r" })), {
     code: "NOT_EXECUTED",
     message: "there is no leader",
     retryAfterMs: 2000,
@@ -149,8 +142,8 @@ t.test("errors keep their code, field, message and request id across the wire", 
 t.test("a configuration update or counter reset isn't retried if its outcome is unknown", async (t) => {
   const { folio, backend } = await clientOf(t);
   backend.result = () => Promise.reject(new OperatingFailure("OUTCOME_UNKNOWN", "the deadline passed"));
-  t.equal((await failureOf(folio.reset("SG", 1, { reason: "r" }))).code, "OUTCOME_UNKNOWN");
-  t.equal((await failureOf(folio.updateConfig("SG", { padding: 3 }))).code, "OUTCOME_UNKNOWN");
+  t.equal((await failureOf(t, folio.reset("SG", 1, { reason: "r" }))).code, "OUTCOME_UNKNOWN");
+  t.equal((await failureOf(t, folio.updateConfig("SG", { padding: 3 }))).code, "OUTCOME_UNKNOWN");
   t.equal(backend.commands.length, 2);
 });
 
@@ -162,7 +155,7 @@ t.test("an import that may have been applied is never reported as not executed",
   const outcomes = ["OUTCOME_UNKNOWN", "NOT_EXECUTED", "NOT_EXECUTED"] as const;
   backend.result = () =>
     Promise.reject(new OperatingFailure(outcomes[backend.commands.length - 1] ?? "NOT_EXECUTED", "no leader"));
-  const failure = await failureOf(folio.importNumbers("INV", [{ fullNumber: "INV000001" }], { reason: "old" }));
+  const failure = await failureOf(t, folio.importNumbers("INV", [{ fullNumber: "INV000001" }], { reason: "old" }));
   t.equal(backend.commands.length, outcomes.length);
   t.equal(failure.code, "OUTCOME_UNKNOWN");
 });

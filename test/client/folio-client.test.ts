@@ -2,6 +2,7 @@ import t, { type Test } from "tap";
 import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import type { FolioClientOptions } from "../../src/client/grpc/transport.js";
+import { failureOf, openClient } from "../support/client.js";
 import { StallingProxy } from "../support/stalling-proxy.js";
 import { deadAddress, type ScriptedNode, type Step, scriptedNode } from "./scripted-node.js";
 
@@ -29,16 +30,10 @@ async function world(
   return { nodes, client };
 }
 
-function isFolioError(t: Test, error: unknown, code: FolioErrorCode): FolioError {
+function _isFolioError(t: Test, error: unknown, code: FolioErrorCode): FolioError {
   if (!(error instanceof FolioError)) throw error;
   t.equal(error.code, code, error.message);
   return error;
-}
-
-async function failureOf(t: Test, call: Promise<unknown>, code: FolioErrorCode): Promise<FolioError> {
-  const [outcome] = await Promise.allSettled([call]);
-  if (outcome.status === "fulfilled") throw new Error("the call should have failed");
-  return isFolioError(t, outcome.reason, code);
 }
 
 const drawCount = (nodes: readonly ScriptedNode[]): number => nodes.reduce((sum, node) => sum + node.draws.length, 0);
@@ -143,11 +138,10 @@ t.test("a draw without an idempotency key fails over to another node if it never
 });
 
 t.test("a call fails as not executed when no node is listening", async (t) => {
-  const client = new FolioClient({
+  const client = openClient(t, {
     addresses: [await deadAddress(), await deadAddress()],
     retry: { attemptsMax: 4, backoffFirstMs: 1 },
   });
-  t.teardown(() => client.close());
   const error = await failureOf(t, client.next("SG"), "NOT_EXECUTED");
   t.match(error, { isUnreached: true, cause: { details: /^No connection established/ } });
   t.match(

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { loadConfig } from "../../src/node/config/config.js";

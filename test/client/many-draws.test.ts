@@ -3,15 +3,15 @@ import { promisify } from "node:util";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
-import { FolioClient } from "../../src/client/folio-client.js";
+import type { FolioClient } from "../../src/client/folio-client.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import { World } from "../sequence/world.js";
+import { openClient } from "../support/client.js";
 import { scriptedNode } from "./scripted-node.js";
 
 function clientOf(t: Test, ...addresses: string[]): FolioClient {
-  const client = new FolioClient({ addresses, deadlineMs: 10_000, retry: { backoffFirstMs: 1, backoffMaxMs: 2 } });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses, deadlineMs: 10_000, retry: { backoffFirstMs: 1, backoffMaxMs: 2 } });
   return client;
 }
 

@@ -1,21 +1,14 @@
 import t, { type Test } from "tap";
-import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
 import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import { type RestNode, restNode } from "../cli/harness/command-line.js";
+import { failureOf } from "../support/client.js";
 
 /** Tests the client against the real REST server, with a scripted backend. */
 async function world(t: Test): Promise<RestNode & { readonly client: FolioRestClient }> {
   const node = await restNode(t);
   const retry = { attemptsMax: 2, backoffFirstMs: 1, backoffMaxMs: 1 };
   return { ...node, client: new FolioRestClient({ servers: [node.url], apiKey: "admin-key", retry }) };
-}
-
-async function failureOf(t: Test, call: Promise<unknown>, code: FolioErrorCode): Promise<FolioError> {
-  const [outcome] = await Promise.allSettled([call]);
-  if (outcome.status === "fulfilled" || !(outcome.reason instanceof FolioError)) throw new Error("no FolioError");
-  t.equal(outcome.reason.code, code, outcome.reason.message);
-  return outcome.reason;
 }
 
 const draw: RestCall = { method: "POST", path: "/next", body: { prefix: "SG" }, repeatability: "keyed" };

@@ -1,5 +1,4 @@
 import { execFile } from "node:child_process";
-import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";

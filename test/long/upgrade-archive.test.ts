@@ -4,13 +4,13 @@ import { freePorts } from "../../cluster/free-ports.js";
 import type { Cluster } from "../../src/admin/responses.js";
 import { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../src/cli/launcher/node-process.js";
-import { FolioClient } from "../../src/client/folio-client.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
 import { getJson, HOST, statusOf } from "../cluster/harness/real-cluster.js";
 import { restoreFirstNode } from "../cluster/harness/restore.js";
 import { until } from "../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop } from "../node/recovery/archive/archived-node.js";
+import { openClient } from "../support/client.js";
 
 /** The first release with an archive. */
 const ARCHIVE_LEVEL = 9;
@@ -31,8 +31,7 @@ async function archivedNode(t: Test) {
       const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, command, readyMs: 60_000 });
       t.teardown(() => cluster.stop());
       await cluster.start();
-      const client = new FolioClient({ addresses: [cluster.grpc(1)] });
-      t.teardown(() => client.close());
+      const client = openClient(t, { addresses: [cluster.grpc(1)] });
       const draw = async (documentRef: string) => (await client.next("BILL", { documentRef })).counter;
       const view = () => getJson<Cluster>(`${cluster.rest(1)}/api/v1/cluster`);
       await until(async () => (await view()).level === level);

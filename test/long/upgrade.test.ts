@@ -1,5 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
@@ -20,6 +19,7 @@ import { faultsOf } from "../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn, statusOf } from "../cluster/harness/real-cluster.js";
 import { restoreFirstNode, SAFETY_DISTANCE } from "../cluster/harness/restore.js";
 import { errorsOf, fetch, until } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 type Release = (typeof RELEASED_LEVELS)[number];
 
@@ -258,13 +258,10 @@ for (const release of RELEASED_LEVELS.filter(({ level }) => level < NEWEST_LEVEL
     `a cluster that ${commit} restored is upgraded node by node, and keeps its skips and its archive`,
     { skip },
     async (t) => {
-      const archive = await mkdtemp(join(tmpdir(), "folio-archive-"));
+      const archive = temporaryFolder(t);
       const running = await clusterOfRelease(t, commit, { nodes: 1, nodesMax: 3, env: { BACKUP_TO: archive } });
       const { cluster } = running;
-      t.teardown(async () => {
-        await cluster.stop();
-        await rm(archive, { recursive: true });
-      });
+      t.teardown(() => cluster.stop());
       await use(cluster, level);
       t.same(await archiveProblems(cluster), [""]);
       await cluster.stop();

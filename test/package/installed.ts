@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import t from "tap";
 import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { bundles, compiles, lints, requires, runsInNext, TOOLS } from "./build-tools.js";
 import { type Guide, OwnProject } from "./own-project.js";
 
@@ -58,8 +58,7 @@ async function installOtherLevelDb(app: OwnProject, tarball: string): Promise<vo
 const commonJs = `const { FolioClient } = require("folio-numbers"); console.log(typeof FolioClient);`;
 
 t.test("the package works in a user's project", async (t) => {
-  const scratch = await mkdtemp(join(tmpdir(), "folio-package-"));
-  t.teardown(() => rm(scratch, { recursive: true, force: true }));
+  const scratch = temporaryFolder(t);
   const guide = await guideIn("docs/start.md");
   const project = async (name: string, node?: string): Promise<OwnProject> => {
     await mkdir(join(scratch, name));

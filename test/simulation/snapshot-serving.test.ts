@@ -3,7 +3,7 @@ import type { ReplicaOptions } from "../../src/raft/replica/options.js";
 import {
   type Answer,
   readyCluster,
-  VirtualCluster,
+  type VirtualCluster,
   type VirtualNode,
 } from "../raft/replica/harness/virtual-cluster.js";
 import { damageRow } from "./engine/disk-damage.js";

@@ -1,8 +1,8 @@
 import t from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { positionOf } from "../../../src/sequence/report/records.js";
 import { batch, draw, NOBODY, release, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -25,8 +25,7 @@ t.test("an explanation appears in the audit records of both its sequence and its
   t.match(await explain("NONE", { reason: "x" }), { status: 404 });
 
   const { address } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [address], apiKey: "admin-key" });
   const { messageId } = await client.explain("INV", { reason: "the year was audited" });
   t.match(await client.audit({ prefix: "INV", newestFirst: true }), {
     records: [{ kind: "explained", messageId, documentRef: "", details: { reason: "the year was audited" } }, {}, {}],

@@ -1,9 +1,9 @@
 import { createPublicKey, verify } from "node:crypto";
 import t from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import type { ExportOptions } from "../../../src/client/index.js";
 import type { ExportRecordsResponse } from "../../../src/generated/sequentialid/sequential_id.js";
 import { configure, draw, NOBODY, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startTestServer } from "../harness/rest.js";
@@ -71,8 +71,7 @@ t.test("the gRPC client exports the same records and resumes an interrupted stre
   const backend = await domainBackend(t, world);
   const { app } = await startTestServer(t, { backend });
   const { address, client: raw } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address] });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [address] });
   for (let count = 0; count < 150; count++) world.apply(draw("INV", { documentRef: `order-${count}` }));
   const lines = async (options?: ExportOptions) => {
     const all: string[] = [];
@@ -126,8 +125,7 @@ t.test("checkpoints are signed and paginated", async (t) => {
   t.ok(verify(null, Buffer.from(JSON.stringify(signed)), key, Buffer.from(signature, "base64")));
 
   const { address } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address] });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [address] });
   const { checkpoints, journal, next } = await client.checkpoints({ limit: 2 });
   t.match([checkpoints, journal, next], [[{ prefix: "A", record: 2, link: signed.link }, { prefix: "B" }], {}, "B"]);
   t.match(await client.checkpoints({ prefix: "C" }), { journal: undefined, next: undefined, checkpoints: [{}] });

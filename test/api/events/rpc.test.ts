@@ -12,6 +12,7 @@ import {
 import type { AuditRecord } from "../../../src/sequence/query.js";
 import { until } from "../../cluster/harness/wait.js";
 import { World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { detailsOf, responseOf, startTestServer } from "../harness/grpc.js";
 
@@ -20,8 +21,7 @@ async function nodesOf(t: Test) {
   const world = new World();
   const backend = await domainBackend(t, world);
   const [one, other] = [await startTestServer(t, { backend }), await startTestServer(t, { backend })];
-  const folio = new FolioClient({ addresses: [one.address, other.address], deadlineMs: 5000 });
-  t.teardown(() => folio.close());
+  const folio = openClient(t, { addresses: [one.address, other.address], deadlineMs: 5000 });
   return { one, folio, world };
 }
 
@@ -55,8 +55,7 @@ t.test("an event stream closes when its API key is no longer valid", async (t) =
     { roles: new Set(["reader"]), isClosed: true, find, findById: find },
   );
   const { address } = await startTestServer(t, { backend: await domainBackend(t, world), access });
-  const folio = new FolioClient({ addresses: [address], apiKey: "erp-key" });
-  t.teardown(() => folio.close());
+  const folio = openClient(t, { addresses: [address], apiKey: "erp-key" });
   world.number("A");
   const events = folio.events();
   t.match((await events.next()).value, { messageId: "1-0" });
@@ -76,8 +75,7 @@ t.test("a restricted key can't read or watch other sequences", async (t) => {
     { roles: new Set(["reader"]), isClosed: true, find, findById: find },
   );
   const { address } = await startTestServer(t, { backend: await domainBackend(t, world), access });
-  const folio = new FolioClient({ addresses: [address], apiKey: "erp-key" });
-  t.teardown(() => folio.close());
+  const folio = openClient(t, { addresses: [address], apiKey: "erp-key" });
   for (const prefix of ["A", "B"]) world.number(prefix);
   t.match((await folio.events({ prefix: "A" }).next()).value, { messageId: "1-0" });
   t.match(await folio.status("A"), { totalGenerated: 1 });

@@ -107,6 +107,7 @@ export class ScriptedBackend implements Backend {
 
 function emptyAnswer(kind: QueryKind): QueryAnswer {
   if (kind === "keyHolders") return { kind, holders: [] };
+  if (kind === "definitions") return { kind, definitions: [], next: undefined };
   if (kind === "overlaps") return { kind, overlaps: [], isComplete: true };
   return kind === "tenants" ? { kind, tenants: [], next: undefined } : { kind: "absent" };
 }

@@ -3,11 +3,11 @@ import { Registry } from "prom-client";
 import t from "tap";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { loadRanges, watchRanges } from "../../../src/node/tasks/warnings.js";
 import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
 import { rangeUse } from "../../../src/sequence/draws/remaining.js";
 import { draw, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -24,8 +24,7 @@ t.test(
     const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, { onDrawn: [watch] });
     const { app } = await startTestServer(t, { backend });
     const { address } = await startGrpcTestServer(t, { backend });
-    const client = new FolioClient({ addresses: [address] });
-    t.teardown(() => client.close());
+    const client = openClient(t, { addresses: [address] });
     world.configured("CL", { start: 501, maximum: 1500 });
 
     t.match(await client.nextBatch("CL", 900), { lastCounter: 1400, remaining: undefined });

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { DAY_MS, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
@@ -288,8 +288,7 @@ t.test(
   async (t) => {
     const { backend, app } = await startServer(t);
     const { address } = await startGrpcTestServer(t, { backend });
-    const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
-    t.teardown(() => client.close());
+    const client = openClient(t, { addresses: [address], apiKey: "admin-key" });
     const { reservationId, fullNumbers } = await client.reserve("INV", { ttlSeconds: 60, count: 2 });
     t.same(fullNumbers, ["INV000001", "INV000002"]);
     const one = await client.confirm(reservationId, { counter: 2, documentRef: "order-1" });

@@ -1,6 +1,5 @@
 import t, { type Test } from "tap";
 import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { folio } from "../../cli/harness/command-line.js";
 import {
   batch,
@@ -15,6 +14,7 @@ import {
   voided,
   World,
 } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
@@ -192,11 +192,10 @@ t.test("a document date can be corrected via REST, the client and the CLI", asyn
   t.match(await correct("2020-11-30", "D2020-9"), { status: 404 });
   t.equal((await call(app, { method: "POST", url: "/api/v1/dates/D", payload: {} })).status, 401);
 
-  const client = new FolioClient({
+  const client = openClient(t, {
     addresses: [(await startGrpcTestServer(t, { backend })).address],
     apiKey: "admin-key",
   });
-  t.teardown(() => client.close());
   t.has(await client.correctDate("D", "2020-10-05", { documentRef: "order-1", reason: "again" }), {
     fullNumber: "D2020-1",
     oldDocumentDate: "2020-11-30",

@@ -4,6 +4,7 @@ import t, { type Test } from "tap";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { until } from "../../cluster/harness/wait.js";
 import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
+import type { ScriptedBackend } from "../harness/scripted-backend.js";
 
 t.test(
   "shutdown completes after the last response, regardless of the keep-alive timeout",
@@ -41,11 +42,7 @@ t.test(
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
-    let release = () => {};
-    backend.result = () =>
-      new Promise((resolve) => {
-        release = () => resolve(drawn);
-      });
+    const release = holdDraw(backend);
     const socket = await connected(t, app);
     let requests = 0;
     app.server.on("request", () => {
@@ -134,11 +131,7 @@ t.test(
   { timeout: 20_000 },
   async (t) => {
     const { app, backend } = await startTestServer(t);
-    let release = () => {};
-    backend.result = () =>
-      new Promise((resolve) => {
-        release = () => resolve(drawn);
-      });
+    const release = holdDraw(backend);
     const socket = await connected(t, app);
     socket.write(WHOLE + PARTS["headers and five bytes of the body"]);
     await until(() => backend.commands.length === 1);
@@ -195,11 +188,7 @@ t.test(
   async (t) => {
     const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
     const port = await app.listenAt("several.test", 0);
-    let release = () => {};
-    backend.result = () =>
-      new Promise((resolve) => {
-        release = () => resolve(drawn);
-      });
+    const release = holdDraw(backend);
     const caller = await connected(t, app, "127.0.0.2");
     caller.write(WHOLE);
     await until(() => backend.commands.length === 1);
@@ -228,4 +217,14 @@ async function connected(t: Test, app: RestApp, host = "127.0.0.1"): Promise<Soc
   t.teardown(() => socket.destroy());
   await Promise.all([once(socket, "connect"), once(app.server, "connection")]);
   return socket;
+}
+
+/** Keeps the next draw waiting. @returns the function that answers it */
+function holdDraw(backend: ScriptedBackend): () => void {
+  let release = () => {};
+  backend.result = () =>
+    new Promise((resolve) => {
+      release = () => resolve(drawn);
+    });
+  return () => release();
 }

@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { applyCommand } from "../../../src/sequence/command.js";
 import type { Delete } from "../../../src/sequence/commands/delete.js";
 import { rulesAt } from "../../../src/sequence/levels.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { configure, draw, fullNumbers, NOBODY, voided, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
@@ -46,8 +46,7 @@ t.test("a sequence created by mistake is deleted, and its records stay readable"
 t.test("gRPC, the client and the command line delete sequences the same way as REST", async (t) => {
   const { backend, app } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [address], apiKey: "admin-key" });
   await client.updateConfig("A", {});
   await t.rejects(client.deleteSequence("A", { reason: "" }), { code: "VALIDATION_ERROR", field: "reason" });
   const stale = client.deleteSequence("A", { reason: "slip", expectedVersion: 2 });

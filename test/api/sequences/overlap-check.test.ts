@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
+import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -82,8 +82,7 @@ t.test("a format in force whose counter has outgrown its width isn't called an e
 t.test("definitions created over gRPC are checked for overlaps", async (t) => {
   const { backend, define } = await startServer(t);
   const { address } = await startGrpcTestServer(t, { backend });
-  const client = new FolioClient({ addresses: [address], apiKey: "admin-key" });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [address], apiKey: "admin-key" });
   await define("C1", { format_template: "1{SEQ:8}" });
   const change = { template: "10{SEQ:7}" };
   await t.rejects(client.updateConfig("C10", change), { code: "CONFLICT", field: "config.format" });

@@ -5,12 +5,12 @@ import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { budgetKey } from "../../../src/api/auth/rate-limit-key.js";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { watchTenants } from "../../../src/node/tasks/warnings.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { tenantFindings } from "../../../src/sequence/tenant-typos.js";
 import { until } from "../../cluster/harness/wait.js";
 import { configure, draw, importing, NOBODY, reset, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
@@ -170,11 +170,10 @@ t.test("over gRPC, a tenant's key lists only its own tenant, and can't add one o
   const { next, make, backend, access } = await withShared(t);
   for (const prefix of ["a:INV", "b:INV"]) await next(prefix);
   const { address } = await startGrpcTestServer(t, { backend, access });
-  const client = new FolioClient({
+  const client = openClient(t, {
     addresses: [address],
     apiKey: await make("portal", "operator", { prefixes: ["a:*"] }),
   });
-  t.teardown(() => client.close());
   t.same((await client.tenants()).tenants, [{ tenant: "a", suspended: false, sequences: 1 }]);
   await t.rejects(client.addTenant("a"), { code: "FORBIDDEN" });
   await t.rejects(client.gaps("*:INV"), { code: "FORBIDDEN" });

@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
 import type { Backend } from "../../../src/api/backend.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { configure, draw, reset, World } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 
 /** Today is 2026-11-20. */
 async function start(t: Test, wrap = (backend: Backend) => backend) {
@@ -299,8 +299,7 @@ t.test(
       warnings: [/after the next number, 202611-03 \(2026-11-10\)/],
     });
     const { address } = await startGrpcServer(t, { backend });
-    const client = new FolioClient({ addresses: [address], apiKey: ADMIN["x-api-key"] });
-    t.teardown(() => client.close());
+    const client = openClient(t, { addresses: [address], apiKey: ADMIN["x-api-key"] });
     t.match(await client.correctDate("INV", "2026-03-01", { fullNumber: "202611-03", reason: "typo" }), {
       warnings: [/would be 202603-03/, /before the previous number, 202611-02 \(2026-11-06\)/],
     });

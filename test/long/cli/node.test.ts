@@ -2,36 +2,18 @@ import { readdirSync, renameSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { freePorts } from "../../../cluster/free-ports.js";
+import type { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { loneProcess } from "../../cluster/harness/lone-process.js";
 import { exitOf, fetch, once, until } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 
 /** `folio node` as a process of its own, once it listens. */
 async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProcess> {
-  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const folder = temporaryFolder(t);
-  const node = await NodeProcess.start({
-    id: 1,
-    command: [cliEntry, "node"],
-    env: {
-      ...portVariables({ rest, grpc, peer }),
-      PEERS: `1=${HOST}:${peer}`,
-      DATA_DIR: join(folder, "node-1"),
-      FRONT_PROCESSES: "0",
-      ...env,
-    },
-    logPath: join(folder, "node.log"),
-  });
-  t.teardown(async () => {
-    node.signal("SIGKILL");
-    await exitOf(node);
-  });
+  const { node } = await loneProcess(t, env);
   await until(() => {
     if (!node.running) throw new Error(`the node ended:\n${node.lastLines().join("\n")}`);
     return node.lastLines().some((line) => line.includes("folio node listens"));

@@ -11,6 +11,7 @@ import { folio } from "../../cli/harness/command-line.js";
 import { agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { checkTarget } from "../../node/recovery/archive/target-contract.js";
+import { openClient } from "../../support/client.js";
 import { BUCKET, seaweed, withoutSeaweed } from "../../support/seaweedfs.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -89,8 +90,7 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   t.teardown(() => restored.stop());
   await restored.start();
   await restored.addNode();
-  const client = new FolioClient({ addresses: [restored.grpc(2)] });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [restored.grpc(2)] });
   const issued = new Set(load.documents.map(({ number }) => number));
   t.equal(issued.size, load.documents.length);
   const forgotten: number[] = [];

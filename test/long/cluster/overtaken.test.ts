@@ -1,20 +1,19 @@
-import { cp, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
+import { openClient } from "../../support/client.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 t.test(
   "three rolled-back nodes issue no number once their archive is mounted, also after the leader is killed",
   async (t) => {
-    const root = await mkdtemp(join(tmpdir(), "folio-overtaken-"));
+    const root = temporaryFolder(t);
     const [archive, share, disks] = [join(root, "archive"), join(root, "share"), join(root, "disks")];
     await mkdir(archive);
     const env = { BACKUP_TO: archive };
     const { cluster, dataDir } = await realClusterIn(t, { env });
-    t.teardown(() => rm(root, { recursive: true, force: true }));
     const draw = async (id: number) => {
       const request = { method: "POST", headers: { "content-type": "application/json" }, body: '{"prefix":"INV"}' };
       const response = await fetch(`${cluster.rest(id)}/api/v1/next`, request);
@@ -52,8 +51,7 @@ t.test(
     const refused = (ids: readonly number[]) => ids.map(() => ({ status: 503, counter: undefined }));
     t.same(await Promise.all(cluster.ids.map(draw)), refused(cluster.ids));
     await cluster.kill(leader);
-    const client = new FolioClient({ addresses: cluster.ids.map((id) => cluster.grpc(id)) });
-    t.teardown(() => client.close());
+    const client = openClient(t, { addresses: cluster.ids.map((id) => cluster.grpc(id)) });
     // The client keeps trying all nodes during the election, and past the new leader's first reading of the archive.
     await t.rejects(client.next("INV", { deadlineMs: 5000 }), { code: "NOT_EXECUTED" });
     await agreedLeader(cluster, others);

@@ -3,37 +3,20 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { loneProcess } from "../../cluster/harness/lone-process.js";
 import { fetch, serves, until } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };
 
 /** Starts a single node with two worker processes. */
 async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
-  const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const folder = temporaryFolder(t);
-  const node = await NodeProcess.start({
-    id: 1,
-    command: [cliEntry, "node"],
-    env: {
-      ...portVariables({ rest, grpc, peer }),
-      PEERS: `1=${HOST}:${peer}`,
-      DATA_DIR: join(folder, "node-1"),
-      FRONT_PROCESSES: "2",
-      LOG_REQUESTS: "true",
-      ...KEYS,
-      ...env,
-    },
-    logPath: join(folder, "node.log"),
-  });
-  t.teardown(async () => {
-    node.signal("SIGKILL");
-    await node.exited;
+  const { node, folder, rest, grpc } = await loneProcess(t, {
+    FRONT_PROCESSES: "2",
+    LOG_REQUESTS: "true",
+    ...KEYS,
+    ...env,
   });
   const origin = `http://${HOST}:${rest}`;
   await until(() => serves(origin));

@@ -4,7 +4,6 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { stringify } from "yaml";
-import { FolioClient } from "../../../src/client/index.js";
 import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/scraped.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
@@ -18,6 +17,7 @@ import {
   startPrometheus,
 } from "../../deploy/monitoring/prometheus.js";
 import { create, startStockServer } from "../../shop/api/inventory/stock-edge.js";
+import { openClient } from "../../support/client.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 interface Dashboard {
@@ -116,8 +116,7 @@ t.test("every panel has data, and alerts fire when nodes are down", { skip: noPr
   const stock = await measuredStock(t);
   const targets = [...cluster.ids.map((id) => new URL(cluster.rest(id)).host), stock.target];
   const prometheus = await startPrometheus(t, { targets, rules: await impatientRules(t) });
-  const folio = new FolioClient({ addresses: cluster.ids.map((id) => cluster.grpc(id)) });
-  t.teardown(() => folio.close());
+  const folio = openClient(t, { addresses: cluster.ids.map((id) => cluster.grpc(id)) });
   const post = (path: string, body: object) =>
     fetch(`${cluster.rest(1)}/api/v1/${path}`, {
       method: "POST",

@@ -1,11 +1,12 @@
 import pg from "pg";
 import t, { type Test } from "tap";
 import { FolioError } from "../../../src/client/error.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
+import type { FolioClient } from "../../../src/client/folio-client.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { exampleOf, programOf } from "../../docs/page.js";
+import { openClient } from "../../support/client.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;
@@ -30,8 +31,7 @@ t.test(
   async (t) => {
     const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
-    const folio = new FolioClient({ addresses, apiKey: ADMIN_KEY });
-    t.teardown(() => folio.close());
+    const folio = openClient(t, { addresses, apiKey: ADMIN_KEY });
     const db = new pg.Client(server);
     await db.connect();
     t.teardown(() => db.end());

@@ -5,12 +5,13 @@ import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import type pg from "pg";
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
+import type { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { WAIT_MS, within } from "../../cluster/harness/wait.js";
 import type { Draft, InvoiceService } from "../../docs/invoice-service.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
+import { openClient } from "../../support/client.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
 const PAGE = "docs/documents.md";
@@ -81,8 +82,7 @@ t.test("the recipes page matches the example source code exactly", async (t) => 
 t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => {
   const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
   const addresses = cluster.ids.map((id) => cluster.grpc(id));
-  const admin = new FolioClient({ addresses, apiKey: ADMIN_KEY });
-  t.teardown(() => admin.close());
+  const admin = openClient(t, { addresses, apiKey: ADMIN_KEY });
   await admin.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true });
   for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
   process.env["FOLIO_API_KEY"] = ADMIN_KEY;

@@ -1,19 +1,19 @@
 import { cp, mkdir, mkdtemp, readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import t, { type Test } from "tap";
+import t from "tap";
 import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/rebuild/force-new-cluster.js";
 import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
 import { allMachines } from "../../../src/node/state-machines.js";
 import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
 import { planKeeperIn } from "../../../src/raft/data-dir/markers.js";
 import { openStores as openNodeStores, openToRecover } from "../../../src/raft/data-dir/open-stores.js";
-import { flush, writeLog } from "../../../src/raft/offline/stores.js";
+import { flush, type Stores, writeLog } from "../../../src/raft/offline/stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.js";
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
 import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
-import { close, leadAlone, type OpenStores, replicatedOf } from "../../node/recovery/directory.js";
+import { close, leadAlone, replicatedOf } from "../../node/recovery/directory.js";
 import { FOUNDERS, LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { failureOf } from "../../raft/storage/fixtures.js";
 import { batch, draw } from "../../sequence/world.js";
@@ -27,7 +27,7 @@ const CLUSTER: NewCluster = {
   now: Date.UTC(2026, 10, 20, 9),
 };
 
-function openStores(dataDir: string): Promise<OpenStores> {
+function openStores(dataDir: string): Promise<Stores> {
   return openNodeStores({ dataDir, nodeId: 1, notice: (message) => t.fail(message) });
 }
 
@@ -210,7 +210,7 @@ t.test("a partly restored data directory is rejected, and the interrupted restor
   const filled = (dataDir: string, then: () => Promise<void>) => {
     const notices: string[] = [];
     const place = { dataDir, nodeId: 1, notice: (message: string) => notices.push(message) };
-    const fill = async (stores: OpenStores) => {
+    const fill = async (stores: Stores) => {
       const { end } = await restoreStores(stores, inOrder(parts), CLUSTER);
       await then();
       return end;
@@ -273,7 +273,7 @@ t.test(
     const knownUntil = survey(stores, 1, allMachines).newestTime;
     const { log, state } = stores;
     const full = new StorageFailure("WRITE_FAILED", "no space left on device");
-    const failing: OpenStores = {
+    const failing: Stores = {
       log: {
         storeId: log.storeId,
         recovery: log.recovery,

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { FolioError } from "../../../src/client/error.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { fetch, until, within } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
+import { openClient } from "../../support/client.js";
 import { fatal, nodeLogger } from "../../support/node-logger.js";
 import { StallingProxy } from "../../support/stalling-proxy.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
@@ -176,8 +176,7 @@ t.test("gRPC clients are disconnected on shutdown, and no accepted call is rejec
   const trio = await Trio.start(t, IDS);
   const leader = await trio.settledLeader();
   const { node, grpcAddress } = trio.life(leader);
-  const client = new FolioClient({ addresses: [grpcAddress], retry: { attemptsMax: 1 } });
-  t.teardown(() => client.close());
+  const client = openClient(t, { addresses: [grpcAddress], retry: { attemptsMax: 1 } });
   let drawn = 0;
   const failures: FolioError[] = [];
   const calling = async () => {

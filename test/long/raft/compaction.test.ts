@@ -17,8 +17,7 @@ t.test("the log size stays bounded under sustained load, on both the leader and 
   t.ok(cluster.nodes.every((node) => (node.replica?.core?.baseIndex ?? 0) > 1800));
   t.ok(most < 60 + 200, `the log peaked at ${most} entries, including those between two flushes`);
   for (const node of cluster.nodes) {
-    await node.crash();
-    await node.start();
+    await node.restart();
   }
   cluster.untilReady();
   t.equal(load.violation(), undefined, "no command is lost or repeated after a restart");

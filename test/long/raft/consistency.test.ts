@@ -8,7 +8,7 @@ import { Load } from "../../raft/replica/harness/load.js";
 import {
   type Answer,
   readyCluster,
-  VirtualCluster,
+  type VirtualCluster,
   type VirtualNode,
 } from "../../raft/replica/harness/virtual-cluster.js";
 import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
@@ -120,8 +120,7 @@ t.test(
     setApart(cluster, away, true);
     makeOld(cluster, [leader]);
     t.equal(call(cluster, node, "doomed").failure, "OUTCOME_UNKNOWN");
-    await node.crash();
-    await node.start();
+    await node.restart();
     cluster.time.advance(2000);
     t.match(call(cluster, node, "next"), { failure: "NOT_EXECUTED", reason: /no majority has confirmed the failure/ });
     setApart(cluster, away, false);
@@ -191,8 +190,7 @@ t.test("a diverged leader transfers leadership, and stays out of service until i
     outcome: "refused",
     reason: /state differs from the majority's\. Replace its data/,
   });
-  await wrong.crash();
-  await wrong.start();
+  await wrong.restart();
   t.match(
     wrong.propose("at once"),
     { failure: "NOT_EXECUTED", reason: OUT },
@@ -233,8 +231,7 @@ t.test(
   "two nodes whose states disagree both reject requests, even after a restart, until a third node breaks the tie",
   async (t) => {
     const { cluster, leader, wrong, third } = await tie();
-    await wrong.crash();
-    await wrong.start();
+    await wrong.restart();
     t.equal(wrong.replica?.isDistrusted, true, "the restarted node is distrusted before it hears from a peer");
     for (const node of [leader, wrong]) t.match(call(cluster, node, "tied"), { failure: "NOT_EXECUTED", reason: TIE });
     await third.start();

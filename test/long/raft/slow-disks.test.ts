@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 
 // A vote is a write, at the candidate and then at the voter: two of them may take longer than an election timeout.
 

@@ -126,8 +126,7 @@ t.test("a node stopped during a snapshot install shuts down with the new state",
   cluster.time.advance(50);
   await new Promise(setImmediate);
   t.ok(hasStopped);
-  await away.crash();
-  await away.start();
+  await away.restart();
   t.ok((away.replica?.appliedIndex ?? 0) >= 200);
   cluster.untilReady();
   t.equal(load.violation(), undefined);

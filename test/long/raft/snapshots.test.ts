@@ -26,8 +26,7 @@ t.test(
       t.equal(fetched(away), 1);
       t.same(load.failed, []);
       t.equal(load.violation(), undefined);
-      await away.crash();
-      await away.start();
+      await away.restart();
       cluster.untilReady();
       t.equal(load.violation(), undefined, "the installed snapshot survives a restart");
     }
@@ -197,8 +196,7 @@ t.test("stopping either side cancels a snapshot transfer and cleans up", async (
     await new Promise(setImmediate);
     t.ok(hasStopped);
     t.ok(cluster.nodes.some((node) => node.snapshots.some(({ failure }) => /shutting down/.test(failure ?? ""))));
-    await stopped.crash();
-    await stopped.start();
+    await stopped.restart();
     cluster.untilReady();
     t.equal(load.violation(), undefined);
     cluster.time.until(() => cluster.nodes.every(({ stateDisks }) => stateDisks.generations.length === 1), 1000);
@@ -307,7 +305,6 @@ t.test("a node whose id is reassigned during a log write finishes the write and 
   const stopped = node.replica?.stop();
   cluster.time.advance(2000);
   await stopped;
-  await node.crash();
-  await node.start();
+  await node.restart();
   t.equal(node.replica?.core, undefined, "the node stays out after a restart, because its id was reassigned");
 });

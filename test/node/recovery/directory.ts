@@ -1,12 +1,10 @@
 import { RaftCore } from "../../../src/raft/core/raft.js";
 import type { Configuration, Entry } from "../../../src/raft/core/types.js";
 import type { PlanKeeper, RecoveryPlan } from "../../../src/raft/offline/data-folders.js";
-import { writeLog } from "../../../src/raft/offline/stores.js";
+import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
-import type { LogStore } from "../../../src/raft/storage/log-store.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import { within } from "../../cluster/harness/wait.js";
 import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
@@ -14,11 +12,6 @@ import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js"
 const NODE_ID = 1;
 
 /** The stores of one run of a node. */
-export interface OpenStores {
-  readonly log: LogStore;
-  readonly state: StateStore;
-}
-
 /** A node's data directory, in memory. */
 export class Directory {
   /** The recovery plan, which is stored beside the stores and survives a crash. */
@@ -33,7 +26,7 @@ export class Directory {
     this.storeId = storeId;
   }
 
-  open(defer: (callback: () => void) => void = setImmediate): OpenStores {
+  open(defer: (callback: () => void) => void = setImmediate): Stores {
     return this.#open(defer);
   }
 
@@ -50,7 +43,7 @@ export class Directory {
   }
 
   /** Opens the stores for a process that dies after this many disk operations. */
-  openUntil(work: number): { readonly stores: OpenStores; readonly death: Promise<"died"> } {
+  openUntil(work: number): { readonly stores: Stores; readonly death: Promise<"died"> } {
     let left = work;
     let die: (how: "died") => void = () => undefined;
     const death = new Promise<"died">((resolve) => {
@@ -63,7 +56,7 @@ export class Directory {
     return { stores, death };
   }
 
-  #open(defer: (callback: () => void) => void): OpenStores {
+  #open(defer: (callback: () => void) => void): Stores {
     const log = openMemoryLogStore({ disk: this.logDisk, nodeId: this.nodeId, randomId: () => this.storeId, defer });
     const { storeId } = log;
     const generation = log.recovery.stateGeneration;
@@ -89,7 +82,7 @@ export class Directory {
   }
 }
 
-export async function close({ log, state }: OpenStores): Promise<void> {
+export async function close({ log, state }: Stores): Promise<void> {
   await state.close();
   await log.close();
 }
@@ -115,7 +108,7 @@ export async function leave(
 }
 
 /** Builds the replicated state over the stores, without a session. */
-export function replicatedOf({ state }: OpenStores) {
+export function replicatedOf({ state }: Stores) {
   const machine = new SequenceMachine(state);
   const replicated = new ReplicatedState(state, [machine]);
   const own = { session: 0, nonce: "nobody's", registered: () => undefined, settled: () => undefined };
@@ -136,7 +129,7 @@ export function replicatedOf({ state }: OpenStores) {
 }
 
 /** Restarts the node's core without any peer. Returns it once it leads and has committed an entry of its own term. */
-export async function leadAlone({ log, state }: OpenStores): Promise<RaftCore> {
+export async function leadAlone({ log, state }: Stores): Promise<RaftCore> {
   const { hardState, base, baseConfiguration, terms, sizes, configurations } = log.recovery;
   if (baseConfiguration === undefined) throw new Error("the node was never in a cluster");
   const core = new RaftCore(

@@ -13,7 +13,7 @@ import { OfflineNode } from "../../../src/node/recovery/rebuild/offline-node.js"
 import { loadState, restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
 import type { Configuration, Position } from "../../../src/raft/core/types.js";
 import { markUpTo } from "../../../src/raft/offline/entries.js";
-import { writeLog } from "../../../src/raft/offline/stores.js";
+import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { eachRow } from "../../../src/raft/state-machine/row-scan.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
@@ -23,7 +23,7 @@ import type { Command } from "../../../src/sequence/command.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { memoryTarget } from "../../simulation/engine/memory-target.js";
-import { close, Directory, leave, type OpenStores } from "./directory.js";
+import { close, Directory, leave } from "./directory.js";
 
 // Clusters of one node in memory, and what `folio restore` and `folio recover` do with their backups.
 
@@ -40,10 +40,10 @@ export interface Backup {
 export class Cluster {
   readonly id: string;
   readonly predecessors: readonly string[];
-  readonly #stores: OpenStores;
+  readonly #stores: Stores;
   readonly #node: OfflineNode;
 
-  constructor(id: string, stores: OpenStores, end: Position) {
+  constructor(id: string, stores: Stores, end: Position) {
     this.id = id;
     this.#stores = stores;
     this.#node = new OfflineNode(stores, { nodeId: 1, nonce: `node of ${id}`, end });
@@ -92,7 +92,7 @@ function partsOf(backup: Backup): AsyncGenerator<SnapshotPart> {
   return readSnapshotFile(fileOf(backup));
 }
 
-async function load(backup: Backup): Promise<OpenStores> {
+async function load(backup: Backup): Promise<Stores> {
   const stores = new Directory().open();
   await loadState(stores.state, { parts: partsOf(backup) });
   return stores;

@@ -6,12 +6,12 @@ import { type NewCluster, recoverNewCluster } from "../../../src/node/recovery/r
 import { possibleLoss } from "../../../src/node/recovery/recover.js";
 import { allMachines } from "../../../src/node/state-machines.js";
 import { type Configuration, NO_HISTORY } from "../../../src/raft/core/types.js";
-import { writeLog } from "../../../src/raft/offline/stores.js";
+import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { journalKey, readJournal } from "../../../src/raft/state-machine/journal.js";
 import { LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { batch, configure, draw } from "../../sequence/world.js";
-import { close, Directory, leadAlone, leave, type OpenStores, replicatedOf } from "./directory.js";
+import { close, Directory, leadAlone, leave, replicatedOf } from "./directory.js";
 
 /** Node 1 is the directory's store; the others are as `LogWriter.register` names them. */
 function members(directory: Directory, kind: "voter" | "learner" = "voter"): Configuration {
@@ -63,7 +63,7 @@ const CLUSTER: NewCluster = {
 };
 
 /** Throws unless every block is linked to the one before it; returns how many there are. */
-function checkChain({ state }: OpenStores, last: number): number {
+function checkChain({ state }: Stores, last: number): number {
   let head: Uint8Array = new Uint8Array();
   let blocks = 0;
   for (let index = 1; index <= last; index++) {
@@ -137,7 +137,7 @@ t.test(
 );
 
 /** How far two days were skipped: one between the newest entry and the first run, and one that already had numbers. */
-function skippedIn(stores: OpenStores): { readonly between: number; readonly known: number } {
+function skippedIn(stores: Stores): { readonly between: number; readonly known: number } {
   const { tables } = replicatedOf(stores).machine;
   const counterOf = (prefix: string, period: string) => tables.series(prefix, period, "")?.current ?? 0;
   return { between: counterOf("INV", "2026-11-21"), known: counterOf("PO", "") };

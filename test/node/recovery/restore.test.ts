@@ -6,6 +6,7 @@ import { restoreStores } from "../../../src/node/recovery/rebuild/restore-stores
 import type { SkippedSeries } from "../../../src/node/recovery/rebuild/safety-distance.js";
 import { allMachines } from "../../../src/node/state-machines.js";
 import type { Entry } from "../../../src/raft/core/types.js";
+import type { Stores } from "../../../src/raft/offline/stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
@@ -32,7 +33,7 @@ import {
   reset,
   seed,
 } from "../../sequence/world.js";
-import { close, Directory, leadAlone, type OpenStores, replicatedOf } from "./directory.js";
+import { close, Directory, leadAlone, replicatedOf } from "./directory.js";
 
 const NOVEMBER = Date.UTC(2026, 10, 20, 8);
 const CLUSTER: NewCluster = {
@@ -93,7 +94,7 @@ function partsOf(bytes: Buffer) {
 }
 
 /** Applies commands in the new cluster, each in its own entry, under a new session. */
-async function goOn(stores: OpenStores, commands: readonly Command[]): Promise<CommandResult[]> {
+async function goOn(stores: Stores, commands: readonly Command[]): Promise<CommandResult[]> {
   const { log } = stores;
   const node = replicatedOf(stores);
   const writer = new LogWriter(node.replicated.applied);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { type Answer, readyCluster, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+import { type Answer, readyCluster, type VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
 // The failures that end a node, after which it must promise nothing.
 
@@ -63,8 +63,7 @@ t.test("shutdown waits until everything applied is flushed, even with a flush in
   cluster.time.advance(200);
   await Promise.all(stops);
   const { appliedIndex } = node.replica;
-  await node.crash();
-  await node.start();
+  await node.restart();
   t.equal(node.replica.appliedIndex, appliedIndex);
 });
 
@@ -97,8 +96,7 @@ t.test("a state machine that throws stops the node at once, without a retry or a
     answers.slice(1).map(({ failure }) => failure),
     ["OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN"],
   );
-  await node.crash();
-  await node.start();
+  await node.restart();
   cluster.untilReady();
   t.same(
     cluster.settledLines(),

@@ -2,7 +2,7 @@ import t from "tap";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
 import { SMALL } from "./harness/lagging-node.js";
-import { readyCluster, VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
 /** A copy of the disk, for rolling it back later. */
 function copyOf(disk: MemoryDisk): MemoryDisk {

@@ -187,8 +187,7 @@ t.test("a ReadIndex reply from before a restart doesn't complete a read after it
     fail: () => {},
   });
   cluster.time.advance(2);
-  await reader.crash();
-  await reader.start();
+  await reader.restart();
   cluster.time.until(() => reader.replica?.core?.leader === leader.id);
   // One more line commits by the other follower, and its answer ends the old read's round as well.
   const line = leader.propose("committed before the new read");

@@ -1,5 +1,5 @@
 import t from "tap";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../replica/harness/virtual-cluster.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../replica/harness/virtual-cluster.js";
 
 /** The virtual cluster's shortest election timeout. */
 const ELECTION_TIMEOUT_MS = 300;
@@ -112,8 +112,7 @@ for (const { size, restarting } of [
 t.test("once a restarted node has heard the leader, a new connection doesn't make it campaign", async (t) => {
   const cluster = await readyCluster(3, {}, 1);
   const [node, other] = cluster.followers as [VirtualNode, VirtualNode];
-  await node.crash();
-  await node.start();
+  await node.restart();
   cluster.untilReady();
   node.transitions.length = 0;
   for (let round = 0; round < 20; round++) {

@@ -1,6 +1,7 @@
 import type { ArchivedReplica } from "../../../../src/node/recovery/archive/archiver.js";
 import { OfflineNode } from "../../../../src/node/recovery/rebuild/offline-node.js";
 import type { Configuration } from "../../../../src/raft/core/types.js";
+import type { Stores } from "../../../../src/raft/offline/stores.js";
 import type { Closure } from "../../../../src/raft/replica/requests/gate.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { readHeader } from "../../../../src/raft/state-machine/header.js";
@@ -9,7 +10,6 @@ import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js
 import type { Command } from "../../../../src/sequence/command.js";
 import type { CommandResult } from "../../../../src/sequence/result.js";
 import { NO_PEERS } from "../archive/scripted-node.js";
-import type { OpenStores } from "../directory.js";
 import type { Block, Facts } from "./blocks.js";
 import { addressOf, type Cluster, type Disks, type Settings, type Site } from "./cluster.js";
 import { open } from "./shell.js";
@@ -21,7 +21,7 @@ export class SingleNode implements Cluster {
   readonly settings: Settings;
   readonly isPartlyClosed = false;
   readonly #site: Site;
-  readonly #stores: OpenStores;
+  readonly #stores: Stores;
   readonly #offline: OfflineNode;
   readonly #archive: WatchedArchiver;
   #configuration: Configuration | undefined;

@@ -1,4 +1,4 @@
-import { VirtualCluster, type VirtualNode } from "./virtual-cluster.js";
+import type { VirtualCluster, VirtualNode } from "./virtual-cluster.js";
 
 /** A log of a few dozen entries. */
 export const SMALL = { logEntriesMax: 60, logTailEntries: 10 };

@@ -173,6 +173,11 @@ export class VirtualNode {
     return answer;
   }
 
+  async restart(): Promise<void> {
+    await this.crash();
+    await this.start();
+  }
+
   propose(line: string, deadlineMs = 10_000, joined?: readonly CommandPart[]): Answer {
     const answer: Answer = { result: undefined, failure: undefined };
     this.#waiting.add(answer);

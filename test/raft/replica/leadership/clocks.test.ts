@@ -1,6 +1,6 @@
 import t from "tap";
 import { ClockOffsets } from "../../../../src/raft/replica/health/guards.js";
-import { type Answer, readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { type Answer, readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 const HOUR_MS = 3_600_000;
 

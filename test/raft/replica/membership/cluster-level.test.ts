@@ -89,8 +89,7 @@ t.test("a joining node that pins the feature level is admitted, even if it resta
   const { storeId, address } = joiner;
   cluster.changed({ kind: "add", nodeId: 4, storeId, address, level: NEWEST_LEVEL });
   cluster.time.until(() => joiner.replica?.core !== undefined);
-  await joiner.crash();
-  await joiner.start();
+  await joiner.restart();
   t.equal(joiner.replica?.level, 1, "the joining node has applied nothing yet");
   cluster.time.until(() => joiner.isReady);
   t.equal(joiner.replica?.level, NEWEST_LEVEL);
@@ -148,8 +147,7 @@ t.test(
     cluster.untilReady();
     t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
     const [node] = cluster.nodes as [VirtualNode];
-    await node.crash();
-    await node.start();
+    await node.restart();
     cluster.untilReady();
     t.equal(node.replica?.level, NEWEST_LEVEL);
   },
@@ -161,8 +159,7 @@ t.test("a new cluster reaches the newest feature level, even if a pinning node r
   await cluster.start();
   const node = cluster.node(3);
   cluster.time.until(() => node.replica?.core !== undefined);
-  await node.crash();
-  await node.start();
+  await node.restart();
   cluster.untilReady();
   cluster.time.advance(3000);
   t.same(levels(cluster), [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);

@@ -2,7 +2,7 @@ import t from "tap";
 import { type Configuration, NO_HISTORY } from "../../../../src/raft/core/types.js";
 import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /**
  * Writes what `folio recover` writes. No flush follows, so the node only knows that the new cluster id has

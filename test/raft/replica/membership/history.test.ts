@@ -39,10 +39,7 @@ async function restart(cluster: VirtualCluster, nodes: readonly VirtualNode[]): 
 
 /** Five nodes stop, and the first three come back empty and create a new cluster. Only a follower can hear node 4. */
 async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number; newerLevel?: number } = {}) {
-  const cluster = new VirtualCluster(3);
-  if (options.olderLevel !== undefined) cluster.options = { newestLevel: options.olderLevel };
-  await cluster.start();
-  cluster.untilReady();
+  const cluster = await readyCluster(3, options.olderLevel === undefined ? {} : { newestLevel: options.olderLevel });
   const founders = [...cluster.nodes];
   const survivor = await addNode(cluster, 4, options.kind ?? "voter");
   await addNode(cluster, 5, "voter");

@@ -3,7 +3,7 @@ import { freeId } from "../../../../src/raft/replica/membership/member-changes.j
 import { LIMITS } from "../../../../src/raft/replica/options.js";
 import { aFollower } from "../harness/lagging-node.js";
 import { Load } from "../harness/load.js";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // The replies to requests for membership changes.
 

@@ -79,11 +79,9 @@ t.test("pending commands run exactly once even if a stale session registration c
     if (from === node.id && keptBack.length === 0 && forwards.length > 0) keptBack = forwards;
     return messages;
   };
-  await node.crash();
-  await node.start();
+  await node.restart();
   cluster.untilReady();
-  await node.crash();
-  await node.start();
+  await node.restart();
   cluster.untilReady();
   t.equal(keptBack.length, 1);
   let isPlayed = false;
@@ -122,8 +120,7 @@ t.test("a rejection addressed to a node before it restarted is ignored after the
   node.propose("of the former life");
   cluster.time.advance(1);
   old.time.pause();
-  await node.crash();
-  await node.start();
+  await node.restart();
   cluster.time.until(() => node.isReady && cluster.time.nowMs > 4000);
   // A command of the new life is at the new leader, its answer lost, when the old one refuses what it still holds.
   const lastIndex = next.replica?.core?.lastIndex ?? 0;
