@@ -4,6 +4,7 @@ import type { Command } from "../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import type { Found, Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";
 import type { CommandResult, Drawn, ResetDone } from "../../../src/sequence/result.js";
+import { World } from "../../sequence/world.js";
 
 export const definition: Definition = {
   ...defaultDefinition("SG", 0),
@@ -58,7 +59,7 @@ export class ScriptedBackend implements Backend {
   readonly proposeOptions: (ProposeOptions | undefined)[] = [];
   readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
   result: (command: Command) => Promise<CommandResult> = async () => drawn;
-  answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = async ({ kind }) => emptyAnswer(kind);
+  answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = (query) => new World().query(query);
   view: ClusterView = {
     clusterId: "cluster-1",
     nodeId: 2,
@@ -103,13 +104,6 @@ export class ScriptedBackend implements Backend {
   cluster(): ClusterView {
     return this.view;
   }
-}
-
-function emptyAnswer(kind: QueryKind): QueryAnswer {
-  if (kind === "keyHolders") return { kind, holders: [] };
-  if (kind === "definitions") return { kind, definitions: [], next: undefined };
-  if (kind === "overlaps") return { kind, overlaps: [], isComplete: true };
-  return kind === "tenants" ? { kind, tenants: [], next: undefined } : { kind: "absent" };
 }
 
 export const LEADER: MemberView = {
