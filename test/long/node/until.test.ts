@@ -16,10 +16,13 @@ async function history(t: Test, days: readonly (number | "set back")[], { isOneS
   const world = await archiveWorld(t);
   const origin = Date.now();
   let correct = () => {};
-  const node = await world.start("old", { BACKUP_KEEP_DAYS: "365" }, { writeIntervalMs: 20 });
+  const start = (env = {}) => world.start("old", { BACKUP_KEEP_DAYS: "365", ...env }, { writeIntervalMs: 20 });
+  let node = await start();
   const isArchived = () => node.backend.cluster().archive?.end?.index === node.backend.cluster().appliedIndex;
   await node.run(configure("INV", { template: "INV-{SEQ}", resetRule: "never" }));
   await until(isArchived);
+  // Entries from a time without an archive are written together afterwards.
+  if (isOneSegment) node = await node.stop().then(() => start({ BACKUP_TO: "" }));
   for (const [at, step] of days.entries()) {
     const day = step === "set back" ? Number(days[at + 1]) : step;
     correct();
@@ -28,6 +31,8 @@ async function history(t: Test, days: readonly (number | "set back")[], { isOneS
     else await node.draw("INV", { documentRef: `step ${at}` });
     if (!isOneSegment) await until(isArchived);
   }
+  if (isOneSegment) node = await node.stop().then(() => start());
+  await until(isArchived);
   await node.stop();
   let restores = 0;
   /** @returns how many of the draws the restored node has, or the refusal */
