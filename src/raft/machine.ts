@@ -1,4 +1,4 @@
-// The entry point for writing a state machine (README.md). Nothing here does I/O of its own, or knows the time.
+// The entry point for writing a state machine (README.md). These modules do no I/O and read no clock.
 
 export { type CommandFailure, readLastFailure } from "./state-machine/command-failure.js";
 export { NEWEST_LEVEL } from "./state-machine/feature-levels.js";

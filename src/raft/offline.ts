@@ -1,5 +1,5 @@
-// The entry point for working on a stopped node's data, and on backups (README.md). Nothing here touches a file or knows the
-// time: data-dir/local-folders.ts opens the stores.
+// The entry point for working on a stopped node's data, and on backups (README.md). These modules open no
+// files and read no clock: data-dir/local-folders.ts opens the stores.
 
 export type { Configuration, Entry, LogIndex, Position } from "./core/types.js";
 export { BackupReader } from "./offline/backup.js";

@@ -26,7 +26,7 @@ export type Query<Name extends QueryKind = QueryKind> = Any<"fields"> & { readon
 /** The answer to a query that found its sequence, or its cursor. */
 export type Found<Name extends QueryKind> = Any<"found"> & { readonly kind: Name };
 
-/** What a query of this kind returns. */
+/** The answer to a query of this kind. */
 export type QueryAnswer<Name extends QueryKind = QueryKind> = Found<Name> | Queries[Name]["otherwise"];
 
 /** The union of all queries, or of all answers, each with its `kind`. */
@@ -308,7 +308,7 @@ interface Queries {
   /** A dry run of these commands at the cluster's level, with their outcomes in the same order. */
   dryRun: Kind<{ commands: readonly Configure[]; level: number }, { outcomes: readonly ConfigureDryRun[] }>;
 
-  /** The same for an import. All commands are for the sequence `prefix`. */
+  /** A dry run of an import. All commands are for the sequence `prefix`. */
   importDryRun: Kind<
     { prefix: string; commands: readonly Import[]; level: number },
     { results: readonly (Imported | Refused)[] },

@@ -210,9 +210,8 @@ t.test(
 
 t.test("folio members shows each member's role, term, log indices and replication lag", async (t) => {
   const { backend, url } = await restNode(t);
-  const leader = LEADER;
   const away: MemberView = {
-    ...leader,
+    ...LEADER,
     id: 1,
     role: "unknown",
     reachable: false,
@@ -223,7 +222,7 @@ t.test("folio members shows each member's role, term, log indices and replicatio
     matchIndex: 44,
     lag: 7,
   };
-  backend.view = { ...backend.view, nodes: [away, leader] };
+  backend.view = { ...backend.view, nodes: [away, LEADER] };
   const table = await folio("members -o table", { FOLIO_SERVER: url });
   t.match(table.stdout, /cluster cluster-1: healthy, leader 3, term 4, level 2/, table.stderr);
   t.match(table.stdout, /│ 3 +│ leader +│ voter +│ yes +│ 4 +│ 51 +│ 50 +│ 50 +│ 51 +│ 0 .*│ 0\.1\.0 +│ 2 /);

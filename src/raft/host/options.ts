@@ -5,7 +5,7 @@ import type { PeerTls } from "../transport/grpc/tls.js";
 import type { PeerAddress } from "../transport/transport.js";
 import type { ReplicaEvents } from "./logging-observer.js";
 
-/** Who a node is, and how it finds its cluster. */
+/** A node's identity, and the addresses at which it finds its cluster. */
 export interface MemberOptions {
   /** Unique in the cluster, from 1. For "auto", see `claimIdentity`. */
   readonly nodeId: number | "auto";
@@ -53,7 +53,7 @@ export interface HostOptions
   readonly fatal: (failure: Error) => void;
 }
 
-/** What a program may want to know or decide about its replica. All of it is optional. */
+/** Optional callbacks for the replica's events, and conditions for creating a cluster. */
 export interface HostHooks
   extends Pick<ReplicaOptions, "sequencesHash">,
     Pick<ReplicaPorts, "memberChangeStarted" | "bootstrapVeto"> {

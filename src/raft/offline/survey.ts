@@ -6,7 +6,7 @@ import { ReplicatedState } from "../state-machine/replicated-state.js";
 import type { LogRecovery } from "../storage/log-store.js";
 import { ENTRIES_PER_READ, endOf, type MachineFactory, type Stores } from "./stores.js";
 
-/** What one node knows of its cluster, without asking its peers. */
+/** A summary of one node's log and state, read without asking its peers. */
 export interface Survey {
   readonly nodeId: NodeId;
   readonly storeId: string;

@@ -174,13 +174,8 @@ const SEQUENCE_STEPS = {
     const { counter = 0, date = "" } = newest(holdings, back) ?? {};
     const first = counter - Math.floor(settings.step / 2);
     if (first < 0 || first === counter) return undefined;
-    return build.importing(prefix, first, {
-      provenance,
-      scope,
-      count: 2,
-      documentDate: date,
-      expectedVersion: version,
-    });
+    const more = { provenance, scope, count: 2, documentDate: date, expectedVersion: version };
+    return build.importing(prefix, first, more);
   }),
   reset: kind(
     8,

@@ -17,7 +17,7 @@ interface Digest {
   readonly hash: string;
 }
 
-/** What this node knows about its own state. It is stored as JSON with every flush, and is in no snapshot. */
+/** The results of this node's state checks. It is stored as JSON with every flush, and is in no snapshot. */
 interface Note {
   /** The digest at the flush that the note was written with. */
   readonly applied: Digest;

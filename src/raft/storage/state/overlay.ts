@@ -102,7 +102,7 @@ export class Overlay {
     this.#reindex(this.#slots.length);
   }
 
-  /** What a flush writes. */
+  /** The changes that a flush writes. */
   *operations(): Generator<DiskOperation> {
     for (let note = 0; note < this.#end; note += NOTES) {
       const key = this.#keyAt(note);

@@ -59,7 +59,7 @@ interface SeriesStatus {
   readonly next: number | undefined;
 }
 
-/** What a query runs with: the arguments of `run`, with the level's rules. */
+/** The context of a query: its time, the level's rules, and how it yields. */
 interface Reading {
   readonly now: number;
   readonly rules: Rules;

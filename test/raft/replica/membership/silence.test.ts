@@ -42,7 +42,7 @@ t.test("a wiped node can replace its previous instance only after that instance 
   t.equal(members(cluster), "1v 2v 3v");
 });
 
-t.test("a replacement waits until the membership change before it has committed", async (t) => {
+t.test("a silent member is only replaced once the previous membership change has committed", async (t) => {
   const cluster = await readyCluster(3, {});
   const lost = aFollower(cluster);
   await lost.crash();

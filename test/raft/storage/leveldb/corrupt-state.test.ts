@@ -59,7 +59,7 @@ t.test("a value stored under the wrong key is reported as corruption", async (t)
   await store.close();
 });
 
-t.test("a torn final flush is discarded entirely", async (t) => {
+t.test("a partly written last flush of the state store is discarded entirely", async (t) => {
   const directory = await unclosedState(t, 5);
   await cutWriteAheadLog(directory, 3);
   const store = await open(directory);

@@ -1,4 +1,5 @@
 import { InvariantViolation } from "../../../../src/lib/assert.js";
+import { eachRow } from "../../../../src/raft/machine.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import { flush, OTHER_STORE_ID, page, put, STORE_ID, type Test, textOf } from "../fixtures.js";
 
@@ -56,6 +57,15 @@ function changing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     put(store, "b", "22");
     await writing;
     t.equal(store.overlayBytes, 3);
+    await store.close();
+  });
+
+  t.test("eachRow skips no key that continues a page's last key with a space", async (t) => {
+    const store = await (await makePlace(t)).open();
+    for (const key of ["a", "a b", "a!"]) put(store, key, "");
+    const keys: string[] = [];
+    for await (const { key } of eachRow(store, { gte: "a", lt: "b", limit: 1 })) keys.push(key);
+    t.same(keys, ["a", "a b", "a!"]);
     await store.close();
   });
 
@@ -132,7 +142,7 @@ function flushing(t: Test, makePlace: (t: Test) => Promise<StatePlace>): void {
     await again.close();
   });
 
-  t.test("only one flush is in flight, and it always completes asynchronously", async (t) => {
+  t.test("the state store runs one flush at a time, and completes it asynchronously", async (t) => {
     const store = await (await makePlace(t)).open();
     put(store, "a", "1");
     let completions = 0;
