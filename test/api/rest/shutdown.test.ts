@@ -12,19 +12,9 @@ t.test(
   async (t) => {
     const { app, backend } = await startTestServer(t);
     const url = await app.listen({ host: "127.0.0.1", port: 0 });
-    let arrived = () => {};
-    const underWay = new Promise<void>((resolve) => {
-      arrived = resolve;
-    });
-    let release = () => {};
-    backend.result = () => {
-      arrived();
-      return new Promise((resolve) => {
-        release = () => resolve(drawn);
-      });
-    };
+    const release = holdDraw(backend);
     const answered = fetch(`${url}/api/v1/next/SG`);
-    await underWay;
+    await until(() => backend.commands.length === 1);
     const closed = app.close();
     // The connections that are idle as closing begins end then; this one is not.
     await new Promise((resolve) => app.server.getConnections(resolve));
