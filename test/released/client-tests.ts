@@ -2,7 +2,7 @@ import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import t, { type Test } from "tap";
-import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
+import { hasCommit, RELEASED_LEVELS, readAt } from "../cluster/harness/earlier-version.js";
 import { compiledOf, ROOT } from "../runner/files.js";
 
 // Runs the client tests of released versions against today's client and API. A change that breaks callers usually edits the
@@ -28,10 +28,12 @@ const MOVED: Readonly<Record<string, string>> = {
 };
 
 /** Some tests assert that they make every call of the client. They can't know those that were added later. */
-const LATER_CALLS = ["tenants", "addTenant", "suspendTenant", "resumeTenant"];
+const ADDED_CALLS = [{ level: 11, calls: ["tenants", "addTenant", "suspendTenant", "resumeTenant"] }];
 
-function adapted(source: string): string {
-  const withoutLater = `$&.filter((name) => !${JSON.stringify(LATER_CALLS)}.includes(name))`;
+function adapted(source: string, commit: string): string {
+  const released = RELEASED_LEVELS.find((release) => release.commit === commit)?.level ?? 0;
+  const later = ADDED_CALLS.flatMap(({ level, calls }) => (level > released ? calls : []));
+  const withoutLater = `$&.filter((name) => !${JSON.stringify(later)}.includes(name))`;
   return source
     .replaceAll("startEdge", "startTestServer")
     .replaceAll(/Object\.getOwnPropertyNames\((PlainCalls\.)?prototype\)/g, withoutLater);
@@ -54,7 +56,7 @@ function releasedSources(commit: string): Plugin {
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
       onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({
-        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path)),
+        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path), commit),
         loader: "ts",
       }));
     },

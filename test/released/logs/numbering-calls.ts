@@ -3,6 +3,7 @@ import type { CommandPart } from "../../../src/raft/state-machine/state-machine.
 import type { Command, CommandResult, Provenance } from "../../../src/sequence/command.js";
 import { formatCivilDate } from "../../../src/sequence/definition/civil-date.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../../src/sequence/state/series-identity.js";
@@ -97,6 +98,31 @@ const MANAGE_TENANTS = [
   } as const,
 ].map(propose);
 
+const endAt = (counter: number, documentDate = "") => ({ counter, scope: EMPTY_SCOPE, documentDate });
+
+/** An import that stops halfway, with a listed document that draws before the rest arrives, and a year that it never reached. */
+const INTERRUPT_IMPORT = [
+  build.configure("A", { template: "{PREFIX}{YYYY}-{SEQ}", resetRule: "yearly" }),
+  build.importing("A", 1, { documentRef: "x", ends: [endAt(4), endAt(7, "2019-12-31")] }),
+  build.reset("A", 2),
+  build.draw("A", { documentRef: "y" }),
+  build.importing("A", 2, { documentRef: "y" }),
+  build.importing("A", 3, { count: 2 }),
+  build.importing("A", 2, { documentRef: "y" }),
+  build.reserve("A", 1000, { documentDate: "2019-12-31" }),
+].map(propose);
+
+/** A tenant's sequence that is deleted, added again, and reset below its last number. */
+const RESTART_TENANT = [
+  build.configure("A", { template: "{PREFIX}-{SEQ}", resetRule: "never", perTenant: true }),
+  build.batch("acme:A", 3),
+  { kind: "delete", provenance: build.NOBODY, prefix: "acme:A", force: true, reason: "left" } as const,
+  { ...addTenant("acme:A"), keepsDeleted: true },
+  build.reset("acme:A", 1),
+  build.reset("acme:A", 3),
+  build.draw("acme:A"),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -107,6 +133,10 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[8, LIST_BATCH], [9, DRAWS]],
   [[10, MANAGE_TENANTS]],
   [[9, MANAGE_TENANTS], [10, MANAGE_TENANTS]],
+  [[11, INTERRUPT_IMPORT]],
+  [[10, INTERRUPT_IMPORT], [11, DRAWS]],
+  [[11, RESTART_TENANT]],
+  [[10, RESTART_TENANT], [11, RESTART_TENANT]],
 ];
 
 const DAY_MS = 86_400_000;
@@ -226,7 +256,7 @@ export class NumberingCalls {
       [7, () => this.#configure(random.pick(random.pick([COUNTING, CHANGES, CHANGES, FORMATS])))],
       [4, () => this.#close()],
       [2, () => ({ kind: "delete", ...this.#about(), force: random.chance(0.7), reason: "a mistake" })],
-      [1, () => ({ kind: "explain", ...this.#about(), documentRef: random.pick(DOCUMENTS), reason: "printed twice" })],
+      [2, () => this.#explain()],
       [2, () => this.#administer()],
       [1, () => this.#changeKey()],
     ];
@@ -348,13 +378,25 @@ export class NumberingCalls {
     const { counter = start + 3 * step, date = "" } = this.#recent(this.#issued) ?? {};
     const steps = random.pick([-6, -3, -2, -1, -1, -1, 0, 0, 1, 1, 2, 2, 3, 6]);
     const first = Math.max(0, counter + steps * step + (random.chance(0.4) ? Math.floor(step / 2) : 0));
+    const end = { counter: first + random.pick([0, 2, 5, 9]) * step, scope: request.scope };
     return build.importing("", first, {
       ...request,
       expectedVersion: version,
       isDateAssumed: request.documentDate === "",
       ...(random.chance(0.6) && { documentDate: date }),
       ...(random.chance(0.15) && { behind: counter }),
+      ...(random.chance(0.3) && { ends: [{ ...end, documentDate: random.pick([date, ...DATES]) }] }),
     });
+  }
+
+  #explain(): Command {
+    const documentRef = this.#random.pick(DOCUMENTS);
+    const command = { kind: "explain", ...this.#about(), documentRef, reason: "printed twice" } as const;
+    const issued = this.#random.chance(0.5) ? this.#recent(this.#issued) : undefined;
+    if (issued === undefined) return command;
+    const { prefix, counter, date, messageId } = issued;
+    const [index = 0, ordinal = 0] = messageId.split("-").map(Number);
+    return { ...command, prefix, number: { fullNumber: `${prefix}-${counter}`, counter, index, ordinal, date } };
   }
 
   #reset(): Command {
@@ -397,7 +439,7 @@ export class NumberingCalls {
       { kind: "noteRestore", provenance, predecessors: ["old"], skip, reason: "a restore" },
       { kind: "endSkipping", provenance, reason: "all sequences are checked" },
       { ...suspend("acme", random.chance(0.5)), provenance },
-      { ...addTenant("acme:A"), provenance },
+      { ...addTenant("acme:A"), provenance, keepsDeleted: random.chance(0.5) },
     ]);
   }
 
