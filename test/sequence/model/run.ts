@@ -4,8 +4,8 @@ import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 import { RestDriver } from "./rest.js";
 
-/** Six in ten lives start at an older level, which rises in the middle. */
-const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 10, 9, 8, 7, 6, 5, 3];
+/** Two in three lives start at an older level, which rises in the middle. */
+const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 11, 10, 9, 8, 7, 6, 5, 3];
 
 /** It listens on no port and has no timers, so it needs no closing. */
 const REST = new RestDriver();
