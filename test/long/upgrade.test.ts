@@ -25,6 +25,12 @@ type Release = (typeof RELEASED_LEVELS)[number];
 
 /** The first release that can require and suspend tenants. */
 const TENANTS_LEVEL = 10;
+/** The first release that notes where an import's list ends, and can explain a single number. */
+const LIST_ENDS_LEVEL = 11;
+
+/** The last number of the unfinished imports. A restore's safety distance alone doesn't get past it. */
+const LIST_END = 5 * SAFETY_DISTANCE;
+const EXPLANATION = "printed twice";
 
 /** Older releases leave out some fields, even the level. */
 function viewOf(cluster: LocalCluster, id: number): Promise<Partial<Cluster>> {
@@ -49,7 +55,7 @@ async function post(cluster: LocalCluster, path: string, body: object, key?: str
   return (await response.json()) as Record<string, unknown>;
 }
 
-/** Creates typical data: numbers for documents, a batch, a reset, and tenants if the level has them. */
+/** Creates typical data: numbers for documents, a batch, a reset, and whatever else the level has. */
 async function use(cluster: LocalCluster, level: number): Promise<void> {
   for (let place = 1; place <= 5; place++)
     await post(cluster, "next", { prefix: "BILL", document_ref: `bill-${place}` });
@@ -63,6 +69,54 @@ async function use(cluster: LocalCluster, level: number): Promise<void> {
     await post(cluster, "next", { prefix: `${tenant}:SALE`, document_ref: "sale-1" });
   }
   await post(cluster, "tenants/globex/suspend", { reason: "unpaid" });
+  if (level < LIST_ENDS_LEVEL) return;
+  for (const prefix of ["EARLY", "LATE"]) {
+    await post(cluster, `sequences/${prefix}`, { format_template: "{PREFIX}-{SEQ}" });
+    const numbers = [{ full_number: `${prefix}-1` }];
+    await post(cluster, `import/${prefix}`, { numbers, last_numbers: [`${prefix}-${LIST_END}`], reason: "old" });
+  }
+  // A listed document draws from EARLY before the upgrade, and from LATE after it.
+  await post(cluster, "next", { prefix: "EARLY", document_ref: "listed" });
+  await post(cluster, "audit/BILL", { full_number: "BILL000007", reason: EXPLANATION });
+}
+
+/**
+ * Checks that every node knows the explanation and the unfinished import of `use`.
+ * @param skipped how far a restore moved the counter past the list's end
+ */
+async function checkExplanationAndListEnd(t: Test, cluster: LocalCluster, skipped: number): Promise<void> {
+  for (const id of cluster.ids) {
+    const find = (text: string) => getJson(`${cluster.rest(id)}/api/v1/numbers?prefix=BILL&full_number=${text}`);
+    const reset = await send(cluster.rest(id), "reset", { prefix: "LATE", new_value: LIST_END - 1, reason: "a test" });
+    t.match(
+      { explained: await find("BILL000007"), neighbour: await find("BILL000008"), reset: await reset.json() },
+      {
+        explained: { numbers: [{ explanations: [{ reason: EXPLANATION }] }] },
+        neighbour: { numbers: [{ explanations: [] }] },
+        reset: { status: 409, detail: new RegExp(`numbers up to ${LIST_END + skipped}\\b`) },
+      },
+      `node ${id} explains one number of the batch, and protects the unfinished import`,
+    );
+  }
+}
+
+/** Sends the whole lists of the imports that `use` began. */
+async function finishImports(t: Test, cluster: LocalCluster): Promise<void> {
+  for (const prefix of ["EARLY", "LATE"]) {
+    const drawn = await post(cluster, "next", { prefix, document_ref: "listed" });
+    t.ok(Number(drawn["counter"]) > LIST_END, `${drawn["full_number"]} is past the end of the list`);
+    const numbers = [
+      { full_number: `${prefix}-1` },
+      { full_number: `${prefix}-2`, document_ref: "listed" },
+      { full_number: `${prefix}-3`, count: LIST_END - 2 },
+    ];
+    const meanwhile = { document_ref: "listed", listed_number: `${prefix}-2`, drawn_number: drawn["full_number"] };
+    t.has(
+      await post(cluster, `import/${prefix}`, { numbers, reason: "old" }),
+      { taken_over: LIST_END - 1, repeated: 1, drawn_meanwhile: [meanwhile] },
+      "the rerun imports the rest, and names the document that drew",
+    );
+  }
 }
 
 /** Checks that every node treats the tenants of `use` as active, suspended or unknown. */
@@ -196,6 +250,7 @@ async function upgradeUnderLoad(
     const { drawn } = load;
     await until(() => load.drawn > drawn + 30);
     if (level >= TENANTS_LEVEL) await checkTenants(t, cluster);
+    if (level >= LIST_ENDS_LEVEL) await checkExplanationAndListEnd(t, cluster, skipped);
   };
   const restart = async (id: number, next: readonly string[]) => {
     await restartWith(id, next);
@@ -230,6 +285,9 @@ async function upgradeUnderLoad(
   await checkTenants(t, cluster);
   await post(cluster, "tenants/globex/resume", { reason: "paid" });
   t.has(await post(cluster, "next", { prefix: "globex:SALE" }), { counter: skipped + 2 }, "a resumed tenant continues");
+  if (level < LIST_ENDS_LEVEL) return;
+  await checkExplanationAndListEnd(t, cluster, skipped);
+  await finishImports(t, cluster);
 }
 
 /** Waits until the archive has every draw so far. @returns each node's problem with the archive */
