@@ -30,6 +30,10 @@ ImportNumbers {"prefix":"GA","numbers":[{"full_number":"GA2025-0001","count":2}]
 ImportNumbers {"prefix":"GA","numbers":[{"full_number":"GA2025-0001","count":2},{"full_number":"GA2025-0005","document_ref":"old-5","document_date":"2025-11-03"}],"reason":"old",${WHO}}
 ImportNumbers {"prefix":"GA","numbers":[{"full_number":"GA2025-0001","count":2}],"reason":"again"}
 ! ImportNumbers {"prefix":"GA","numbers":[{"full_number":"RE-1"}],"reason":"old"}
+UpdateConfig {"config":{"prefix":"GI","format":"{PREFIX}-{SEQ}"}}
+ImportNumbers {"prefix":"GI","numbers":[{"full_number":"GI-1"}],"last_numbers":["GI-3"],"reason":"old"}
+GetNext {"prefix":"GI","document_ref":"old-2"}
+ImportNumbers {"prefix":"GI","numbers":[{"full_number":"GI-2","document_ref":"old-2"},{"full_number":"GI-3"}],"reason":"old"}
 `;
 
 const DRAWS = `
@@ -91,6 +95,10 @@ CorrectDate {"prefix":"GA","full_number":"GA2026-0002","document_date":"2026-02-
 ! CorrectDate {"prefix":"GA","full_number":"GA2026-0999","document_date":"2026-02-11","reason":"typo"}
 Explain {"prefix":"GA","document_ref":"bill-2","reason":"reprinted",${WHO}}
 ! Explain {"prefix":"NONE","reason":"reprinted"}
+GetNext {"prefix":"GI"}
+Explain {"prefix":"GI","full_number":"GI-5","message_id":"$message_id","reason":"torn"}
+Explain {"prefix":"GA","full_number":"GA2026-0003","reason":"torn"}
+! Explain {"prefix":"GA","full_number":"GA2026-0999","reason":"torn"}
 ResetCounter {"prefix":"GA","new_value":100,"reason":"new-book","client_id":"setup"}
 ResetCounter {"prefix":"GC","new_value":50,"reason":"new-book","scope":{"site":"SIN"}}
 ! ResetCounter {"prefix":"GA","new_value":1,"reason":"back"}
@@ -115,9 +123,11 @@ ListClosings {"prefix":"GA"}
 ListGaps {"prefix":"GA","limit":1}
 ListGaps {"prefix":"GA","after":"$next"}
 ListGaps {"prefix":"GC","state":"skipped"}
+ListGaps {"prefix":"*:SALE"}
 ! ListGaps {"prefix":"GA","state":"nothing"}
 ListUnconfirmed {"prefix":"GA","drawn_before":"2027-01-01T00:00:00Z","limit":1}
 ListUnconfirmed {"prefix":"GA","drawn_before":"2027-01-01T00:00:00Z","after":"$next"}
+ListUnconfirmed {"prefix":"*:SALE","drawn_before":"2027-01-01T00:00:00Z"}
 ! ListUnconfirmed {"prefix":"GA"}
 Validate {"prefix":"GA"}
 Validate {"prefix":"NEW","issued_twice":true}
@@ -142,6 +152,26 @@ Health {} x-api-key:
 ! Health {} ${BAD_REQUEST_ID}
 HealthCheck {}
 ! HealthCheck {} ${BAD_REQUEST_ID}
+`;
+
+const TENANTS = `
+AddTenant {"tenant":"tyrell",${WHO}}
+AddTenant {"tenant":"tyrell"}
+DeleteSequence {"prefix":"tyrell:GT","reason":"mistake"}
+! AddTenant {"tenant":"tyrell"}
+AddTenant {"tenant":"tyrell","restart_deleted":true}
+! AddTenant {"tenant":"no/body"}
+SuspendTenant {"tenant":"tyrell","reason":"unpaid",${WHO}}
+SuspendTenant {"tenant":"tyrell","reason":"unpaid"}
+SuspendTenant {"tenant":"unknown","reason":"unpaid"}
+! SuspendTenant {"tenant":"tyrell"}
+! SuspendTenant {"tenant":"tyrell","reason":"unpaid"} ${CLIENT}
+ListTenants {"limit":2}
+ListTenants {"after":"$next"}
+ListTenants {"search":"tyr"}
+! ListTenants {"limit":0}
+ResumeTenant {"tenant":"tyrell","reason":"paid",${WHO}}
+! ResumeTenant {"tenant":"tyrell"}
 `;
 
 /** For a key that may make one call a minute. Minutes count from the node's start, and these calls come within the first. */
@@ -215,7 +245,7 @@ const callsTo = (service: string, block: string) => block.trim().replace(/^(! )?
 /** All of them as lines of everyday.ts. */
 export const RPC_LINES = [
   "folio tenants suspend wayne --reason unpaid -o json",
-  ...[DEFINITIONS, DRAWS, STATES, READS].map((block) => callsTo(NUMBERING, block)),
+  ...[DEFINITIONS, DRAWS, STATES, READS, TENANTS].map((block) => callsTo(NUMBERING, block)),
   "folio keys create slow --role drawer --calls-per-minute 1 --yes -o json",
   callsTo(NUMBERING, LIMITED),
   callsTo("sequential_id.SequentialIDService", OLDER),

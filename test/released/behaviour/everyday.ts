@@ -24,6 +24,7 @@ const FILES = {
   "strangers.csv": "Invoice\nRE-1\nRE-2\nRE-2\nRE-9\nCN-1\n",
   "two-columns.csv": "A,B\nRE-4,RE-6\nRE-5,RE-7\n",
   "cancelled.csv": "Invoice,Date,Status\nRE-4,2026-01-05,paid\nRE-5,2026-01-06,cancelled\nRE-7,2026-01-07,paid\n",
+  "unfinished.csv": "Invoice,Document\nOLD000001,old-1\nOLD000002,old-2\nOLD000003,old-3\nOLD000005,old-5\n",
   "initech.csv": "Invoice\nSALE-0001\nSALE-0002\n",
   "companies.csv": "Invoice,Company\nSALE-0001,hooli\nSALE-0003,hooli\nSALE-0001,umbrella\n",
   "mistyped-company.csv": "Invoice,Company\nSALE-0001,ACME\n",
@@ -67,6 +68,21 @@ folio reconcile RE wrong-date.csv --no-dates -o json
 folio import RE cancelled.csv --void Status=cancelled --write --reason old -o json
 `;
 
+const UNFINISHED_IMPORT = `
+POST sequences/OLD {}
+POST import/OLD {"numbers":[{"full_number":"OLD000001","document_ref":"old-1"}],"last_numbers":["OLD000005"],"reason":"old"}
+! POST import/OLD {"numbers":[{"full_number":"OLD000002"}],"last_numbers":"OLD000005","reason":"old"}
+folio status OLD -o json
+! folio reset OLD 3 --reason new-book
+folio next OLD --document-ref old-2 -o json
+folio gaps OLD -o json
+! folio find OLD000003 -o json
+POST import/OLD {"numbers":[{"full_number":"OLD000002","document_ref":"old-2"}],"reason":"old"}
+folio import OLD unfinished.csv --document-column Document --write --reason old -o json
+GET gaps/OLD
+GET numbers?prefix=OLD&full_number=OLD000002
+`;
+
 const NUMBERS = `
 folio next INV -o *
 folio next INV --plain
@@ -102,6 +118,10 @@ folio void INV INV2026-0004 --reason spoilt -o *
 ! folio void INV INV2026-0005
 folio correct-date INV INV2026-0006 2026-02-11 --reason typo --yes -o json
 ! folio correct-date INV INV2026-0999 2026-02-11 --reason typo --yes
+POST audit/INV {"full_number":"INV2026-0004","reason":"torn"}
+POST audit/INV {"document_ref":"order-7","reason":"reprinted"}
+! POST audit/INV {"full_number":"INV2026-0999","reason":"torn"}
+! POST audit/INV {"full_number":"INV2026-0004","document_ref":"order-7","reason":"torn"}
 folio reset PO 100 --reason new-book -o *
 ! folio reset PO 1 --reason back
 ! folio reset PO 200 --reason new-book --api-key ${keyOf("erp")}
@@ -111,6 +131,10 @@ folio next NEW -o json
 ! folio void NEW NEW000004 --reason spoilt
 ! POST void {"prefix":"NEW","full_number":"NEW000004","reason":"spoilt"}
 ! POST confirm {"prefix":"NEW","full_number":"NEW000004"}
+POST next {"prefix":"NEW"}
+POST audit/NEW {"full_number":"NEW000003","message_id":"$message_id","reason":"repeated"}
+! POST audit/NEW {"full_number":"NEW000003","message_id":"999999-0","reason":"repeated"}
+GET numbers?prefix=NEW&full_number=NEW000003
 GET next/PO?document_ref=req-9
 POST batch/PO {"count":2}
 POST reset {"prefix":"PO","new_value":300,"reason":"new-book"}
@@ -257,11 +281,25 @@ GET tenants?limit=2
 POST tenants/wayne/resume {"reason":"paid"}
 folio config delete wayne:SALE --reason mistake -o json
 GET sequences/wayne:SALE?or_shared=true
+! POST tenants/wayne {"restart_deleted":false}
 POST tenants/wayne {}
+folio tenants add stark oscorp -o json
+folio batch stark:SALE 3 -o json
+folio config delete stark:SALE --reason left --force -o json
+folio tenants add stark --restart-deleted -o json
+! folio reset stark:SALE 1 --reason back
+folio reset stark:SALE 3 --reason back -o json
+POST tenants/nobody/suspend {"reason":"unpaid"}
+POST tenants/nobody/resume {"reason":"paid"}
 folio config set SALE --no-tenant-required -o json
 folio find SALE-0001 -o json
 folio find SALE-0001 --in acme:* -o json
 folio close *:SALE 2025-12 --dry-run -o json
+folio gaps *:SALE -o *
+folio unconfirmed *:SALE --before 2027-01-01T00:00:00Z -o *
+folio find *:SALE --document-ref sale-1 -o json
+GET gaps/*:SALE
+GET unconfirmed/*:SALE?drawn_before=2027-01-01T00:00:00Z
 GET sequences?prefix=*:SALE
 GET numbers?prefix=*:SALE&document_ref=sale-1
 GET audit?prefix=globex:*
@@ -294,7 +332,7 @@ GET /ready
 GET /metrics
 `;
 
-const LINES = [LISTS, NUMBERS, DEFINITIONS, PERIODS, READS, TENANTS, MULTI_SITE, RPC_LINES, CLUSTER]
+const LINES = [LISTS, UNFINISHED_IMPORT, NUMBERS, DEFINITIONS, PERIODS, READS, TENANTS, MULTI_SITE, RPC_LINES, CLUSTER]
   .flatMap((block) => block.trim().split("\n"))
   .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));
 
