@@ -194,7 +194,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
   fieldsNeed: ({ change, onlyCopy, keepsDeleted }) => [
     keepsDeleted === true ? "keepsDeleted" : undefined,
     onlyCopy === true ? "copiesBeforeDraw" : undefined,
-    ...settingsOf(change).flatMap((name) => [settingNeeds(name), valueNeeds(name, change[name] ?? "")]),
+    ...settingsOf(change).flatMap((name) => [settingNeeds(name), ...valueNeeds(name, change[name] ?? "")]),
   ],
   toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, keepsDeleted }) => {
     const { zoneTransitions = [], ...settings } = change;

@@ -147,7 +147,9 @@ function valueRefusal(name: SettingName, value: string | number | boolean, rules
       return isWithin ? undefined : invalid(name, "invalidInteger", { name, least: rule.least, most: rule.most });
     }
     case "word": {
-      const words: readonly string[] = rule.words.filter((word) => supports(rules, valueNeeds(name, word)));
+      const words: readonly string[] = rule.words.filter((word) =>
+        valueNeeds(name, word).every((needs) => supports(rules, needs)),
+      );
       return words.includes(String(value)) ? undefined : invalid(name, "invalidWord", { name, words });
     }
     case "text": {

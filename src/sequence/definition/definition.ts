@@ -240,11 +240,11 @@ export function settingNeeds(name: SettingName): Rule | undefined {
 }
 
 /** Enum values and tokens can be newer than their setting. */
-export function valueNeeds(name: SettingName, value: string | number | boolean): Rule | undefined {
+export function valueNeeds(name: SettingName, value: string | number | boolean): readonly (Rule | undefined)[] {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
   if (rule.kind === "template") return templateNeeds(String(value));
-  if (name === "profile" && profileNamed(String(value)) !== undefined) return "profiles";
-  return rule.kind === "word" && rule.words.includes(String(value)) ? rule.later?.[String(value)] : undefined;
+  if (name === "profile" && profileNamed(String(value)) !== undefined) return ["profiles"];
+  return rule.kind === "word" && rule.words.includes(String(value)) ? [rule.later?.[String(value)]] : [];
 }
 
 type Table = typeof DEFINITION_SETTINGS;

@@ -87,10 +87,10 @@ export function readNotation(template: string, prefix: string, rules = NEWEST_RU
   return notation(pieces, hasTokens);
 }
 
-/** The rule that introduced the template's newer tokens, if it has any. */
-export function templateNeeds(template: string): Rule | undefined {
+/** The rules that introduced the template's tokens. */
+export function templateNeeds(template: string): readonly Rule[] {
   const pieces = TOKEN.test(template) ? (template.match(TOKEN_PIECE) ?? []) : [];
-  return pieces.map((piece) => tokenNeeds(piece.slice(1, -1))).find((rule) => rule !== undefined);
+  return pieces.flatMap((piece) => tokenNeeds(piece.slice(1, -1)) ?? []);
 }
 
 function tokenNeeds(name: string): Rule | undefined {
