@@ -1,27 +1,20 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
 import { provenance } from "../../api/schema/caller.js";
-import type { CommandPart, Replica } from "../../raft/host.js";
-import type { Command, Draw, Void } from "../../sequence/command.js";
+import type { Replica } from "../../raft/host.js";
+import type { Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
-import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import { type FoundNumber, toNumberRef } from "../../sequence/query.js";
 import type { Author } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";
-import {
-  encodeCommand as encodeStockCommand,
-  INVENTORY_MACHINE_ID,
-} from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import type { OrderedProduct } from "../domain/orders/cart.js";
-import type { OrdersCommand } from "../domain/orders/command.js";
 import { rulesAt } from "../domain/orders/levels.js";
-import { encodeCommand, ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import { type Outcome, refuses } from "../domain/orders/outcome.js";
 import type { Order } from "../domain/orders/state.js";
+import { type Part, sequencePart, stockPart } from "./parts.js";
 
 export interface OrderPartsOptions {
   readonly replica: Pick<Replica, "level">;
@@ -83,7 +76,7 @@ export class OrderParts {
   }
 
   /** Builds the draw of an invoice number. @param purpose links the number to its order, once that has an id */
-  draw(documentRef: string, author: Author, purpose = ""): CommandPart {
+  draw(documentRef: string, author: Author, purpose = ""): Part {
     this.#options.prepareDraws();
     const draw: Draw = {
       kind: "draw",
@@ -101,18 +94,18 @@ export class OrderParts {
   }
 
   /** Builds the part that takes pieces from stock. */
-  taken(pieces: readonly Pieces[], author: Author): CommandPart | undefined {
+  taken(pieces: readonly Pieces[], author: Author): Part | undefined {
     return this.#stockPart(pieces, -1, author);
   }
 
   /** Builds the part that returns pieces to stock, except those of deleted products. */
-  returned(pieces: readonly Pieces[], author: Author, reason: string): CommandPart | undefined {
+  returned(pieces: readonly Pieces[], author: Author, reason: string): Part | undefined {
     const counted = pieces.filter(({ productId }) => this.#options.products.product(productId) !== undefined);
     return this.#stockPart(counted, 1, author, reason);
   }
 
   /** Builds a stock part. It must follow the order's part, whose output names the order. */
-  #stockPart(pieces: readonly Pieces[], sign: 1 | -1, author: Author, reason?: string): CommandPart | undefined {
+  #stockPart(pieces: readonly Pieces[], sign: 1 | -1, author: Author, reason?: string): Part | undefined {
     const deltas = new Map<string, number>();
     for (const { productId, quantity } of pieces) deltas.set(productId, (deltas.get(productId) ?? 0) + sign * quantity);
     if (deltas.size === 0) return undefined;
@@ -128,14 +121,14 @@ export class OrderParts {
       reason: namesOrder ? reason : undefined,
       body: { $case: "update", value: namesOrder ? { ...update, ofOrder: true } : update },
     };
-    return { machine: INVENTORY_MACHINE_ID, payload: encodeStockCommand(command) };
+    return stockPart(command);
   }
 
   /**
    * Builds the part that voids an order's number. There is none if the order has no number, or it is already void, or
    * it is gone and may belong to another document by now.
    */
-  async voided(order: Order, why: string, author: Author): Promise<{ number?: CommandPart; numberGone: boolean }> {
+  async voided(order: Order, why: string, author: Author): Promise<{ number?: Part; numberGone: boolean }> {
     if (order.invoiceNumber === "") return { numberGone: false };
     const found = await this.#drawOf(order, order.invoiceNumber);
     if (found?.state === "void") return { numberGone: false };
@@ -167,14 +160,6 @@ export class OrderParts {
     }
     return undefined;
   }
-}
-
-export function orderPart(body: OrdersCommand["body"], author: Author): CommandPart {
-  return { machine: ORDERS_MACHINE_ID, payload: encodeCommand({ author, body }) };
-}
-
-function sequencePart(command: Command): CommandPart {
-  return { machine: SEQUENCE_MACHINE_ID, payload: encodeSequenceCommand(command) };
 }
 
 function provenanceOf(caller: Author, correlationId = "") {

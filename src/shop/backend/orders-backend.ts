@@ -1,8 +1,6 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
-import { invariant } from "../../lib/assert.js";
-import { proposeAtLevel } from "../../node/replica-calls.js";
-import { type CommandPart, caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
+import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import type { CommandResult } from "../../sequence/command.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from "../api/orders/backend.js";
@@ -10,7 +8,6 @@ import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-mach
 import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
 import { pricedCart } from "../domain/orders/cart.js";
 import { uncreditedLines } from "../domain/orders/credits.js";
-import { levelFor, type Rule } from "../domain/orders/levels.js";
 import type { AuditTrail } from "../domain/orders/machine/audit-trail.js";
 import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
@@ -19,7 +16,8 @@ import { CANCELLED, hasShipped, noOrder, type OrderStatus, outdated, takesNumber
 import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.js";
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
 import type { Order, User } from "../domain/orders/state.js";
-import { OrderParts, type OrderPartsOptions, orderPart } from "./order-parts.js";
+import { OrderParts, type OrderPartsOptions } from "./order-parts.js";
+import { orderPart, type Part, proposeParts } from "./parts.js";
 
 interface OrdersBackendOptions extends OrderPartsOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;
@@ -50,8 +48,8 @@ interface OrderChange {
 
 /** The number and stock parts of a status change, and the order's fields that change with them. */
 interface StatusChangeParts {
-  readonly number?: CommandPart | undefined;
-  readonly stock?: CommandPart | undefined;
+  readonly number?: Part | undefined;
+  readonly stock?: Part | undefined;
   readonly productId?: string;
   readonly cart?: Order["cart"];
   readonly cancellation?: Order["cancellation"];
@@ -75,9 +73,7 @@ export class OrdersBackend implements OrdersPort {
   }
 
   async change(body: Parameters<OrdersPort["change"]>[0], author: Author): Promise<Outcome> {
-    const isConditional = "revision" in body.value && body.value.revision !== undefined;
-    const needs = body.$case === "restoreUser" ? "restoresUsers" : isConditional ? "conditionalChanges" : "orders";
-    return (await this.#propose([orderPart(body, author)], needs)) as Outcome;
+    return (await this.#propose([orderPart(body, author)])) as Outcome;
   }
 
   async place(created: NewOrder | NewCart, author: Author): Promise<Outcome> {
@@ -90,7 +86,7 @@ export class OrdersBackend implements OrdersPort {
       const order = orderPart({ $case: "createOrder", value }, author);
       const draw = value.holdMs === undefined ? this.#parts.draw(reference, author) : undefined;
       const stock = this.#parts.taken(describeItems(value), author);
-      const joint = await this.#jointly([draw, order, stock], "cart" in created ? "invoices" : "orders");
+      const joint = await this.#jointly([draw, order, stock]);
       if (joint.order !== undefined) return joint.order;
       if (isOutdated(joint)) continue;
       const refusal = refusalOf(joint);
@@ -249,7 +245,7 @@ export class OrdersBackend implements OrdersPort {
       const purpose = `order ${id}, credit note for ${seen.invoiceNumber}`;
       const number = isNew ? this.#parts.draw(documentRef, author, purpose) : undefined;
       const stock = isNew && restocks ? this.#parts.returned(back, author, reason) : undefined;
-      return this.#jointly([number, order, stock], "invoices");
+      return this.#jointly([number, order, stock]);
     });
   }
 
@@ -269,9 +265,9 @@ export class OrdersBackend implements OrdersPort {
     }
   }
 
-  async #jointly(parts: readonly (CommandPart | undefined)[], needs: Rule = "orders"): Promise<OrderResults> {
+  async #jointly(parts: readonly (Part | undefined)[]): Promise<OrderResults> {
     const given = parts.filter((part) => part !== undefined);
-    const result = await this.#propose(given, needs);
+    const result = await this.#propose(given);
     if (given.length === 1) return { order: result as Outcome, stock: undefined, number: undefined };
     const results = result as TransactionResults;
     const stock = results.get(INVENTORY_MACHINE_ID) as readonly StockOutcome[] | undefined;
@@ -282,11 +278,8 @@ export class OrdersBackend implements OrdersPort {
     };
   }
 
-  #propose([first, ...joined]: readonly CommandPart[], needs: Rule = "orders"): Promise<unknown> {
-    const { replica, requestDeadlineMs } = this.#options;
-    invariant(first !== undefined, "a command has a part");
-    const command = joined.length === 0 ? first : { ...first, joined };
-    return proposeAtLevel(replica, command, { level: levelFor([needs]), deadlineMs: requestDeadlineMs });
+  #propose(parts: readonly Part[]): Promise<unknown> {
+    return proposeParts(this.#options.replica, parts, this.#options.requestDeadlineMs);
   }
 
   async user(id: number): Promise<User | undefined> {

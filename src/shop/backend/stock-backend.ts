@@ -1,24 +1,18 @@
-import { proposeAtLevel } from "../../node/replica-calls.js";
-import { caughtUp, type ProposedCommand, type Replica, type TransactionResults } from "../../raft/host.js";
+import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import type { Draw } from "../../sequence/command.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
-import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
 import { type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";
 import type { HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
 import { keyProblemsIn } from "../domain/inventory/keyed-request.js";
-import { levelFor, rulesAt } from "../domain/inventory/levels.js";
-import {
-  encodeCommand,
-  INVENTORY_MACHINE_ID,
-  type InventoryMachine,
-} from "../domain/inventory/machine/inventory-machine.js";
+import { rulesAt } from "../domain/inventory/levels.js";
+import { INVENTORY_MACHINE_ID, type InventoryMachine } from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import type { EventPage, Product, ProductPage, Share } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
+import { type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
 
 /** This many items are applied in less time than a heartbeat allows. */
 const ITEMS_PER_ENTRY = 100;
@@ -77,11 +71,10 @@ export class StockBackend implements StockPort {
       const problems = this.#keyProblems(command);
       return outcomes.map((outcome, place) => problems[place] ?? outcome);
     }
-    const part = partOf(withSequence(command, numberFrom));
+    const part = stockPart(withSequence(command, numberFrom));
     this.#options.prepareDraws();
-    const draw = encodeSequenceCommand(drawFor(command, numberFrom, keyId));
-    const joint = { machine: SEQUENCE_MACHINE_ID, payload: draw, joined: [part] };
-    const results = await this.#propose(joint, deadlineMs ?? requestDeadlineMs);
+    const draw = sequencePart(drawFor(command, numberFrom, keyId));
+    const results = await this.#propose([draw, part], deadlineMs ?? requestDeadlineMs);
     return (results as TransactionResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
   }
 
@@ -95,8 +88,8 @@ export class StockBackend implements StockPort {
     for (let attempt = 1; ; attempt++) {
       const { version = 0 } = (await this.product(productId)) ?? {};
       const pieces = await orders.unshipped(productId, withSold);
-      const part = partOf(commandWith({ pieces, version }));
-      const outcomes = (await this.#propose(part, requestDeadlineMs, levelFor(["shelves"]))) as readonly Outcome[];
+      const part = stockPart(commandWith({ pieces, version }));
+      const outcomes = (await this.#propose([part], requestDeadlineMs)) as readonly Outcome[];
       if (outcomes[0]?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return outcomes;
     }
   }
@@ -122,7 +115,7 @@ export class StockBackend implements StockPort {
       try {
         const execute = () => {
           const restMs = Math.max(1, endsAt - performance.now());
-          return this.#propose(partOf(part), Math.min(restMs, this.#options.requestDeadlineMs), level);
+          return this.#propose([{ ...stockPart(part), level }], Math.min(restMs, this.#options.requestDeadlineMs));
         };
         const done = await (parts.length === 1 ? execute() : this.#longLists.run(execute));
         outcomes.push(...(done as readonly Outcome[]));
@@ -136,8 +129,8 @@ export class StockBackend implements StockPort {
     return outcomes;
   }
 
-  #propose(command: ProposedCommand, deadlineMs: number, level = levelFor(["stock"])): Promise<unknown> {
-    return proposeAtLevel(this.#options.replica, command, { level, deadlineMs });
+  #propose(parts: readonly Part[], deadlineMs: number): Promise<unknown> {
+    return proposeParts(this.#options.replica, parts, deadlineMs);
   }
 
   async product(productId: string): Promise<Product | undefined> {
@@ -190,10 +183,6 @@ export class StockBackend implements StockPort {
   caughtUp(deadlineMs = this.#options.requestDeadlineMs): Promise<void> {
     return caughtUp(this.#options.replica, deadlineMs);
   }
-}
-
-function partOf(command: StockCommand) {
-  return { machine: INVENTORY_MACHINE_ID, payload: encodeCommand(command) };
 }
 
 /** The field that holds each command's list. Other commands are a single change. */

@@ -20,7 +20,12 @@ export function levelOf({ reference, reason, generatedBy, body }: StockCommand):
   const changes = body.$case === "update" ? body.value.changes : [];
   const countsOrMoves = changes.some(({ counted, transfer }) => (counted ?? transfer) !== undefined);
   const hasCause = (reference ?? reason ?? generatedBy) !== undefined;
-  return levelFor([hasCause || countsOrMoves ? "history" : "stock", ...fields.map(({ needs }) => needs)]);
+  return levelFor([
+    "stock",
+    hasCause || countsOrMoves ? "history" : undefined,
+    changes.some(({ held }) => held !== undefined) ? "shelves" : undefined,
+    ...fields.map(({ needs }) => needs),
+  ]);
 }
 
 /**

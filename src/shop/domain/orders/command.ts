@@ -1,11 +1,26 @@
 import type { Command } from "../../../generated/folio/orders/v1/orders.js";
 import { planCreditOrder } from "./credits.js";
+import { levelFor } from "./levels.js";
 import { planChangeOrder, planCreateOrder, planDeleteOrder } from "./orders.js";
 import type { Decision, Outcome } from "./outcome.js";
 import type { OrdersContext, OrdersState } from "./state.js";
 import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from "./users.js";
 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
+
+/** The lowest level that supports this command. */
+export function levelOf({ body }: OrdersCommand): number {
+  const { $case: kind, value } = body;
+  const isConditional =
+    (kind === "changeUser" || kind === "deleteUser" || kind === "deleteOrder") && value.revision !== undefined;
+  const isInvoice = kind === "creditOrder" || (kind === "createOrder" && value.cart !== undefined);
+  return levelFor([
+    "orders",
+    isConditional ? "conditionalChanges" : undefined,
+    kind === "restoreUser" ? "restoresUsers" : undefined,
+    isInvoice ? "invoices" : undefined,
+  ]);
+}
 
 /** The part of the context that comes from the log entry. */
 type EntryContext = Omit<OrdersContext, "by">;

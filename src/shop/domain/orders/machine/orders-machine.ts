@@ -95,7 +95,7 @@ export function encodeCommand(command: OrdersCommand): Uint8Array {
   return Command.encode(command).finish();
 }
 
-function decodeCommand(payload: Uint8Array): OrdersCommand {
+export function decodeCommand(payload: Uint8Array): OrdersCommand {
   const { author, body } = Command.decode(payload);
   invariant(body !== undefined, "unknown command type");
   return { author, body };

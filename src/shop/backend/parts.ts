@@ -1,0 +1,44 @@
+import { invariant } from "../../lib/assert.js";
+import { proposeAtLevel } from "../../node/replica-calls.js";
+import type { CommandPart, Replica } from "../../raft/host.js";
+import { type Command, levelOf as sequenceLevelOf } from "../../sequence/command.js";
+import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
+import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
+import { type StockCommand, levelOf as stockLevelOf } from "../domain/inventory/command.js";
+import {
+  encodeCommand as encodeStockCommand,
+  INVENTORY_MACHINE_ID,
+} from "../domain/inventory/machine/inventory-machine.js";
+import { type OrdersCommand, levelOf as orderLevelOf } from "../domain/orders/command.js";
+import { encodeCommand as encodeOrderCommand, ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
+
+/** One machine's part of a command. */
+export interface Part extends CommandPart {
+  /** The lowest level that supports it. */
+  readonly level: number;
+}
+
+export function sequencePart(command: Command): Part {
+  return { machine: SEQUENCE_MACHINE_ID, payload: encodeSequenceCommand(command), level: sequenceLevelOf(command) };
+}
+
+export function stockPart(command: StockCommand): Part {
+  return { machine: INVENTORY_MACHINE_ID, payload: encodeStockCommand(command), level: stockLevelOf(command) };
+}
+
+export function orderPart(body: OrdersCommand["body"], author: OrdersCommand["author"]): Part {
+  const command = { author, body };
+  return { machine: ORDERS_MACHINE_ID, payload: encodeOrderCommand(command), level: orderLevelOf(command) };
+}
+
+/** Proposes the parts as one command, if the cluster's level supports all of them. */
+export function proposeParts(
+  replica: Pick<Replica, "propose" | "level">,
+  parts: readonly Part[],
+  deadlineMs: number,
+): Promise<unknown> {
+  const [first, ...joined] = parts.map(({ machine, payload }) => ({ machine, payload }));
+  invariant(first !== undefined, "a command has a part");
+  const level = Math.max(...parts.map((part) => part.level));
+  return proposeAtLevel(replica, joined.length === 0 ? first : { ...first, joined }, { level, deadlineMs });
+}
