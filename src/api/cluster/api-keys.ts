@@ -144,7 +144,13 @@ export const CREATE_KEY = defineEndpoint({
   example: { request: { name: "shop", role: "drawer", prefixes: ["INV"] }, response: newKeyExample },
   handler: async ({ name, role, ...limits }, context) => {
     const { key, digest } = newKey();
-    const keyChange = { action: "make", name: validName(name, "name"), role, limits: parseLimits(limits), digest };
+    const keyChange = {
+      action: "make" as const,
+      name: validName(name, "name"),
+      role,
+      limits: parseLimits(limits),
+      digest,
+    };
     return { ...(await change(keyChange, context)), key };
   },
 });
@@ -163,7 +169,7 @@ export const ROTATE_KEY = defineEndpoint({
   example: { request: { overlap_seconds: DAY_SECONDS }, response: newKeyExample },
   handler: async ({ name, overlap_seconds = DAY_SECONDS }, context) => {
     const { key, digest } = newKey();
-    const keyChange = { action: "rotate", name, digest, overlapMs: overlap_seconds * 1000 };
+    const keyChange = { action: "rotate" as const, name, digest, overlapMs: overlap_seconds * 1000 };
     return { ...(await change(keyChange, context)), key };
   },
 });

@@ -18,12 +18,14 @@ import type { SequenceState } from "../state/state.js";
 import { isPattern, tenantOf } from "../tenants.js";
 import { CLUSTER } from "../text.js";
 
+export const KEY_ACTIONS = ["make", "rotate", "change", "end"] as const;
+
 /** Creates, rotates, revokes or restricts a caller's API keys. */
 export interface ChangeKey {
   readonly kind: "changeKey";
   readonly provenance: Provenance;
   /** "make" creates a caller's first key, "rotate" adds another, and "end" revokes all of them at once. */
-  readonly action: string;
+  readonly action: (typeof KEY_ACTIONS)[number];
   readonly name: string;
   /** The new key's SHA-256, in hexadecimal; "" if there is no new key. */
   readonly digest: string;
@@ -146,6 +148,7 @@ export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS>
     kind: "changeKey",
     provenance,
     ...message,
+    action: message.action as ChangeKey["action"],
     newName: message.newName,
     role: message.role,
     limits: message.limits && changesIn(message.limits),

@@ -3,6 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import { closedForGood } from "../compat/old-rules.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import {
+  CLOSING_MODES,
   CLOSINGS_MAX,
   closingIn,
   type Days,
@@ -19,6 +20,8 @@ import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
+
+export const PERIOD_MODES: readonly string[] = [...CLOSING_MODES, "open"];
 
 /** Closes or reopens a period of a sequence. */
 export interface ClosePeriod {
@@ -54,7 +57,7 @@ function applyClosePeriod(
   { index, time, rules }: CommandContext,
 ): PeriodClosed | Refused {
   const { prefix, period, mode } = command;
-  if (!["soft", "hard", "open"].includes(mode)) return invalid("mode", "invalidMode");
+  if (!PERIOD_MODES.includes(mode)) return invalid("mode", "invalidMode");
   const known = state.sequence(prefix);
   // A routine close must not bring back a deleted sequence, whose next draw would repeat its numbers.
   const sequence =

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import t from "tap";
 import { COMMANDS, type Command, type Provenance, type ScopeValues } from "../../../src/sequence/command.js";
 import type { Whole } from "../../../src/sequence/command-kind.js";
+import { KEY_ACTIONS } from "../../../src/sequence/commands/change-key.js";
 import {
   DEFINITION_SETTINGS,
   type DefinitionChange,
@@ -169,7 +170,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
   noteBackup: fc.record({ index: number, bytes: number }),
   noteMember: fc.record({ action: text, nodeId: number, address: text }),
   changeKey: fc.record({
-    action: text,
+    action: fc.constantFrom(...KEY_ACTIONS),
     name: text,
     digest: text,
     overlapMs: number,
