@@ -1,9 +1,7 @@
 import t from "tap";
+import { IS_RELEASE, release, releasedSurface } from "./frozen-files.js";
 import { breaksOf, read, type Surface, written } from "./surface.js";
-import { release, releasedSurface, surfaces } from "./surfaces.js";
-
-/** Set by `npm run freeze`, which records what was added since the last release. */
-const IS_RELEASE = process.env["FOLIO_RELEASE"] === "1";
+import { surfaces } from "./surfaces.js";
 
 for (const [name, surfaceNow] of Object.entries(surfaces)) {
   t.test(`the public API is backward compatible with the last release: ${name}`, async (t) => {

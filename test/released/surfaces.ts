@@ -1,4 +1,3 @@
-import { readFileSync, writeFileSync } from "node:fs";
 import type { Test } from "tap";
 import type { RestApp } from "../../src/api/rest/types.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
@@ -10,7 +9,7 @@ import { goSurface } from "./go.js";
 import { httpSurface } from "./http.js";
 import { protocolSurface } from "./protocols.js";
 import { pythonSurface } from "./python.js";
-import { read, type Surface, written } from "./surface.js";
+import type { Surface } from "./surface.js";
 import { typescriptSurface } from "./typescript.js";
 
 /** Everything that callers' programs depend on, by the name of its frozen file. */
@@ -25,18 +24,6 @@ export const surfaces: Readonly<Record<string, (t: Test) => Surface | Promise<Su
   python: pythonSurface,
   go: goSurface,
 };
-
-export function releasedSurface(name: string): Surface {
-  return read(readFileSync(pathOf(name), "utf8"));
-}
-
-export function release(name: string, surface: Surface): void {
-  writeFileSync(pathOf(name), written(surface));
-}
-
-function pathOf(name: string): string {
-  return `test/released/frozen/${name}.txt`;
-}
 
 async function allPorts(t: Test): Promise<Surface> {
   const { apps, backend, replica } = await startServices(t);
