@@ -1,5 +1,8 @@
 import type { Configuration, Entry, HardState, LogIndex, LogWrite, Position, Term } from "../core/types.js";
 
+/** Why the end of a log was dropped. A crash explains a "torn" end, but not a "damaged" one. */
+export type DroppedEnd = "torn" | "damaged";
+
 /** The result of scanning the log when it is opened. */
 export interface LogRecovery {
   readonly hardState: HardState;
@@ -16,6 +19,11 @@ export interface LogRecovery {
   readonly stateGeneration: number;
   /** True if nothing was ever written. A store that isn't empty may have voted. */
   readonly empty: boolean;
+  /**
+   * The log's mark: this or an earlier open dropped the end of the log, and `unmark` hasn't been called since. The end
+   * may have held acknowledged entries, a vote or a membership change.
+   */
+  readonly droppedEnd: DroppedEnd | undefined;
 }
 
 /** The log cannot be trusted or written; the process must end before anything is acknowledged. */
@@ -54,5 +62,11 @@ export interface LogStore {
    * @throws StorageFailure DAMAGED
    */
   read(first: LogIndex, last: LogIndex): Entry[];
+  /**
+   * Removes the mark (`LogRecovery.droppedEnd`) durably, if there is one, then calls `done` exactly once, never
+   * synchronously. It may run beside a write, and its failure doesn't affect writes.
+   */
+  unmark(done: (failure: StorageFailure | undefined) => void): void;
+  /** Resolves after every `write` and `unmark` in flight has called back. */
   close(): Promise<void>;
 }

@@ -80,3 +80,44 @@ t.test("the memory disk lets the simulator corrupt stored rows", async (t) => {
     "a second attempt reports the damage again, not a held lock",
   );
 });
+
+t.test("dropping the end undoes the last writes, as far as the disk remembers them", async (t) => {
+  const disk = new MemoryDisk("memory", { undoableWrites: 3 });
+  const open = () => openMemoryLogStore({ disk, nodeId: 1, randomId });
+  const recovered = async () => {
+    const store = open();
+    await store.close();
+    const { terms, hardState, droppedEnd } = store.recovery;
+    return { entries: terms.length, term: hardState.term, droppedEnd };
+  };
+  const store = open();
+  await fillLog(store, 3);
+  for (const term of [2, 3, 4]) {
+    const truncateFrom = term === 4 ? 2 : undefined;
+    await writeLog(store, { hardState: { term, votedFor: 1 }, truncateFrom, entries: [] });
+  }
+  t.throws(() => disk.dropEnd(1, "torn"), /while it is open/);
+  await store.close();
+
+  t.equal(disk.dropEnd(0, "torn"), 0);
+  t.same(await recovered(), { entries: 1, term: 4, droppedEnd: "torn" });
+  t.equal(disk.dropEnd(1, "damaged"), 1);
+  t.same(await recovered(), { entries: 3, term: 3, droppedEnd: "damaged" });
+  t.equal(disk.dropEnd(5, "torn"), 2);
+  t.same(await recovered(), { entries: 3, term: 1, droppedEnd: "damaged" });
+});
+
+t.test("a disk remembers no writes by default, and a crash during unmark leaves the mark", async (t) => {
+  const disk = new MemoryDisk();
+  const first = openMemoryLogStore({ disk, nodeId: 1, randomId });
+  await fillLog(first, 3);
+  await first.close();
+  t.equal(disk.dropEnd(1, "torn"), 0);
+  openMemoryLogStore({ disk, nodeId: 1, randomId }).unmark(() => t.fail("a crashed store must not call back"));
+  disk.crash("lost");
+  const second = openMemoryLogStore({ disk, nodeId: 1, randomId });
+  t.equal(second.recovery.droppedEnd, "torn");
+  t.equal(await new Promise((resolve) => second.unmark(resolve)), undefined);
+  await second.close();
+  t.equal(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.droppedEnd, undefined);
+});

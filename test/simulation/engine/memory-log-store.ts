@@ -23,7 +23,7 @@ export function openMemoryLogStore({ disk, nodeId, randomId, defer = setImmediat
   try {
     const scan = new LogScan(attached);
     scan.take(disk.rows(RECORD_RANGE));
-    return new DiskLogStore(attached, storeId, scan.finish());
+    return new DiskLogStore(attached, storeId, scan.finish(), attached.logMark());
   } catch (error) {
     disk.detach();
     throw error;

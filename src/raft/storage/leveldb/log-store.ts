@@ -36,7 +36,10 @@ export async function openLevelLogStore(options: LevelLogStoreOptions): Promise<
     });
     const scan = new LogScan(disk);
     for await (const rows of disk.chunks(RECORD_RANGE)) scan.take(rows);
-    return new DiskLogStore(disk, storeId, scan.finish());
+    return new DiskLogStore(disk, storeId, scan.finish(), {
+      droppedEnd: undefined,
+      remove: (done) => disk.defer(() => done(undefined)),
+    });
   } catch (error) {
     await disk.close();
     throw error;

@@ -6,7 +6,7 @@ import { type LinkedPosition, type LogBase, type LogHead, readBase, readHead } f
 import { checkRecord, decodeEntry, recordKey } from "./record.js";
 
 export interface ScannedLog {
-  readonly recovery: LogRecovery;
+  readonly recovery: Omit<LogRecovery, "droppedEnd">;
   readonly base: LogBase;
   readonly tail: LinkedPosition;
 }
@@ -68,7 +68,7 @@ export class LogScan {
   finish(): ScannedLog {
     this.#checkEnd();
     const { index, term, configuration, stateGeneration } = this.#base;
-    const recovery: LogRecovery = {
+    const recovery: ScannedLog["recovery"] = {
       hardState: this.#head?.hardState ?? { term: 0, votedFor: undefined },
       base: { index, term },
       baseConfiguration: configuration,

@@ -8,6 +8,8 @@ import {
   type RowSnapshot,
   withBriefSnapshot,
 } from "../disk.js";
+import { type LogMark, worseEnd } from "../log/mark.js";
+import type { DroppedEnd } from "../log-store.js";
 import { endOfPage } from "../state/page.js";
 import { type ExpectedIdentity, newIdentityRow, readStoreId, rejectUnclaimed } from "../store-identity.js";
 
@@ -29,12 +31,18 @@ export class MemoryDisk {
    */
   readonly #olderValues = new Map<string, Buffer>();
   readonly #snapshots = new Set<RowSnapshot>();
+  /** For each of the last writes, oldest first, the operations that undo it. */
+  readonly #undoHistory: DiskOperation[][] = [];
+  readonly #undoableWrites: number;
+  #droppedEnd: DroppedEnd | undefined;
   #attached: AttachedMemoryDisk | undefined;
   #writeError: Error | undefined;
   #fateOfFailedWrites: "durable" | "lost" = "lost";
 
-  constructor(location = "memory") {
+  /** @param undoableWrites how many of the last writes `dropEnd` can undo */
+  constructor(location = "memory", { undoableWrites = 0 }: { readonly undoableWrites?: number } = {}) {
     this.location = location;
+    this.#undoableWrites = undoableWrites;
   }
 
   get size(): number {
@@ -70,6 +78,27 @@ export class MemoryDisk {
     this.#fateOfFailedWrites = fate;
   }
 
+  /**
+   * Damages the end of a closed or crashed log: undoes up to `writes` of the last durable writes, and sets the mark.
+   * Zero writes stand for a torn write that was still in flight. Returns the number of writes that were undone.
+   */
+  dropEnd(writes: number, kind: DroppedEnd): number {
+    invariant(this.#attached === undefined, "the end of a log must not be dropped while it is open");
+    const undone = this.#undoHistory.splice(Math.max(0, this.#undoHistory.length - writes));
+    for (const operations of undone.reverse()) this.apply(operations);
+    this.#droppedEnd = worseEnd(this.#droppedEnd, kind);
+    return undone.length;
+  }
+
+  /** The log's mark. */
+  get droppedEnd(): DroppedEnd | undefined {
+    return this.#droppedEnd;
+  }
+
+  unmark(): void {
+    this.#droppedEnd = undefined;
+  }
+
   get writeError(): Error | undefined {
     return this.#writeError;
   }
@@ -89,7 +118,22 @@ export class MemoryDisk {
     return snapshot;
   }
 
-  /** Applies operations immediately. Writes end here, and tests use it to inject corruption. */
+  /** Makes a store's write durable. */
+  commit(operations: readonly DiskOperation[]): void {
+    if (this.#undoableWrites > 0) {
+      this.#undoHistory.push(operations.map(({ key }) => this.#restoring(key)));
+      if (this.#undoHistory.length > this.#undoableWrites) this.#undoHistory.shift();
+    }
+    this.apply(operations);
+  }
+
+  /** The operation that restores a row to what it is now. */
+  #restoring(key: string): DiskOperation {
+    const value = this.#rows.get(key);
+    return value === undefined ? { type: "delete", key } : { type: "put", key, value };
+  }
+
+  /** Applies operations immediately, and `dropEnd` doesn't undo them. Tests use it to inject corruption. */
   apply(operations: Iterable<DiskOperation>): void {
     for (const operation of operations) {
       this.#keepOlder(operation.key);
@@ -151,9 +195,22 @@ export class AttachedMemoryDisk implements Disk {
     this.defer(() => {
       this.#inFlight = undefined;
       const error = this.#disk.writeError;
-      if (error === undefined || this.#disk.fateOfFailedWrites === "durable") this.#disk.apply(taken);
+      if (error === undefined || this.#disk.fateOfFailedWrites === "durable") this.#disk.commit(taken);
       done(error);
     });
+  }
+
+  /** A crash before a removal calls back leaves the mark. A removal fails as writes do. */
+  logMark(): LogMark {
+    const disk = this.#disk;
+    return {
+      droppedEnd: disk.droppedEnd,
+      remove: (done) =>
+        this.defer(() => {
+          if (disk.writeError === undefined || disk.fateOfFailedWrites === "durable") disk.unmark();
+          done(disk.writeError);
+        }),
+    };
   }
 
   scan(
@@ -216,7 +273,7 @@ export class AttachedMemoryDisk implements Disk {
 
   abandon(inFlight: "durable" | "lost"): void {
     this.#abandoned = true;
-    if (inFlight === "durable" && this.#inFlight !== undefined) this.#disk.apply(this.#inFlight);
+    if (inFlight === "durable" && this.#inFlight !== undefined) this.#disk.commit(this.#inFlight);
     this.#notifyIdle();
   }
 

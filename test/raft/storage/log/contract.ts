@@ -27,6 +27,7 @@ function recovering(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
       sizes: [],
       configurations: [],
       stateGeneration: 0,
+      droppedEnd: undefined,
       empty: true,
     });
     await store.close();
