@@ -1,7 +1,10 @@
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir, rm, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { DAY_MS, HOUR_MS, instantText } from "../../../src/lib/time.js";
+import { readCatalog } from "../../../src/node/recovery/archive/layout.js";
+import { openTarget } from "../../../src/node/recovery/archive/target.js";
+import { findPasses } from "../../../src/node/recovery/rebuild/cut.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop, PROVENANCE, shiftClock } from "../../node/recovery/archive/archived-node.js";
@@ -11,28 +14,40 @@ import { configure } from "../../sequence/world.js";
 
 const NO_DISTANCE = ["--safety-distance", "0"];
 
-/** A node whose clock the test sets, in days from now. Each draw has the document `day N`. */
-async function history(t: Test, days: readonly (number | "set back")[], { isOneSegment = false } = {}) {
+type Step = number | "set back";
+
+/**
+ * A node whose clock the test sets, in days from now. Each step is a draw or a set-back, in its own segment. The steps
+ * of an inner list share one.
+ */
+async function history(t: Test, segments: readonly (Step | readonly Step[])[]) {
   const world = await archiveWorld(t);
   const origin = Date.now();
+  const days = segments.flat();
   let correct = () => {};
   const start = (env = {}) => world.start("old", { BACKUP_KEEP_DAYS: "365", ...env }, { writeIntervalMs: 20 });
   let node = await start();
   const isArchived = () => node.backend.cluster().archive?.end?.index === node.backend.cluster().appliedIndex;
   await node.run(configure("INV", { template: "INV-{SEQ}", resetRule: "never" }));
   await until(isArchived);
-  // Entries from a time without an archive are written together afterwards.
-  if (isOneSegment) node = await node.stop().then(() => start({ BACKUP_TO: "" }));
-  for (const [at, step] of days.entries()) {
-    const day = step === "set back" ? Number(days[at + 1]) : step;
-    correct();
-    correct = shiftClock(t, day * DAY_MS);
-    if (step === "set back") await node.run({ kind: "setClockBack", provenance: PROVENANCE, reason: "a jump" });
-    else await node.draw("INV", { documentRef: `step ${at}` });
-    if (!isOneSegment) await until(isArchived);
+  let at = 0;
+  for (const segment of segments) {
+    // Entries from a time without an archive are written together afterwards.
+    if (Array.isArray(segment)) node = await node.stop().then(() => start({ BACKUP_TO: "" }));
+    for (const step of [segment].flat()) {
+      const day = step === "set back" ? Number(days[at + 1]) : step;
+      correct();
+      correct = shiftClock(t, day * DAY_MS);
+      if (step === "set back") await node.run({ kind: "setClockBack", provenance: PROVENANCE, reason: "a jump" });
+      else await node.draw("INV", { documentRef: `step ${at}` });
+      at++;
+    }
+    if (Array.isArray(segment)) node = await node.stop().then(() => start());
+    await until(isArchived);
   }
-  if (isOneSegment) node = await node.stop().then(() => start());
-  await until(isArchived);
+  const fulls = async () => (await world.objects()).filter((name) => name.endsWith(".backup"));
+  const takenAt = async () => Number(/full.\d+-(\d+)-/.exec((await fulls()).at(-1) ?? "")?.[1]);
+  await until(async () => Date.now() - (await takenAt()) < DAY_MS);
   await node.stop();
   let restores = 0;
   /** @returns how many of the draws the restored node has, or the refusal */
@@ -47,36 +62,79 @@ async function history(t: Test, days: readonly (number | "set back")[], { isOneS
     await restored.stop();
     return kept;
   };
-  return { world, restore, day: (day: number) => instantText(origin + day * DAY_MS) };
+  const day = (day: number) => instantText(origin + day * DAY_MS);
+  /** Restores each entry that `--until` offers for this day. @returns how many draws each has */
+  const choices = async (wanted: number) => {
+    const refusal = String(await restore("--until", day(wanted)));
+    t.match(refusal, /^2 .* fits more than one entry/);
+    const kept: unknown[] = [];
+    for (const [, entry = ""] of refusal.matchAll(/--until-entry (\d+)/g)) {
+      kept.push(await restore("--until-entry", entry));
+    }
+    return kept;
+  };
+  return { world, restore, choices, fulls, day };
 }
 
 for (const isOneSegment of [false, true]) {
   const where = isOneSegment ? "within a segment" : "between segments";
+  const segmentsOf = (...steps: Step[]) => (isOneSegment ? [steps] : steps);
   t.test(`--until ignores a jump ${where} that was set back`, async (t) => {
-    const { restore, day } = await history(t, [0, 184, "set back", 4, 9, 14, 24], { isOneSegment });
+    const { restore, day } = await history(t, segmentsOf(0, 184, "set back", 4, 9, 14, 24));
     t.equal(await restore("--until", day(19)), 5);
     t.equal(await restore("--until", day(2)), 1, "the set-back doesn't return to before this time");
     t.equal(await restore("--until", day(30)), 6);
   });
 
   t.test(`--until names both entries if the clock really passed the time twice, ${where}`, async (t) => {
-    const { restore, day } = await history(t, [0, 40, 42, "set back", 3, 39, 43], { isOneSegment });
-    const refusal = String(await restore("--until", day(41)));
-    t.match(refusal, /^2 .* fits more than one entry/);
-    const entries = [...refusal.matchAll(/--until-entry (\d+)/g)].map((match) => match[1] ?? "");
-    const kept: unknown[] = [];
-    for (const entry of entries) kept.push(await restore("--until-entry", entry));
-    t.same(kept, [2, 5]);
+    const { choices } = await history(t, segmentsOf(0, 40, 42, "set back", 3, 39, 43));
+    t.same(await choices(41), [2, 5]);
   });
 }
 
+t.test("--until finds an earlier match in a segment whose name doesn't show the set-back", async (t) => {
+  const { world, choices, fulls } = await history(t, [0, [40, 42, "set back", 3], 39, 43]);
+  t.same(await choices(41), [2, 5]);
+  const later = (await fulls()).slice(1);
+  t.ok(later.length > 0, "a full backup follows the set-back");
+  for (const name of later) await truncate(join(world.archive, name), 100);
+  t.same(await choices(41), [2, 5], "also if the later full backups are damaged");
+});
+
+t.test("--until finds such a match after the newest full backup", async (t) => {
+  const { choices, fulls } = await history(t, [0, [0.4, 0.42, "set back", 0.03], 0.39, 0.43]);
+  t.equal((await fulls()).length, 1);
+  t.same(await choices(0.41), [2, 5]);
+});
+
+t.test("--until finds a later match in such a segment, even if the clock is set back again", async (t) => {
+  const { choices } = await history(t, [0, 40, 42, ["set back", 3, 39, 43], 50, 52, "set back", 51, 54]);
+  t.same(await choices(41), [2, 5]);
+});
+
+t.test("--until doesn't read every segment before the newest full backup", async (t) => {
+  const { world, day } = await history(t, [0, 0.1, 0.2, 0.3, 0.4, 0.5, [0.8, "set back", 0.6], 0.7, 2, 2.1]);
+  const target = await openTarget({ kind: "folder", path: world.archive });
+  const [cluster] = (await readCatalog(target)).clusters;
+  const reads = t.capture(target, "read", target.read);
+  t.equal(cluster && (await findPasses(target, cluster, Date.parse(day(0.15)))).length, 1);
+  const times = reads().map(({ args: [key] }) => Number(/\/\d{16}-(\d+)-[^/]+\.log$/.exec(key)?.[1]));
+  const days = times.map((time) => ((time - Date.parse(day(0))) / DAY_MS).toFixed(1));
+  t.same(days.filter((one) => Number(one) < 2).sort(), ["0.2", "0.6"], "only those with the time or a set-back");
+});
+
 t.test("--until asks if a time fits both the history's end and the days that the clock ran ahead", async (t) => {
-  const { restore, day } = await history(t, [0, 40, 184, "set back", 4, 9, 14]);
-  const refusal = String(await restore("--until", day(14.3)));
-  const kept: unknown[] = [];
-  for (const [, entry = ""] of refusal.matchAll(/--until-entry (\d+)/g))
-    kept.push(await restore("--until-entry", entry));
-  t.same(kept, [1, 6]);
+  const { choices } = await history(t, [0, 40, 184, "set back", 4, 9, 14]);
+  t.same(await choices(14.3), [1, 6]);
+});
+
+t.test("--until names both entries if the segment with the set-back is missing", async (t) => {
+  const { world, restore, fulls, day } = await history(t, [0, 40, 42, "set back", 3, 39, 43]);
+  const segments = (await world.objects()).filter((name) => name.endsWith(".log"));
+  await rm(join(world.archive, segments.at(-4) ?? ""));
+  // A full backup at the set-back would show it.
+  for (const name of (await fulls()).slice(1)) await rm(join(world.archive, name));
+  t.match(String(await restore("--until", day(41))), /^2 .* fits more than one entry/);
 });
 
 t.test(

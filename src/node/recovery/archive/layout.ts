@@ -368,6 +368,9 @@ export function encodeSegment(key: string, entries: readonly Entry[]): Buffer {
   return bytes;
 }
 
+/** How many segments a command reads ahead. */
+export const READS_AT_ONCE = 16;
+
 /** @throws ArchiveDamaged, or the target's error */
 export async function readSegment(target: ArchiveTarget, { key, first, mark }: Segment): Promise<Entry[]> {
   const location = `${target.name}/${key}`;

@@ -5,6 +5,7 @@ import {
   type ArchiveTarget,
   type FullBackup,
   listSegments,
+  READS_AT_ONCE,
   readSegment,
   type Segment,
 } from "../archive/layout.js";
@@ -12,7 +13,6 @@ import { type ArchivedEntries, DigestMismatch } from "./apply-archived.js";
 import { type Cut, hasReached, isPast, type Point } from "./cut.js";
 import type { RestoreSource } from "./restore-stores.js";
 
-const READS_AT_ONCE = 16;
 /** Each attempt loads a whole backup. Two copies of a cluster need three, and two more if the newest backup is the other's. */
 const FORK_ATTEMPTS_MAX = 8;
 

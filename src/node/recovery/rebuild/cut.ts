@@ -5,12 +5,12 @@ import {
   ArchiveDamaged,
   type ArchivedCluster,
   type ArchiveTarget,
-  type FullBackup,
+  READS_AT_ONCE,
   readSegment,
-  type Segment,
   type Step,
   walk,
 } from "../archive/layout.js";
+import { locateSetBacks } from "./set-backs.js";
 
 // Where a restore to an earlier time ends. The cluster's time only rises until `folio clock set-back`, so a history
 // consists of runs, and each can pass a given time once.
@@ -90,21 +90,26 @@ export async function findPasses(
   return [...passes, { point: newest.last, cut: cutIn(newest) }];
 }
 
-/** Names show the time at each object's end. Only the segments around a pass or a set-back are read. */
+/** Names show the time at each object's end. A segment is only read around a pass, or if it may set the clock back. */
 async function readRuns(target: ArchiveTarget, cluster: ArchivedCluster, time: number): Promise<readonly Run[]> {
   const start = cluster.fulls[0]?.mark;
   if (start === undefined) return [];
   const runs = new Runs(start, time);
+  const maySetBack = await locateSetBacks(target, cluster);
+  const readEarly = (object: Step["object"]) =>
+    "first" in object && maySetBack(object) ? readStamps(target, object) : undefined;
   let wasRead = false;
-  for await (const { object, next } of withNext(walk(target, cluster))) {
+  for await (const { object, next, reading } of lookAhead(walk(target, cluster), readEarly)) {
     const { mark } = object;
     const { last } = runs;
     if (mark.index <= last.index) continue;
     const isEarlier = mark.time < last.time;
     const isNotable = isEarlier || runs.wouldCross(mark.time) || next === undefined || next.mark.time < mark.time;
-    const entries = isNotable ? await readEntries(target, object, last.index) : undefined;
+    const stamps = await (reading ?? (isNotable ? readStamps(target, object) : undefined));
+    const entries = stamps?.filter(({ index }) => index > last.index);
+    const isComplete = wasRead && "first" in object && object.first <= last.index + 1;
     // If all entries are known and none sets the clock back, the earlier time is that of a copy of the cluster.
-    const isExplained = entries !== undefined && (wasRead || entries.some(({ setsBack }) => setsBack));
+    const isExplained = entries !== undefined && (isComplete || entries.some(({ setsBack }) => setsBack));
     if (isEarlier && !isExplained) runs.setBack(Math.min(mark.time, entries?.[0]?.time ?? mark.time));
     for (const entry of entries ?? [{ ...mark, setsBack: false }]) runs.add(entry);
     wasRead = entries !== undefined;
@@ -146,21 +151,30 @@ class Runs {
   }
 }
 
-async function* withNext(steps: AsyncIterable<Step>) {
-  let object: Step["object"] | undefined;
-  for await (const { object: next } of steps) {
-    if (object !== undefined) yield { object, next };
-    object = next;
+/** Yields each object with the next one, and with the read that `read` has started for it. */
+async function* lookAhead<Result>(
+  steps: AsyncIterable<Step>,
+  read: (object: Step["object"]) => Promise<Result> | undefined,
+) {
+  const ahead: { readonly object: Step["object"]; readonly reading: Promise<Result> | undefined }[] = [];
+  const take = (count: number) => {
+    const all = [...ahead];
+    return ahead.splice(0, count).map((one, at) => ({ ...one, next: all[at + 1]?.object }));
+  };
+  for await (const { object } of steps) {
+    const reading = read(object);
+    // A read that is never awaited must not end the process.
+    reading?.catch(() => undefined);
+    if (ahead.push({ object, reading }) === READS_AT_ONCE) yield* take(1);
   }
-  if (object !== undefined) yield { object, next: undefined };
+  yield* take(ahead.length);
 }
 
-/** The entries after an index, with their leaders' clocks; undefined unless the object is an intact segment. */
-async function readEntries(target: ArchiveTarget, object: Segment | FullBackup, after: LogIndex) {
+/** The entries, with their leaders' clocks; undefined unless the object is an intact segment. */
+async function readStamps(target: ArchiveTarget, object: Step["object"]) {
   if (!("first" in object)) return undefined;
   try {
-    const entries = await readSegment(target, object);
-    return entries.filter(({ index }) => index > after).flatMap(stampOf);
+    return (await readSegment(target, object)).flatMap(stampOf);
   } catch (error) {
     // The replay reports the damage if it needs the segment.
     if (error instanceof ArchiveDamaged) return undefined;

@@ -1,6 +1,5 @@
 import {
   StoredBackup,
-  StoredClock,
   StoredFormat,
   StoredFormatChanges,
   StoredFormerSequence,
@@ -35,6 +34,7 @@ import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
 import { tenantOf } from "../../tenants.js";
+import { decodeClock, encodeClock } from "../codec/clock.js";
 import {
   auditKey,
   BACKUP_KEY,
@@ -453,11 +453,11 @@ export class SequenceTables implements SequenceState {
 
   clockSetBackAt(): number {
     const bytes = this.#state.get(CLOCK_KEY);
-    return bytes === undefined ? 0 : StoredClock.decode(bytes).setBackIndex;
+    return bytes === undefined ? 0 : decodeClock(bytes);
   }
 
   putClockSetBack(setBackIndex: number): void {
-    this.#state.put(CLOCK_KEY, StoredClock.encode({ setBackIndex }).finish());
+    this.#state.put(CLOCK_KEY, encodeClock(setBackIndex));
   }
 
   lastBackup(): LastBackup | undefined {

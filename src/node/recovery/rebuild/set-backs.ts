@@ -1,0 +1,41 @@
+import { type LogIndex, readSnapshotFile, SnapshotDamaged } from "../../../raft/offline.js";
+import { decodeClock } from "../../../sequence/machine/codec/clock.js";
+import { auditIndexOf, auditRange, CLOCK_KEY } from "../../../sequence/machine/codec/row-keys.js";
+import { CLUSTER } from "../../../sequence/text.js";
+import type { ArchivedCluster, ArchiveTarget, FullBackup, Segment } from "../archive/layout.js";
+
+/**
+ * Finds out which segments may set the clock back. Their names don't show it if the clock also ran ahead within the
+ * segment. The newest intact full backup has an audit row for each set-back before it, and any later segment may have one.
+ */
+export async function locateSetBacks(
+  target: ArchiveTarget,
+  { fulls }: ArchivedCluster,
+): Promise<(segment: Segment) => boolean> {
+  const start = fulls[0]?.index ?? 0;
+  for (const full of fulls.slice(1).reverse()) {
+    try {
+      const indexes = await readCandidates(target, full, start);
+      return ({ first, mark }) => mark.index > full.index || indexes.some((at) => first <= at && at <= mark.index);
+    } catch (error) {
+      // The replay reports the damage if it needs the backup.
+      if (!(error instanceof SnapshotDamaged)) throw error;
+    }
+  }
+  return () => true;
+}
+
+/** The entries in the cluster's own audit trail after `start`, up to the last set-back. @throws SnapshotDamaged */
+async function readCandidates(target: ArchiveTarget, full: FullBackup, start: LogIndex): Promise<readonly LogIndex[]> {
+  const { gte, lt } = auditRange(CLUSTER, { first: start + 1, last: full.index });
+  const audited: LogIndex[] = [];
+  let last = 0;
+  for await (const part of readSnapshotFile(target.read(full.key))) {
+    if (part.kind !== "rows") continue;
+    for (const { key, value } of part.rows) {
+      if (key >= gte && key < lt) audited.push(auditIndexOf(key));
+      else if (key === CLOCK_KEY) last = decodeClock(value);
+    }
+  }
+  return [...audited.filter((index) => index < last), last];
+}
