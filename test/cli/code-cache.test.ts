@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
+import { addStrayFiles } from "../support/stray-files.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
 const CODE_CACHE = new URL("../../src/cli/serve/code-cache.js", import.meta.url);
@@ -109,6 +110,15 @@ t.test("a file still loads after an upgrade has deleted it, and runs only once",
     ${ENTRY}`,
   );
   t.has(await run(), UNCACHED);
+});
+
+t.test("stray files beside the bundle neither stop a start nor outdate the cache", async (t) => {
+  const { root, folder, run } = installation(t);
+  await run();
+  for (const place of [root, folder]) addStrayFiles(place);
+  // An editor's lock is a link to nowhere.
+  fs.symlinkSync("user@host.1", join(root, ".#chunk.cjs"));
+  t.has(await run(), CACHED);
 });
 
 t.test("a cache that was made with other V8 flags is replaced", async (t) => {

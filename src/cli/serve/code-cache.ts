@@ -48,7 +48,8 @@ export function runCached<Exports>(url: URL): CachedModule<Exports> {
 
 /** Reads all files at once, because an upgrade may replace them before a running node needs one. */
 function readSources(folder: string): readonly Source[] {
-  const names = fs.readdirSync(folder).filter((name) => name.endsWith(".cjs"));
+  // Other programs leave hidden files, such as `._node.cjs`, in which macOS keeps a file's attributes.
+  const names = fs.readdirSync(folder).filter((name) => name.endsWith(".cjs") && !name.startsWith("."));
   return names.sort().map((name) => {
     const filename = join(folder, name);
     // The function starts on the file's first line, so that stack traces have the right line numbers.

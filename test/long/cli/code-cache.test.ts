@@ -7,6 +7,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { host, next } from "../../cluster/harness/folio-cluster.js";
 import { until, WAIT_MS } from "../../cluster/harness/wait.js";
+import { addStrayFiles } from "../../support/stray-files.js";
 
 const root = fileURLToPath(new URL("../../../../", import.meta.url));
 
@@ -16,6 +17,8 @@ t.test("nodes with workers cache their code at the first start, and V8 accepts i
   const filter = (path: string) => !path.endsWith("code-cache");
   for (const path of ["package.json", "dist/bin"])
     cpSync(join(root, path), join(copy, path), { recursive: true, filter });
+  // As after a copy through a Mac.
+  addStrayFiles(join(copy, "dist/bin"));
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
   const cache = join(copy, "dist/bin/folio/code-cache", `${process.version}-${process.arch}`);
   const cluster = new LocalCluster({
