@@ -1,6 +1,7 @@
 import { copyFileSync, createReadStream, mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
+import { addStrayFiles } from "../../support/stray-files.js";
 import { folio, restNode } from "../harness/command-line.js";
 import { backUp, leave } from "../harness/single-node.js";
 
@@ -45,6 +46,14 @@ t.test("pruning keeps the newest backups and any unrelated files", async (t) => 
   t.same([left, removed], [[named("20190101"), named("20200102"), "own.backup"], 1]);
   t.match(stderr, `skipping unreadable backup ${join(folder, named("20190101"))}`);
   t.match(await folio(["backup", folder, "--every", "24"]), { code: 2, stderr: /a duration such as 30m, 24h or 7d/ });
+});
+
+t.test("stray files beside the backups are neither read nor deleted", async (t) => {
+  const folder = folderWith(t, { [named("20200101")]: "early", [named("20200102")]: "middle" });
+  const strays = addStrayFiles(folder);
+  const { left, stderr } = await rotate(t, folder, "late", 2);
+  t.same(left, [...strays, named("20200102")].sort());
+  t.notMatch(stderr, "unreadable");
 });
 
 t.test("a cluster that started with no data prunes only its own backups, and prints a warning", async (t) => {

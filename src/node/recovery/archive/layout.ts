@@ -84,6 +84,8 @@ const CLUSTER_ID = /^[0-9a-f]{32}$/;
 const MARK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
 const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${MARK}\.backup$`);
 const SEGMENT_NAME = new RegExp(String.raw`^${MARK}-(\d{1,16})-(\d{1,16})\.log$`);
+/** What an interrupted write to a folder appends to the object's name. */
+const PARTIAL_SUFFIX = /\.[0-9a-f]+\.partial$/;
 const CONTINUES = "continues-";
 const COVERS = /^covers-([0-9a-f]{32})-(\d{1,16})-([0-9a-f]{16})$/;
 const RETIRED = "retired-";
@@ -326,9 +328,10 @@ export async function prune(
   const oldestKept = newestOlderThan(fulls, keepMs, now);
   const { index: newestIndex = 0, takenAt: newestTime = 0 } = fulls.at(-1) ?? {};
   const outdated = (await target.list(`${id}/full`)).files.filter((name) => {
+    if (!FULL_NAME.test(name.replace(PARTIAL_SUFFIX, ""))) return false;
     const [index, takenAt] = name.split("-", 2).map(Number) as [number, number];
-    if (name.endsWith(".partial")) return index <= newestIndex && Math.abs(takenAt - newestTime) > DAY_MS;
-    return FULL_NAME.test(name) && index < (oldestKept?.index ?? 0);
+    if (PARTIAL_SUFFIX.test(name)) return index <= newestIndex && Math.abs(takenAt - newestTime) > DAY_MS;
+    return index < (oldestKept?.index ?? 0);
   });
   // Locks expire oldest first, so whatever follows a locked object is left for a later run.
   const remove = async (folder: string, names: readonly string[]) => {
@@ -344,9 +347,9 @@ export async function prune(
   await remove(`${id}/full`, outdated);
   if (oldestKept === undefined) return;
   for await (const { folder, highest } of segmentFolders(target, id, { after: 0, isReversed: false })) {
-    const { files } = await target.list(folder);
+    const own = (await target.list(folder)).files.filter((name) => SEGMENT_NAME.test(name.replace(PARTIAL_SUFFIX, "")));
     // The segment that ends with the backup stays, since a leader may continue from it.
-    const covered = files.filter((name) => Number.parseInt(name, 10) < oldestKept.mark.index);
+    const covered = own.filter((name) => Number.parseInt(name, 10) < oldestKept.mark.index);
     if (!(await remove(folder, covered)) || highest >= oldestKept.index) return;
   }
 }

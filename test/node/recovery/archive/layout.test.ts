@@ -1,7 +1,9 @@
+import { existsSync } from "node:fs";
 import { readdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
+import { DAY_MS } from "../../../../src/lib/time.js";
 import { loadConfig } from "../../../../src/node/config/config.js";
 import {
   type ArchiveTarget,
@@ -15,6 +17,7 @@ import {
 } from "../../../../src/node/recovery/archive/layout.js";
 import { openTarget } from "../../../../src/node/recovery/archive/target.js";
 import type { Entry } from "../../../../src/raft/core/types.js";
+import { addStrayFiles } from "../../../support/stray-files.js";
 import { archiveWorld } from "./archived-node.js";
 import { checkTarget } from "./target-contract.js";
 
@@ -92,6 +95,29 @@ t.test(
     t.ok((await readdir(join(archive, ID, "full"))).includes("notes.txt"), "unrelated files are kept");
   },
 );
+
+t.test("stray files in an archive are neither read nor deleted", async (t) => {
+  const { archive } = await archiveWorld(t);
+  const target = await openTarget({ kind: "folder", path: archive });
+  for (const index of [10, 5000]) {
+    await target.write(nameFull(ID, 1, { index, takenAt: index, mark: markAt(index) }).key, []);
+  }
+  const [old, last] = [900, 5100].map((index) => nameSegment(ID, { first: index, base: 10, mark: markAt(index) }).key);
+  const partial = `${old}.0123abcd.partial`;
+  for (const key of [old, last, partial, `${ID}/retired-5100`]) await target.write(key ?? "", []);
+  const read = async () => [await readCatalog(target), await listSegments(target, ID, 0)] as const;
+  const before = await read();
+  const notes = [join(dirname(partial), "2026 notes.txt"), join(ID, "full", "1-1-notes.partial")];
+  for (const name of notes) await writeFile(join(archive, name), "");
+  const strays = [...addStrayFiles(archive), ...notes];
+  t.strictSame(await read(), before);
+  const now = 5000 + 2 * DAY_MS;
+  await target.write(nameFull(ID, 1, { index: 5100, takenAt: now, mark: markAt(5100) }).key, []);
+  for (const cluster of (await readCatalog(target)).clusters) await prune(target, cluster, { keepMs: 1, now });
+  const isThere = (name = "") => existsSync(join(archive, name));
+  t.same([old, partial, last].map(isThere), [false, false, true]);
+  t.same(strays.filter(isThere), strays);
+});
 
 t.test("BACKUP_TO accepts a directory or an S3 URL, and AWS settings only apply to S3", async (t) => {
   const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret", AWS_ENDPOINT_URL: "http://127.0.0.1:1" };
