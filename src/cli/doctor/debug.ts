@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { open, readdir, stat, writeFile } from "node:fs/promises";
 import { arch, cpus, release, totalmem } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { Command } from "commander";
 import { strToU8, zipSync } from "fflate";
 import { diagnose, formatFinding } from "../../admin/doctor/diagnose.js";
@@ -158,6 +158,8 @@ async function folderFiles(dataDir: string): Promise<Readonly<Record<string, str
   const names = await readdir(dataDir, { recursive: true }).catch((error: Error) => {
     throw new CommandFailure(exitCode.usage, `--data-dir ${dataDir}: ${error.message}`);
   });
+  // LevelDB's write-ahead logs, with names like 000123.log, hold data. So may a copy of one under another name.
+  const stores = new Set(names.filter((name) => basename(name) === "CURRENT").map(dirname));
   const sizes: string[] = [];
   const logs: Record<string, string> = {};
   for (const name of names.sort().slice(0, FILES_MAX)) {
@@ -165,8 +167,7 @@ async function folderFiles(dataDir: string): Promise<Readonly<Record<string, str
     const found = await stat(join(dataDir, name)).catch(() => undefined);
     if (found?.isFile() !== true) continue;
     sizes.push(`${found.size}\t${name}`);
-    // Skip LevelDB's write-ahead logs, which have names like 000123.log.
-    if (/(^|[\\/])(?!\d+\.log$)[^\\/]+\.log$/.test(name)) {
+    if (/^(?!\.|\d+\.log$).+\.log$/.test(basename(name)) && !stores.has(dirname(name))) {
       logs[`logs/${name.replaceAll("\\", "/")}`] = await readTail(join(dataDir, name), found.size);
     }
   }

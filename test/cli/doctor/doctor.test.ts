@@ -8,6 +8,7 @@ import { formatSecurityReport, securityReport } from "../../../src/admin/doctor/
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/debug.js";
 import { variableNames } from "../../../src/node/config/config.js";
+import { addStrayFiles } from "../../support/stray-files.js";
 import { folio, restNode } from "../harness/command-line.js";
 import { leave } from "../harness/single-node.js";
 
@@ -289,6 +290,11 @@ t.test("a debug bundle contains the diagnostics a maintainer needs, and no secre
     "the end",
   ];
   writeFileSync(join(folder, "data", "node-1.log"), lines.join("\n"));
+  mkdirSync(join(folder, "data", "state"));
+  for (const name of ["CURRENT", "000003.log", "000003 copy.log"]) {
+    writeFileSync(join(folder, "data", "state", name), "a document");
+  }
+  addStrayFiles(join(folder, "data"));
   const file = join(folder, "fault.zip");
   // Any other setting that may hold a secret.
   const others = variableNames.filter(
@@ -325,6 +331,11 @@ t.test("a debug bundle contains the diagnostics a maintainer needs, and no secre
   t.match(files.get("configuration.json"), /"LOG_LEVEL": "debug"/);
   t.match(files.get("configuration.json"), /"API_KEYS": "\[hidden\]"/);
   t.match(files.get("logs/node-1.log"), /the end/);
+  t.same(
+    [...files.keys()].filter((name) => name.startsWith("logs/")),
+    ["logs/node-1.log"],
+    "neither stray files nor copies of LevelDB's data count as logs",
+  );
   for (const name of ["cluster.json", "health.json", "metrics.txt"]) t.ok(files.has(`nodes/node-2/${name}`), name);
   t.match(files.get("versions.json"), process.version);
   t.match(await folio(parameters, env), { code: 4, stderr: /exists/ });
