@@ -149,9 +149,44 @@ function inOrder(all) {
   return [...sorted];
 }
 
+/** What the package exports from its handwritten modules. */
+const HANDWRITTEN = {
+  aio: ["AsyncFolioClient"],
+  client: ["FolioClient"],
+  errors: ["FolioError", "FolioErrorCode"],
+  failover: ["RetryLimits"],
+  tls: ["Pem", "TlsOptions"],
+  tokens: ["Token"],
+};
+
+function packageLines() {
+  const modules = {
+    ...HANDWRITTEN,
+    options: ["CallOptions", ...[...options("python").values()].map(({ name }) => name)],
+    records: records("python").map(({ name }) => name),
+  };
+  const importLines = (module) => [
+    `from .${module} import (`,
+    ...modules[module].toSorted().map((name) => `    ${name},`),
+    ")",
+  ];
+  const names = Object.values(modules).flat().sort();
+  return [
+    '"""Client of Folio, the service for sequential document numbers."""',
+    "",
+    ...Object.keys(modules).sort().flatMap(importLines),
+    "",
+    "__all__ = [",
+    ...names.map((name) => `    "${name}",`),
+    "]",
+    "",
+  ];
+}
+
 /** @returns the lines of each file */
 export function python() {
   return {
+    [`${FOLDER}/__init__.py`]: packageLines(),
     [`${FOLDER}/records.py`]: [
       '"""The results of calls. Times are RFC 3339 in UTC."""',
       "",

@@ -9,6 +9,7 @@ export { FolioError, type FolioErrorCode, type FolioErrorDetails } from "./error
 export type { RetryLimits } from "./failover.js";
 export type * from "./generated/options.js";
 export type * from "./generated/records.js";
+export type { Token } from "./token.js";
 export type { CallOptions } from "./transport.js";
 export type { FolioClientOptions };
 

@@ -2,7 +2,7 @@ import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
 import { FolioError } from "../error.js";
 
 /** PEM text, or the bytes of a PEM file. */
-type Pem = string | Uint8Array;
+export type Pem = string | Uint8Array;
 
 export interface TlsOptions {
   /** The certificate authorities to trust. Default: Node's. */

@@ -9,6 +9,8 @@ import type { FromNode, NodeStart, ToNode } from "./messages.js";
 
 // The entry point "folio-numbers/node".
 
+export type { Role } from "../../api/auth/roles.js";
+
 export interface NodeStartOptions {
   /**
    * The data directory. It must be an absolute path, so that a different working directory can't restart numbering at

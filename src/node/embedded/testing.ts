@@ -8,6 +8,8 @@ import { MemoryNode } from "./memory-node.js";
 
 // The entry point "folio-numbers/testing".
 
+export type { Role } from "../../api/auth/roles.js";
+
 export interface TestFolioOptions {
   /** The initial time of its clock; default: now. */
   readonly now?: Date | string | undefined;
