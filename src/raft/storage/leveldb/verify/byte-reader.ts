@@ -67,3 +67,9 @@ export function maskedCrc(bytes: Buffer, start: number, end: number): number {
   const crc = crc32c(bytes.subarray(start, end));
   return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0;
 }
+
+/** The plain CRC-32C behind a stored one. */
+export function unmaskedCrc(masked: number): number {
+  const rotated = (masked - MASK_DELTA) >>> 0;
+  return ((rotated >>> 17) | (rotated << 15)) >>> 0;
+}

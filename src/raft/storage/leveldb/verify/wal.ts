@@ -5,9 +5,12 @@ import { Malformed, maskedCrc } from "./byte-reader.js";
  * of 32 KiB, in them fragments with a masked CRC-32C, a length and a kind; records that do not fit
  * are a first, middle and last fragment.
  */
-const BLOCK_BYTES = 32 * 1024;
-const HEADER_BYTES = 7;
-const KIND = { full: 1, first: 2, middle: 3, last: 4 } as const;
+export const BLOCK_BYTES = 32 * 1024;
+export const HEADER_BYTES = 7;
+/** Offsets in the header, which begins with the checksum. That covers the kind and the body. */
+export const LENGTH_AT = 4;
+export const KIND_AT = 6;
+export const KIND = { full: 1, first: 2, middle: 3, last: 4 } as const;
 
 interface Fragment {
   readonly kind: number;
@@ -22,7 +25,7 @@ export interface RecordLog {
 }
 
 /**
- * Reads records up to the first invalid one. That counts as a write torn by a crash only if no record begins after it:
+ * Reads records up to the first invalid one. That counts as the end of the log only if no record begins after it:
  * writes are synced one by one, so a later record proves that the earlier ones were complete.
  * @throws Malformed
  */
@@ -48,11 +51,11 @@ export function readRecords(file: Buffer): RecordLog {
     }
     at = fragment.end;
   }
-  return { records, tornAt: begun.length > 0 ? recordAt : undefined };
+  return { records, tornAt: recordAt < file.length ? recordAt : undefined };
 }
 
 /** Skips a block's last bytes if they are too few for a fragment. */
-function pastTrailer(at: number): number {
+export function pastTrailer(at: number): number {
   const left = BLOCK_BYTES - (at % BLOCK_BYTES);
   return left < HEADER_BYTES ? at + left : at;
 }
@@ -62,14 +65,14 @@ function isStart({ kind }: Fragment): boolean {
 }
 
 /** The fragment at an offset, if there is a valid one. */
-function fragmentAt(file: Buffer, at: number): Fragment | undefined {
+export function fragmentAt(file: Buffer, at: number): Fragment | undefined {
   const blockEnd = Math.min(file.length, at - (at % BLOCK_BYTES) + BLOCK_BYTES);
   const bodyAt = at + HEADER_BYTES;
   if (bodyAt > blockEnd) return undefined;
-  const end = bodyAt + file.readUInt16LE(at + 4);
-  const kind = file.readUInt8(at + 6);
+  const end = bodyAt + file.readUInt16LE(at + LENGTH_AT);
+  const kind = file.readUInt8(at + KIND_AT);
   if (end > blockEnd || kind < KIND.full || kind > KIND.last) return undefined;
-  if (maskedCrc(file, at + 6, end) !== file.readUInt32LE(at)) return undefined;
+  if (maskedCrc(file, at + KIND_AT, end) !== file.readUInt32LE(at)) return undefined;
   return { kind, body: file.subarray(bodyAt, end), end };
 }
 

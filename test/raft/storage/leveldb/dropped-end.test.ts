@@ -1,0 +1,190 @@
+import { readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
+import { Malformed } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
+import { classifyEnd } from "../../../../src/raft/storage/leveldb/verify/dropped-end.js";
+import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { fillLog, STORE_ID, writeLog } from "../fixtures.js";
+import { numbersFrom } from "./corrupt-files.js";
+import { recordLog } from "./wal-writer.js";
+
+/** `FOLIO_DAMAGE_SAMPLE` draws a larger sample, and `FOLIO_DAMAGE_SEED` another. */
+const COUNT = Number(process.env["FOLIO_DAMAGE_SAMPLE"] ?? 800);
+const SEED = Number(process.env["FOLIO_DAMAGE_SEED"] ?? 1);
+const SECTOR = 512;
+const BLOCK = 32 * 1024;
+
+const number = numbersFrom(SEED);
+
+/** A write-ahead log whose last record is the write that begins at `start`. */
+interface Write {
+  readonly file: Buffer;
+  readonly start: number;
+}
+
+/** Random bytes, among which none, a third or nearly all are zeros. */
+function payloadOf(length: number): Buffer {
+  const zeros = [0, 33, 97][number(3)] as number;
+  return Buffer.from(Array.from({ length }, () => (number(100) < zeros ? 0 : 1 + number(255))));
+}
+
+/** The writes of a real log. Some have several fragments, and some have a header at the end of a sector or a block. */
+async function realWrites(): Promise<Write[]> {
+  const directory = join(temporaryFolder(t), "log");
+  const path = join(directory, "000003.log");
+  const log = await openLevelLogStore({ directory, nodeId: 1, randomId: () => STORE_ID });
+  await fillLog(log, 0);
+  const ends = [(await stat(path)).size];
+  const append = async (length: number) => {
+    const body = { kind: "command", payload: payloadOf(length) } as const;
+    await writeLog(log, { entries: [{ index: ends.length, term: 1, body }] });
+    ends.push((await stat(path)).size);
+  };
+  await append(200);
+  const overhead = (ends[1] as number) - (ends[0] as number) - 200;
+  for (let left = 0; left <= 8; left++) {
+    for (const unit of [SECTOR, BLOCK, SECTOR]) {
+      const end = (ends.at(-1) as number) + overhead + 200 + left;
+      // A payload of 16 KiB has one more byte for its length.
+      const length = 200 + ((unit - (end % unit)) % unit);
+      await append(length > 16_384 ? length - 1 : length);
+      await append(number(4) === 0 ? number(80_000) : number(1500));
+    }
+  }
+  await log.close();
+  const file = await readFile(path);
+  return ends.slice(1).map((end, index) => ({ file: file.subarray(0, end), start: ends[index] as number }));
+}
+
+const writes = await realWrites();
+
+type Verdict = "intact" | "torn" | "damaged" | "refused";
+
+function verdictOn(file: Buffer): Verdict {
+  try {
+    const { tornAt } = readRecords(file);
+    return tornAt === undefined ? "intact" : classifyEnd(file, tornAt);
+  } catch (error) {
+    if (error instanceof Malformed) return "refused";
+    throw error;
+  }
+}
+
+/** Applies a change to copies of random writes. @returns the cases with another verdict than the change expects */
+function mismatches(change: (write: Write) => { file: Buffer; expected: Verdict }): string[] {
+  const found: string[] = [];
+  for (let drawn = 0; drawn < COUNT; drawn++) {
+    const { file, start } = writes[number(writes.length)] as Write;
+    const changed = change({ file: Buffer.from(file), start });
+    const verdict = verdictOn(changed.file);
+    if (verdict !== changed.expected) found.push(`seed ${SEED}, case ${drawn}: write at ${start} is ${verdict}`);
+  }
+  return found;
+}
+
+function sectorEnd(at: number): number {
+  return at - (at % SECTOR) + SECTOR;
+}
+
+function headerOf(start: number): number {
+  const left = BLOCK - (start % BLOCK);
+  return left < 7 ? start + left : start;
+}
+
+/** Flips a bit. If that leaves only zeros up to the end of the sector, a power cut can leave the same file. */
+function flip(file: Buffer, at: number, bit: number): Verdict {
+  file.writeUInt8(file.readUInt8(at) ^ (1 << bit), at);
+  return file.subarray(at, sectorEnd(at)).every((byte) => byte === 0) ? "torn" : "damaged";
+}
+
+t.test("the sample has headers at every position near the end of a sector and a block", async (t) => {
+  for (const unit of [SECTOR, BLOCK]) {
+    const distances = new Set(writes.map(({ start }) => (unit - (start % unit)) % unit));
+    t.same(
+      [0, 1, 2, 3, 4, 5, 6, 7, 8].filter((left) => !distances.has(left)),
+      [],
+    );
+  }
+  t.ok(writes.some(({ file, start }) => file.length - start > BLOCK));
+  t.same(new Set(writes.map(({ file }) => verdictOn(file))), new Set(["intact"]));
+});
+
+t.test("whatever a power cut leaves of the write in flight is torn", async (t) => {
+  const powerCut = ({ file, start }: Write) => {
+    const whole = Buffer.from(file);
+    const lostPercent = [0, 3, 50, 100][number(4)] as number;
+    for (let at = start; at < file.length; at = sectorEnd(at)) {
+      const end = Math.min(file.length, sectorEnd(at));
+      const isNearHeader = at < headerOf(start) + 7 || at % BLOCK === 0;
+      if (number(100) >= (isNearHeader ? 40 : lostPercent)) continue;
+      const written = [0, number(8), number(end - at), end - at - 1 - number(4)][number(4)] as number;
+      file.fill(0, Math.min(end, at + Math.max(0, written)), end);
+    }
+    const length = [file.length, file.length, start + 1 + number(16), start + 1 + number(file.length - start)];
+    const left = file.subarray(0, length[number(4)]);
+    return { file: left, expected: left.equals(whole) ? "intact" : "torn" } as const;
+  };
+  t.same(mismatches(powerCut), []);
+});
+
+t.test("a flipped bit in the last record is damage", async (t) => {
+  const anywhere = ({ file, start }: Write) => {
+    const at = headerOf(start) + number(file.length - headerOf(start));
+    return { file, expected: flip(file, at, number(8)) };
+  };
+  t.same(mismatches(anywhere), []);
+  const inHeader = ({ file, start }: Write) => {
+    const lastHeader = Math.max(headerOf(start), file.length - 1 - ((file.length - 1) % BLOCK));
+    const at = (number(2) === 0 ? headerOf(start) : lastHeader) + number(7);
+    return { file, expected: flip(file, at, number(8)) };
+  };
+  t.same(mismatches(inHeader), []);
+});
+
+t.test("garbage in place of the last record is damage", async (t) => {
+  const garbage = ({ file, start }: Write) => {
+    for (let at = start; at < file.length; at++) file[at] = 1 + number(255);
+    // Otherwise it may happen to be the header of a longer record that was cut.
+    file[headerOf(start) + 6] = 2 + number(254);
+    return { file, expected: "damaged" } as const;
+  };
+  t.same(mismatches(garbage), []);
+});
+
+t.test("a non-zero byte beyond a torn record is damage, but zeros are not", async (t) => {
+  const beyond = ({ file, start }: Write) => {
+    const lastHeader = Math.max(headerOf(start), file.length - 1 - ((file.length - 1) % BLOCK));
+    const from = Math.max(sectorEnd(lastHeader + 8), file.length - 1 - number(600));
+    const extra = Buffer.alloc(SECTOR + 1 + number(2000));
+    const isLastByteSet = number(2) === 0;
+    extra[extra.length - 1] = isLastByteSet ? 1 + number(255) : 0;
+    // A zero at the end of a sector may be the unwritten high byte of a greater length.
+    const isLengthOpen = lastHeader % SECTOR > SECTOR - 7 || file.length - lastHeader < 9;
+    if (isLengthOpen || file.subarray(from).every((byte) => byte === 0)) return { file, expected: "intact" } as const;
+    return { file: Buffer.concat([file.fill(0, from), extra]), expected: isLastByteSet ? "damaged" : "torn" } as const;
+  };
+  t.same(mismatches(beyond), []);
+});
+
+t.test("the checksum tells garbage from a tear if up to three bytes may be unwritten", async (t) => {
+  for (const zeros of [0, 1, 2, 3]) {
+    const file = recordLog([Buffer.alloc(1000, 7).fill(0, SECTOR - 7 - zeros, SECTOR - 7)]);
+    t.equal(verdictOn(file.fill("garbage", 100, 140)), "damaged", `${zeros} zeros at the end of a sector`);
+  }
+  const file = recordLog([Buffer.alloc(1000, 7)]);
+  file.writeUInt16LE(5555, 4);
+  t.equal(verdictOn(file), "damaged", "a garbled length is not mistaken for a cut");
+});
+
+t.test("an intact record after a torn one is refused", async (t) => {
+  const file = recordLog([Buffer.alloc(1000, 7), Buffer.alloc(100, 8)]);
+  t.equal(verdictOn(file.fill(0, 0, SECTOR)), "refused");
+});
+
+t.test("a torn write of 16 MiB with a hole in every block is classified", async (t) => {
+  const file = recordLog([Buffer.alloc(16 * 1024 * 1024, 0xa5)]);
+  for (let at = 0; at < file.length; at += BLOCK) file.fill(0, at, at + SECTOR);
+  t.equal(classifyEnd(file, 0), "torn");
+});
