@@ -126,17 +126,17 @@ export async function replaceData<Result>(
 /** The id of the node whose stores are in the folder, from any that can still be read; undefined if none can. */
 export async function findOwner(dataDir: string, entries: readonly string[]): Promise<number | undefined> {
   for (const name of entries.filter(isStoreName).sort()) {
-    const owner = await ownerOfStore(join(dataDir, name));
+    const owner = await ownerOfStore(join(dataDir, name), name === "log");
     if (owner !== undefined) return owner;
   }
   return undefined;
 }
 
-async function ownerOfStore(directory: string): Promise<number | undefined> {
+async function ownerOfStore(directory: string, marksDroppedEnd: boolean): Promise<number | undefined> {
   // Without this file, LevelDB would create a new store in the folder.
   if (!(await namesIn(directory)).includes("CURRENT")) return undefined;
   try {
-    const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
+    const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20, marksDroppedEnd });
     try {
       return nodeOf(disk);
     } finally {

@@ -1,6 +1,7 @@
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { MARK_FILE, readMark, writeMark } from "../storage/leveldb/mark.js";
 import { isClaim } from "../storage/leveldb/process-lock.js";
 import { CLAIM, isStoreName } from "./identity.js";
 import { MARKS } from "./markers.js";
@@ -33,8 +34,11 @@ export async function onMirror<Result>(dataDir: string, run: (mirror: string) =>
 
 async function mirrorStore(from: string, to: string): Promise<void> {
   await mkdir(to);
+  // Read instead of copied, because an unreadable mark counts too.
+  const droppedEnd = await readMark(from);
+  if (droppedEnd !== undefined) await writeMark(to, droppedEnd);
   for (const entry of await readdir(from, { withFileTypes: true })) {
-    if (!entry.isFile() || UNREAD.test(entry.name) || isClaim(entry.name)) continue;
+    if (!entry.isFile() || UNREAD.test(entry.name) || isClaim(entry.name) || entry.name === MARK_FILE) continue;
     const [source, target] = [resolve(from, entry.name), join(to, entry.name)];
     // On Windows, only administrators can create symlinks.
     if (TABLE.test(entry.name)) await symlink(source, target).catch(() => copyFile(source, target));

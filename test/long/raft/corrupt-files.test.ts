@@ -30,17 +30,19 @@ async function sample(t: Test, harm: Harm, count: number): Promise<readonly Dama
 
 t.test("a flipped bit in any storage file is detected, has no effect, or loses at most the last write", async (t) => {
   const outcomes = await sample(t, "flip", COUNT);
-  for (const { result, lost, file } of outcomes) {
+  for (const { store, result, lost, file, droppedEnd } of outcomes) {
     if (result !== "shortened") continue;
     t.match(file, /\.log$/, "data is only lost from the write-ahead log, where a flip looks like a torn write");
     t.equal(lost, 1);
+    t.equal(droppedEnd !== undefined, store === "log", "a log that lost its last write is marked");
   }
   t.ok(outcomes.some(({ result }) => result === "refused"));
 });
 
 t.test("a store with a truncated file either fails to open or opens in a consistent earlier state", async (t) => {
   const outcomes = await sample(t, "truncate", Math.ceil(COUNT / 2));
-  for (const { result, file } of outcomes) {
+  for (const { result, file, droppedEnd } of outcomes) {
+    t.not(droppedEnd, "damaged", "a crash explains a cut");
     if (result === "shortened") t.match(file, /\.log$/, "only a truncated write-ahead log opens with less data");
   }
 });

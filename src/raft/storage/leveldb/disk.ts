@@ -12,7 +12,10 @@ import {
   type DiskView,
   withBriefSnapshot,
 } from "../disk.js";
+import type { LogMark } from "../log/mark.js";
 import { StorageFailure } from "../log-store.js";
+import { lockOutOtherProcesses } from "./lock.js";
+import { readMark, removeMark, writeMark } from "./mark.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
 import { verifyLevel } from "./verify/verify.js";
 import { LevelView } from "./view.js";
@@ -23,6 +26,8 @@ export interface LevelDiskOptions {
   readonly writeBufferBytes: number;
   /** Uncompressed blocks kept in memory. */
   readonly cacheBytes: number;
+  /** Sets the mark (`mark.ts`) before an invalid last record is dropped. Every open of a Raft log needs this. */
+  readonly marksDroppedEnd?: boolean;
 }
 
 /** A large flush is handed to LevelDB in slices, so that it does not hold up the event loop. */
@@ -31,6 +36,7 @@ const CHUNK_ROWS = 4096;
 const CHUNK_BYTES = 1024 * 1024;
 const OPEN_FILES_MAX = 512;
 const TABLE_BYTES = 8 * 1024 * 1024;
+const LOCKED = "it is locked by another process";
 
 type Database = Level<string, Buffer>;
 
@@ -58,7 +64,7 @@ export class LevelDisk implements Disk {
       await makeDirectory(directory);
       claim = await claimForProcess(directory);
       if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is already open in this process.`);
-      if (await databaseExists(directory)) await verifyLevel(directory);
+      if (await databaseExists(directory)) await whileLocked(directory, () => prepare(options));
       const level = await openLevel(options);
       await removeOldClaims(directory);
       await syncDirectory(directory);
@@ -131,6 +137,20 @@ export class LevelDisk implements Disk {
   /** The rows of a range in chunks, as of the moment of the first call. */
   async *chunks(range: Omit<DiskRange, "limit" | "reverse">): AsyncGenerator<readonly DiskRow[]> {
     yield* this.#pages({ ...range, limit: Number.POSITIVE_INFINITY, reverse: false });
+  }
+
+  /** @throws StorageFailure OPEN_FAILED */
+  async logMark(): Promise<LogMark> {
+    const droppedEnd = await readMark(this.location).catch((error: unknown) => {
+      throw openFailure(this.location, asError(error));
+    });
+    const remove: LogMark["remove"] = (done) => {
+      this.#track(removeMark(this.location)).then(
+        () => done(undefined),
+        (reason) => done(asError(reason)),
+      );
+    };
+    return { droppedEnd, remove };
   }
 
   async isEmpty(): Promise<boolean> {
@@ -238,6 +258,23 @@ export async function databaseExists(directory: string): Promise<boolean> {
   return false;
 }
 
+/** Without the lock, a running node's write in flight would look like a torn one. */
+async function whileLocked<Result>(directory: string, run: () => Promise<Result>): Promise<Result> {
+  const lock = await lockOutOtherProcesses(directory);
+  if (lock === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${LOCKED}.`);
+  try {
+    return await run();
+  } finally {
+    await lock.release();
+  }
+}
+
+/** Verifies the files, and records what LevelDB is about to erase. */
+async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions): Promise<void> {
+  const { droppedEnd } = await verifyLevel(directory);
+  if (marksDroppedEnd === true && droppedEnd !== undefined) await writeMark(directory, droppedEnd);
+}
+
 /** Constructs the Level only now, because it opens itself with default options in the next turn. */
 async function openLevel({ directory, writeBufferBytes, cacheBytes }: LevelDiskOptions): Promise<Database> {
   const level: Database = new Level(directory, { keyEncoding: "utf8", valueEncoding: "buffer" });
@@ -262,7 +299,7 @@ function openFailure(directory: string, error: Error): StorageFailure {
   if (error instanceof StorageFailure) return error;
   const code = codeOf(error.cause);
   if (code === "LEVEL_CORRUPTION") return damaged(directory, "LevelDB cannot open its files", error);
-  const why = code === "LEVEL_LOCKED" ? "it is locked by another process" : asError(error.cause ?? error).message;
+  const why = code === "LEVEL_LOCKED" ? LOCKED : asError(error.cause ?? error).message;
   return new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${why}.`, { cause: error });
 }
 

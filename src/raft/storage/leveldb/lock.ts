@@ -39,9 +39,20 @@ export async function takeLevelLock(
  */
 export async function isLevelLocked(directory: string, platform: NodeJS.Platform = process.platform): Promise<boolean> {
   if (platform !== "win32" && (await isClaimedByProcess(directory))) return true;
-  const lock = await (platform === "win32" ? openExclusively(join(directory, "LOCK")) : takeByLevel(directory));
+  const lock = await lockOutOtherProcesses(directory, platform);
   await lock?.release();
   return lock === undefined;
+}
+
+/**
+ * Like `takeLevelLock`, for a caller that knows that this process doesn't have the directory open.
+ * @returns undefined if another process has
+ */
+export function lockOutOtherProcesses(
+  directory: string,
+  platform: NodeJS.Platform = process.platform,
+): Promise<LevelLock | undefined> {
+  return platform === "win32" ? openExclusively(join(directory, "LOCK")) : takeByLevel(directory);
 }
 
 async function takeByLevel(directory: string): Promise<LevelLock | undefined> {
@@ -53,13 +64,11 @@ async function takeByLevel(directory: string): Promise<LevelLock | undefined> {
   try {
     await symlink(resolve(directory, "LOCK"), join(folder, "LOCK"));
     const level = await openUnlessLocked(folder);
-    if (level !== undefined) return { release: () => close(level, folder) };
-  } catch (error) {
-    await rm(folder, { recursive: true, force: true });
-    throw error;
+    return level && { release: () => level.close().then(() => rm(folder, { recursive: true, force: true })) };
+  } finally {
+    // The lock outlives the folder, so a killed process leaves nothing behind. NFS refuses while files are open.
+    await rm(folder, { recursive: true, force: true }).catch(() => undefined);
   }
-  await rm(folder, { recursive: true, force: true });
-  return undefined;
 }
 
 async function openUnlessLocked(folder: string): Promise<Level | undefined> {
@@ -73,11 +82,6 @@ async function openUnlessLocked(folder: string): Promise<Level | undefined> {
     if (Reflect.get(Object(cause), "code") === "LEVEL_LOCKED") return undefined;
     throw error;
   }
-}
-
-async function close(level: Level, folder: string): Promise<void> {
-  await level.close();
-  await rm(folder, { recursive: true, force: true });
 }
 
 /** libuv's UV_FS_O_EXLOCK, which Node passes through but doesn't export. No other process can open the file. */

@@ -28,7 +28,12 @@ export async function openLevelLogStore(options: LevelLogStoreOptions): Promise<
   const { directory, nodeId, randomId, ifMissing } = options;
   // Checked before LevelDB creates a database, so that the directory stays untouched.
   if (ifMissing !== undefined && !(await databaseExists(directory))) throw damaged(directory, ifMissing);
-  const disk = await LevelDisk.open({ directory, writeBufferBytes: WRITE_BUFFER_BYTES, cacheBytes: CACHE_BYTES });
+  const disk = await LevelDisk.open({
+    directory,
+    writeBufferBytes: WRITE_BUFFER_BYTES,
+    cacheBytes: CACHE_BYTES,
+    marksDroppedEnd: true,
+  });
   try {
     const storeId = await claimLevelDisk(disk, { kind: "log", nodeId, storeId: undefined }, () => {
       if (ifMissing !== undefined) throw damaged(directory, ifMissing);
@@ -36,10 +41,7 @@ export async function openLevelLogStore(options: LevelLogStoreOptions): Promise<
     });
     const scan = new LogScan(disk);
     for await (const rows of disk.chunks(RECORD_RANGE)) scan.take(rows);
-    return new DiskLogStore(disk, storeId, scan.finish(), {
-      droppedEnd: undefined,
-      remove: (done) => disk.defer(() => done(undefined)),
-    });
+    return new DiskLogStore(disk, storeId, scan.finish(), await disk.logMark());
   } catch (error) {
     await disk.close();
     throw error;

@@ -2,8 +2,9 @@ import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from "node:fs/p
 import { join } from "node:path";
 import { seeded } from "../../../../bench/random.js";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
+import { readMark } from "../../../../src/raft/storage/leveldb/mark.js";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
-import { type LogStore, StorageFailure } from "../../../../src/raft/storage/log-store.js";
+import { type DroppedEnd, type LogStore, StorageFailure } from "../../../../src/raft/storage/log-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import { command, FOUNDING, flush, foundLog, noNotice, page, plain, put, STORE_ID, writeLog } from "../fixtures.js";
 
@@ -27,6 +28,8 @@ export interface DamageOutcome {
   readonly lost: number;
   /** The refusal, or what is wrong. */
   readonly says: string;
+  /** The mark that the open left. */
+  readonly droppedEnd: DroppedEnd | undefined;
 }
 
 interface Sample {
@@ -64,7 +67,7 @@ export async function sampleDamage(options: {
     const { file, at } = await harmOne(copy, options.harm, number);
     const held = store === "log" ? contentOfLog : contentOfState;
     const result = await judge(samples[store], () => held(copy));
-    outcomes.push({ store, harm: options.harm, file, at, ...result });
+    outcomes.push({ store, harm: options.harm, file, at, ...result, droppedEnd: await readMark(copy) });
     await rm(copy, { recursive: true });
   }
   return outcomes;
@@ -141,9 +144,9 @@ async function contentOfLog(directory: string): Promise<string> {
   }
 }
 
-function textOfLog(log: LogStore, seen: { first: number; last: number; recovery: unknown }): string {
+function textOfLog(log: LogStore, seen: { first: number; last: number; recovery: object }): string {
   const entries = seen.last < seen.first ? [] : plain(log.read(seen.first, seen.last));
-  return JSON.stringify([seen.recovery, entries]);
+  return JSON.stringify([{ ...seen.recovery, droppedEnd: undefined }, entries]);
 }
 
 /** A log that was founded, filled, cut, opened again and filled on: tables, and a write-ahead log. */

@@ -39,6 +39,20 @@ export async function damageWriteAheadLog(directory: string, change: (bytes: Buf
   await writeFile(file, bytes);
 }
 
+export function flipInLastRecord(directory: string): Promise<void> {
+  return damageWriteAheadLog(directory, (bytes) => {
+    const at = bytes.lastIndexOf("head");
+    bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  });
+}
+
+/** The files of a closed store, by name. */
+export async function contentOf(directory: string): Promise<Record<string, string>> {
+  const content: Record<string, string> = {};
+  for (const name of await readdir(directory)) content[name] = await readFile(join(directory, name), "base64");
+  return content;
+}
+
 /** The newest write-ahead log without its record `number`, in good form: as if that batch had never been written. */
 export async function loseBatch(directory: string, number: number): Promise<void> {
   const file = await largest(directory, ".log");

@@ -1,11 +1,13 @@
 import { InvariantViolation } from "../../../../src/lib/assert.js";
 import type { Entry, LogCut } from "../../../../src/raft/core/types.js";
-import type { LogStore } from "../../../../src/raft/storage/log-store.js";
+import type { DroppedEnd, LogStore } from "../../../../src/raft/storage/log-store.js";
 import { command, FOUNDING, foundLog, plain, type Test, writeLog } from "../fixtures.js";
 
 /** One disk that log stores are opened on, one after the other. */
 export interface LogPlace {
   open(nodeId?: number): Promise<LogStore>;
+  /** Makes the last write of the closed log invalid. */
+  dropLastWrite(kind: DroppedEnd): Promise<void>;
 }
 
 /** What every log store must do when its beginning moves: compaction, and a snapshot that was installed. */

@@ -1,8 +1,9 @@
 import { open, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { damaged } from "../../corruption.js";
-import { StorageFailure } from "../../log-store.js";
+import type { DroppedEnd } from "../../log-store.js";
 import { Malformed } from "./byte-reader.js";
+import { classifyEnd } from "./dropped-end.js";
 import { type Manifest, readManifest } from "./manifest.js";
 import { checkTable } from "./sstable.js";
 import { readRecords } from "./wal.js";
@@ -12,9 +13,6 @@ import { readRecords } from "./wal.js";
  * notice a missing one. A corrupt key makes a row vanish. So its files are verified before it opens them.
  */
 
-/** A directory that changes this often while it is read is in use by another process. */
-const ATTEMPTS_MAX = 5;
-
 export interface Verified {
   readonly tables: number;
   readonly bytes: number;
@@ -23,23 +21,20 @@ export interface Verified {
 /** Called between slices of about half a MiB, in which nothing else of this process runs. */
 export type Pause = () => Promise<void>;
 
+export interface VerifiedLevel extends Verified {
+  /** Set if the write-ahead log ends with an invalid record, which LevelDB will drop. */
+  readonly droppedEnd: DroppedEnd | undefined;
+}
+
 /**
- * Verifies every file of a directory that has a CURRENT, before LevelDB opens it. A torn last record is accepted,
- * because a crash during an unacknowledged write leaves one.
- * @throws StorageFailure DAMAGED, or OPEN_FAILED if another process is using the directory
+ * Verifies every file of a directory that has a CURRENT, before LevelDB opens it. The caller must hold the directory's
+ * lock. An invalid last record is accepted, because a crash during an unacknowledged write leaves one.
+ * @throws StorageFailure DAMAGED
  */
-export async function verifyLevel(directory: string): Promise<Verified> {
-  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-    const manifest = await loadManifest(directory);
-    try {
-      await checkWriteAheadLogs(directory, manifest);
-      return await checkTables(directory, manifest, async () => {});
-    } catch (error) {
-      // LevelDB's lock isn't held yet, so an error proves nothing if another process changed the files meanwhile.
-      if ((await loadManifest(directory)).text === manifest.text) throw error;
-    }
-  }
-  throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: it is in use by another process.`);
+export async function verifyLevel(directory: string): Promise<VerifiedLevel> {
+  const manifest = await loadManifest(directory);
+  const droppedEnd = await checkWriteAheadLogs(directory, manifest);
+  return { ...(await checkTables(directory, manifest, async () => {})), droppedEnd };
 }
 
 /**
@@ -51,26 +46,22 @@ export async function verifyTables(directory: string, { pause }: { readonly paus
   return checkTables(directory, await loadManifest(directory), pause);
 }
 
-interface FoundManifest extends Manifest {
-  /** Changes with every change of the set of files. */
-  readonly text: string;
-}
-
-async function loadManifest(directory: string): Promise<FoundManifest> {
+async function loadManifest(directory: string): Promise<Manifest> {
   const current = (await readFile(join(directory, "CURRENT"))).toString("latin1");
   if (!/^MANIFEST-\d+\n$/.test(current)) throw damaged(directory, "LevelDB's file CURRENT is damaged");
   const name = current.trimEnd();
   const file = await readIfExists(join(directory, name));
   if (file === undefined) throw damaged(directory, `LevelDB's file ${name}, which CURRENT refers to, is missing`);
-  return { ...checked(directory, name, () => readManifest(file)), text: `${name} of ${file.length} bytes` };
+  return checked(directory, name, () => readManifest(file));
 }
 
-async function checkWriteAheadLogs(directory: string, { logNumber }: Manifest): Promise<void> {
+async function checkWriteAheadLogs(directory: string, { logNumber }: Manifest): Promise<DroppedEnd | undefined> {
   const numbers = await logNumbersIn(directory, logNumber);
   if (logNumber > 0 && !numbers.includes(logNumber)) {
     throw damaged(directory, `LevelDB's write-ahead log ${logName(logNumber)} is missing`);
   }
   let torn: string | undefined;
+  let droppedEnd: DroppedEnd | undefined;
   for (const number of numbers) {
     const name = logName(number);
     const file = await readFile(join(directory, name));
@@ -78,8 +69,12 @@ async function checkWriteAheadLogs(directory: string, { logNumber }: Manifest): 
     // LevelDB starts a new log only after the previous one is complete and synced.
     if (torn !== undefined)
       throw damaged(directory, `LevelDB's write-ahead log ${torn} is truncated, but the later log ${name} has records`);
-    if (checked(directory, name, () => readRecords(file)).tornAt !== undefined) torn = name;
+    const { tornAt } = checked(directory, name, () => readRecords(file));
+    if (tornAt === undefined) continue;
+    torn = name;
+    droppedEnd = classifyEnd(file, tornAt);
   }
+  return droppedEnd;
 }
 
 async function logNumbersIn(directory: string, least: number): Promise<number[]> {

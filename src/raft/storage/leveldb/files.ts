@@ -1,0 +1,16 @@
+import { writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { publishFile } from "../../../lib/atomic-file.js";
+
+/** One name for all drafts, so that each replaces what a crash left of an earlier one. */
+const DRAFT = "DRAFT";
+
+/**
+ * Creates or replaces a file in a store's folder, atomically and durably. The umask decides its mode, as it does for
+ * LevelDB's files. The caller must hold the directory's lock.
+ */
+export async function replaceFile(path: string, content: string | Buffer): Promise<void> {
+  const draft = join(dirname(path), DRAFT);
+  await writeFile(draft, content, { flush: true });
+  await publishFile(draft, path, "replace");
+}
