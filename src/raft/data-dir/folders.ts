@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { makeDirectory, syncDirectory } from "../../lib/atomic-file.js";
 import { ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
 import { fileStamp } from "../../lib/time.js";
-import { LevelDisk, namesIn } from "../storage/leveldb/disk.js";
+import { databaseExists, LevelDisk } from "../storage/leveldb/disk.js";
 import { isLevelLocked } from "../storage/leveldb/lock.js";
 import { StorageFailure } from "../storage/log-store.js";
 import { nodeOf } from "../storage/store-identity.js";
@@ -133,9 +133,9 @@ export async function findOwner(dataDir: string, entries: readonly string[]): Pr
 }
 
 async function ownerOfStore(directory: string, marksDroppedEnd: boolean): Promise<number | undefined> {
-  // Without this file, LevelDB would create a new store in the folder.
-  if (!(await namesIn(directory)).includes("CURRENT")) return undefined;
   try {
+    // Otherwise LevelDB would create a new store in the folder.
+    if (!(await databaseExists(directory))) return undefined;
     const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20, marksDroppedEnd });
     try {
       return nodeOf(disk);

@@ -14,6 +14,7 @@ import {
 } from "../disk.js";
 import type { LogMark } from "../log/mark.js";
 import { StorageFailure } from "../log-store.js";
+import { isUnfinished, removeUnfinished } from "./creation.js";
 import { lockOutOtherProcesses } from "./lock.js";
 import { readMark, removeMark, writeMark } from "./mark.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
@@ -64,7 +65,7 @@ export class LevelDisk implements Disk {
       await makeDirectory(directory);
       claim = await claimForProcess(directory);
       if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is already open in this process.`);
-      if (await databaseExists(directory)) await whileLocked(directory, () => prepare(options));
+      if (hasCurrent(directory, await namesIn(directory))) await whileLocked(directory, () => prepare(options));
       const level = await openLevel(options);
       await removeOldClaims(directory);
       await syncDirectory(directory);
@@ -246,12 +247,24 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
 }
 
 /**
- * Whether the directory holds a LevelDB. If only CURRENT is missing, LevelDB would treat the directory as new and
- * delete its tables, so that counts as corruption.
- * @throws StorageFailure DAMAGED
+ * Whether the directory holds a LevelDB whose creation was finished.
+ * @throws StorageFailure DAMAGED or OPEN_FAILED
  */
 export async function databaseExists(directory: string): Promise<boolean> {
   const names = await namesIn(directory);
+  try {
+    return hasCurrent(directory, names) && !(await isUnfinished(directory, names));
+  } catch (error) {
+    throw openFailure(directory, asError(error));
+  }
+}
+
+/**
+ * If only CURRENT is missing, LevelDB would treat the directory as new and delete its tables, so that counts as
+ * corruption.
+ * @throws StorageFailure DAMAGED
+ */
+function hasCurrent(directory: string, names: readonly string[]): boolean {
   if (names.includes("CURRENT")) return true;
   const remains = names.find((name) => /\.(ldb|sst|log)$/.test(name));
   if (remains !== undefined) throw damaged(directory, `LevelDB's file CURRENT is missing, but ${remains} exists`);
@@ -271,6 +284,8 @@ async function whileLocked<Result>(directory: string, run: () => Promise<Result>
 
 /** Verifies the files, and records what LevelDB is about to erase. */
 async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions): Promise<void> {
+  const names = await namesIn(directory);
+  if (await isUnfinished(directory, names)) return removeUnfinished(directory, names);
   const { droppedEnd } = await verifyLevel(directory);
   if (marksDroppedEnd === true && droppedEnd !== undefined) await writeMark(directory, droppedEnd);
 }

@@ -1,0 +1,34 @@
+import { readFile, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { syncDirectory } from "../../../lib/atomic-file.js";
+import { MARK_FILE } from "./mark.js";
+
+/**
+ * LevelDB points CURRENT at its first MANIFEST without syncing that, so a power cut can leave it incomplete. The same
+ * open goes on to the second MANIFEST, before anything can be written.
+ */
+const FIRST_CURRENT = "MANIFEST-000001\n";
+const TABLE_OR_LATER_MANIFEST = /\.(ldb|sst)$|^MANIFEST-(?!00000[12]$)/;
+
+/**
+ * Whether a database's first open never finished, and nothing suggests that it ever held data.
+ * @param names of the directory's files, which include CURRENT
+ */
+export async function isUnfinished(directory: string, names: readonly string[]): Promise<boolean> {
+  if (names.some((name) => name === MARK_FILE || TABLE_OR_LATER_MANIFEST.test(name))) return false;
+  if ((await readFile(join(directory, "CURRENT"), "latin1")) !== FIRST_CURRENT) return false;
+  for (const name of logsAmong(names)) if ((await stat(join(directory, name))).size > 0) return false;
+  return true;
+}
+
+/** Makes LevelDB create an unfinished database again. The caller must hold the directory's lock. */
+export async function removeUnfinished(directory: string, names: readonly string[]): Promise<void> {
+  // CURRENT goes last, because a write-ahead log without it counts as damage.
+  for (const name of logsAmong(names)) await rm(join(directory, name));
+  await syncDirectory(directory);
+  await rm(join(directory, "CURRENT"));
+}
+
+function logsAmong(names: readonly string[]): string[] {
+  return names.filter((name) => /^\d+\.log$/.test(name));
+}
