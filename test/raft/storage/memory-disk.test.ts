@@ -93,8 +93,8 @@ t.test("dropping the end undoes the last writes, as far as the disk remembers th
   const store = open();
   await fillLog(store, 3);
   for (const term of [2, 3, 4]) {
-    const truncateFrom = term === 4 ? 2 : undefined;
-    await writeLog(store, { hardState: { term, votedFor: 1 }, truncateFrom, entries: [] });
+    const truncation = term === 4 ? { truncateFrom: 2 } : {};
+    await writeLog(store, { hardState: { term, votedFor: 1 }, ...truncation, entries: [] });
   }
   t.throws(() => disk.dropEnd(1, "torn"), /while it is open/);
   await store.close();
