@@ -15,9 +15,11 @@ import {
 import type { LogMark } from "../log/mark.js";
 import { StorageFailure } from "../log-store.js";
 import { isUnfinished, removeUnfinished } from "./creation.js";
+import { removeDraft } from "./files.js";
 import { lockOutOtherProcesses } from "./lock.js";
 import { readMark, removeMark, writeMark } from "./mark.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
+import { confirmReplay, type KeptLog, keepLog, settleKeptLogs } from "./replay.js";
 import { verifyLevel } from "./verify/verify.js";
 import { LevelView } from "./view.js";
 
@@ -65,11 +67,7 @@ export class LevelDisk implements Disk {
       await makeDirectory(directory);
       claim = await claimForProcess(directory);
       if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is already open in this process.`);
-      if (hasCurrent(directory, await namesIn(directory))) await whileLocked(directory, () => prepare(options));
-      const level = await openLevel(options);
-      await removeOldClaims(directory);
-      await syncDirectory(directory);
-      return new LevelDisk(level, claim);
+      return new LevelDisk(await openChecked(options), claim);
     } catch (error) {
       await claim?.release();
       throw openFailure(directory, asError(error));
@@ -271,6 +269,31 @@ function hasCurrent(directory: string, names: readonly string[]): boolean {
   return false;
 }
 
+/** What was found before LevelDB opens a directory. */
+interface Prepared {
+  readonly isNew: boolean;
+  readonly kept?: KeptLog | undefined;
+}
+
+async function openChecked(options: LevelDiskOptions): Promise<Database> {
+  const { directory } = options;
+  const { isNew, kept }: Prepared = hasCurrent(directory, await namesIn(directory))
+    ? await whileLocked(directory, () => prepare(options))
+    : { isNew: true };
+  const level = await openLevel(options, isNew);
+  try {
+    if (kept !== undefined) await confirmReplay(directory, kept);
+    await removeOldClaims(directory);
+    await syncDirectory(directory);
+    return level;
+  } catch (error) {
+    await level.close();
+    // The next open would do this too, unless an earlier version makes it.
+    await whileLocked(directory, () => settleKeptLogs(directory)).catch(() => undefined);
+    throw error;
+  }
+}
+
 /** Without the lock, a running node's write in flight would look like a torn one. */
 async function whileLocked<Result>(directory: string, run: () => Promise<Result>): Promise<Result> {
   const lock = await lockOutOtherProcesses(directory);
@@ -283,19 +306,30 @@ async function whileLocked<Result>(directory: string, run: () => Promise<Result>
 }
 
 /** Verifies the files, and records what LevelDB is about to erase. */
-async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions): Promise<void> {
+async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions): Promise<Prepared> {
   const names = await namesIn(directory);
-  if (await isUnfinished(directory, names)) return removeUnfinished(directory, names);
-  const { droppedEnd } = await verifyLevel(directory);
+  if (await isUnfinished(directory, names)) {
+    await removeUnfinished(directory, names);
+    return { isNew: true };
+  }
+  await settleKeptLogs(directory);
+  const verified = await verifyLevel(directory);
+  const { droppedEnd } = verified;
   if (marksDroppedEnd === true && droppedEnd !== undefined) await writeMark(directory, droppedEnd);
+  await removeDraft(directory);
+  return { isNew: false, kept: await keepLog(directory, verified) };
 }
 
 /** Constructs the Level only now, because it opens itself with default options in the next turn. */
-async function openLevel({ directory, writeBufferBytes, cacheBytes }: LevelDiskOptions): Promise<Database> {
+async function openLevel(
+  { directory, writeBufferBytes, cacheBytes }: LevelDiskOptions,
+  isNew: boolean,
+): Promise<Database> {
   const level: Database = new Level(directory, { keyEncoding: "utf8", valueEncoding: "buffer" });
   try {
     await level.open({
-      createIfMissing: true,
+      // LevelDB takes any error in looking for CURRENT to mean that it is missing.
+      createIfMissing: isNew,
       errorIfExists: false,
       compression: true,
       writeBufferSize: writeBufferBytes,

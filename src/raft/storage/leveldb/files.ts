@@ -1,8 +1,7 @@
-import { writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { publishFile } from "../../../lib/atomic-file.js";
 
-/** One name for all drafts, so that each replaces what a crash left of an earlier one. */
 const DRAFT = "DRAFT";
 
 /**
@@ -13,4 +12,9 @@ export async function replaceFile(path: string, content: string | Buffer): Promi
   const draft = join(dirname(path), DRAFT);
   await writeFile(draft, content, { flush: true });
   await publishFile(draft, path, "replace");
+}
+
+/** Removes what a crash left of a `replaceFile`. The caller must hold the directory's lock. */
+export async function removeDraft(directory: string): Promise<void> {
+  await rm(join(directory, DRAFT), { force: true });
 }

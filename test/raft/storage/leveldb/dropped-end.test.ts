@@ -5,10 +5,10 @@ import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-stor
 import { Malformed } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
 import { classifyEnd } from "../../../../src/raft/storage/leveldb/verify/dropped-end.js";
 import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
+import { recordLog } from "../../../../src/raft/storage/leveldb/wal-writer.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { fillLog, STORE_ID, writeLog } from "../fixtures.js";
 import { numbersFrom } from "./corrupt-files.js";
-import { recordLog } from "./wal-writer.js";
 
 /** `FOLIO_DAMAGE_SAMPLE` draws a larger sample, and `FOLIO_DAMAGE_SEED` another. */
 const COUNT = Number(process.env["FOLIO_DAMAGE_SAMPLE"] ?? 800);

@@ -68,6 +68,7 @@ t.test("a store with any trace of data is not new", async (t) => {
     { "000003.log": "\0" },
     { "000005.ldb": "" },
     { "MANIFEST-000004": "" },
+    { "KEPT-4-1": "" },
     { "DROPPED-END": "torn\n" },
     { CURRENT: "MANIFEST-000002\n", "MANIFEST-000002": "" },
     { CURRENT: "" },

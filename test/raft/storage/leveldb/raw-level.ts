@@ -2,7 +2,7 @@ import { open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
 import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
-import { recordLog } from "./wal-writer.js";
+import { recordLog } from "../../../../src/raft/storage/leveldb/wal-writer.js";
 
 type RawLevel = Level<string, Buffer>;
 

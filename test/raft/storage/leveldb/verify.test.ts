@@ -8,10 +8,10 @@ import { readManifest } from "../../../../src/raft/storage/leveldb/verify/manife
 import { checkTable, decompressSnappy } from "../../../../src/raft/storage/leveldb/verify/sstable.js";
 import { verifyLevel, verifyTables } from "../../../../src/raft/storage/leveldb/verify/verify.js";
 import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
+import { recordLog } from "../../../../src/raft/storage/leveldb/wal-writer.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { failureOf, type Test } from "../fixtures.js";
 import { damageTables } from "./raw-level.js";
-import { recordLog } from "./wal-writer.js";
 
 type Level = ClassicLevel<string, Buffer>;
 
@@ -279,6 +279,11 @@ t.test("an empty or unrecognised MANIFEST is rejected", (t) => {
   t.throws(() => readManifest(Buffer.from("not a manifest at all")), Malformed);
   t.throws(() => readManifest(recordLog([Buffer.from([99, 1])])), /an unknown field \(99\)/);
   t.throws(() => readManifest(recordLog([Buffer.from([7, 1, 5])])), Malformed);
-  t.same(readManifest(recordLog([Buffer.from([2, 7])])), { tables: new Map(), logNumber: 7 });
+  t.same(readManifest(recordLog([Buffer.from([2, 7, 3, 8, 4, 9])])), {
+    tables: new Map(),
+    logNumber: 7,
+    nextFileNumber: 8,
+    lastSequence: 9,
+  });
   t.end();
 });

@@ -7,7 +7,13 @@ export interface Manifest {
   readonly tables: ReadonlyMap<number, number>;
   /** Write-ahead logs from this number on are not in tables yet; 0 before the first. */
   readonly logNumber: number;
+  /** The next open gives this number to its MANIFEST. */
+  readonly nextFileNumber: number;
+  /** The sequence number of the last operation when the MANIFEST was last written. It may be in a write-ahead log. */
+  readonly lastSequence: number;
 }
+
+type Draft = { tables: Map<number, number> } & Record<Exclude<keyof Manifest, "tables">, number>;
 
 /** Tags of the fields of a version edit (leveldb/db/version_edit.cc). */
 const TAG = {
@@ -24,7 +30,7 @@ const TAG = {
 /** @throws Malformed */
 export function readManifest(file: Buffer): Manifest {
   const tables = new Map<number, number>();
-  const manifest = { tables, logNumber: 0 };
+  const manifest = { tables, logNumber: 0, nextFileNumber: 0, lastSequence: 0 };
   const { records, tornAt } = readRecords(file);
   // LevelDB ignores a torn last record, and treats any other invalid one as corruption.
   if (records.length === 0) throw new Malformed(tornAt === undefined ? "is empty" : "has no readable records");
@@ -32,7 +38,7 @@ export function readManifest(file: Buffer): Manifest {
   return manifest;
 }
 
-function applyEdit(manifest: { tables: Map<number, number>; logNumber: number }, edit: ByteReader): void {
+function applyEdit(manifest: Draft, edit: ByteReader): void {
   while (!edit.isAtEnd) {
     const tag = edit.varint();
     switch (tag) {
@@ -43,7 +49,11 @@ function applyEdit(manifest: { tables: Map<number, number>; logNumber: number },
         manifest.logNumber = edit.varint();
         break;
       case TAG.nextFileNumber:
+        manifest.nextFileNumber = edit.varint();
+        break;
       case TAG.lastSequence:
+        manifest.lastSequence = edit.varint();
+        break;
       case TAG.previousLogNumber:
         edit.varint();
         break;

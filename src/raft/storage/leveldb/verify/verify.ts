@@ -21,7 +21,15 @@ export interface Verified {
 /** Called between slices of about half a MiB, in which nothing else of this process runs. */
 export type Pause = () => Promise<void>;
 
+export interface WriteAheadLog {
+  readonly name: string;
+  readonly records: readonly Buffer[];
+}
+
 export interface VerifiedLevel extends Verified {
+  readonly manifest: Manifest;
+  /** The live write-ahead logs that have valid records, oldest first. */
+  readonly logs: readonly WriteAheadLog[];
   /** Set if the write-ahead log ends with an invalid record, which LevelDB will drop. */
   readonly droppedEnd: DroppedEnd | undefined;
 }
@@ -33,8 +41,8 @@ export interface VerifiedLevel extends Verified {
  */
 export async function verifyLevel(directory: string): Promise<VerifiedLevel> {
   const manifest = await loadManifest(directory);
-  const droppedEnd = await checkWriteAheadLogs(directory, manifest);
-  return { ...(await checkTables(directory, manifest, async () => {})), droppedEnd };
+  const found = await checkWriteAheadLogs(directory, manifest);
+  return { ...(await checkTables(directory, manifest, async () => {})), ...found, manifest };
 }
 
 /**
@@ -46,44 +54,51 @@ export async function verifyTables(directory: string, { pause }: { readonly paus
   return checkTables(directory, await loadManifest(directory), pause);
 }
 
-async function loadManifest(directory: string): Promise<Manifest> {
+/** @throws StorageFailure DAMAGED */
+export async function loadManifest(directory: string): Promise<Manifest & { readonly number: number }> {
   const current = (await readFile(join(directory, "CURRENT"))).toString("latin1");
   if (!/^MANIFEST-\d+\n$/.test(current)) throw damaged(directory, "LevelDB's file CURRENT is damaged");
   const name = current.trimEnd();
   const file = await readIfExists(join(directory, name));
   if (file === undefined) throw damaged(directory, `LevelDB's file ${name}, which CURRENT refers to, is missing`);
-  return checked(directory, name, () => readManifest(file));
+  return { ...checked(directory, name, () => readManifest(file)), number: Number(name.slice("MANIFEST-".length)) };
 }
 
-async function checkWriteAheadLogs(directory: string, { logNumber }: Manifest): Promise<DroppedEnd | undefined> {
-  const numbers = await logNumbersIn(directory, logNumber);
-  if (logNumber > 0 && !numbers.includes(logNumber)) {
-    throw damaged(directory, `LevelDB's write-ahead log ${logName(logNumber)} is missing`);
+async function checkWriteAheadLogs(
+  directory: string,
+  manifest: Manifest,
+): Promise<Pick<VerifiedLevel, "logs" | "droppedEnd">> {
+  const names = await liveLogs(directory, manifest);
+  const oldest = logName(manifest.logNumber);
+  if (manifest.logNumber > 0 && !names.includes(oldest)) {
+    throw damaged(directory, `LevelDB's write-ahead log ${oldest} is missing`);
   }
+  const logs: WriteAheadLog[] = [];
   let torn: string | undefined;
   let droppedEnd: DroppedEnd | undefined;
-  for (const number of numbers) {
-    const name = logName(number);
+  for (const name of names) {
     const file = await readFile(join(directory, name));
     if (file.length === 0) continue;
     // LevelDB starts a new log only after the previous one is complete and synced.
     if (torn !== undefined)
       throw damaged(directory, `LevelDB's write-ahead log ${torn} is truncated, but the later log ${name} has records`);
-    const { tornAt } = checked(directory, name, () => readRecords(file));
+    const { records, tornAt } = checked(directory, name, () => readRecords(file));
+    if (records.length > 0) logs.push({ name, records });
     if (tornAt === undefined) continue;
     torn = name;
     droppedEnd = classifyEnd(file, tornAt);
   }
-  return droppedEnd;
+  return { logs, droppedEnd };
 }
 
-async function logNumbersIn(directory: string, least: number): Promise<number[]> {
+/** The names of the write-ahead logs that LevelDB replays, oldest first. */
+export async function liveLogs(directory: string, { logNumber }: Manifest): Promise<string[]> {
   const numbers: number[] = [];
   for (const name of await readdir(directory)) {
     const digits = /^(\d+)\.log$/.exec(name)?.[1];
-    if (digits !== undefined && Number(digits) >= least) numbers.push(Number(digits));
+    if (digits !== undefined && Number(digits) >= logNumber) numbers.push(Number(digits));
   }
-  return numbers.sort((a, b) => a - b);
+  return numbers.sort((a, b) => a - b).map(logName);
 }
 
 async function checkTables(directory: string, manifest: Manifest, pause: Pause): Promise<Verified> {
@@ -167,7 +182,7 @@ async function unlessMissing(file: Promise<Buffer>): Promise<Buffer | undefined>
   }
 }
 
-function logName(number: number): string {
+export function logName(number: number): string {
   return `${fileNumber(number)}.log`;
 }
 

@@ -1,7 +1,5 @@
-import { maskedCrc } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
-
-const BLOCK_BYTES = 32 * 1024;
-const HEADER_BYTES = 7;
+import { maskedCrc } from "./verify/byte-reader.js";
+import { BLOCK_BYTES, HEADER_BYTES, KIND, KIND_AT, LENGTH_AT } from "./verify/wal.js";
 
 /** LevelDB's log format, as its writer (leveldb/db/log_writer.cc) makes it. */
 export function recordLog(records: readonly Uint8Array[]): Buffer {
@@ -28,14 +26,14 @@ export function recordLog(records: readonly Uint8Array[]): Buffer {
 }
 
 function kindOf(isFirst: boolean, isLast: boolean): number {
-  if (isFirst) return isLast ? 1 : 2;
-  return isLast ? 4 : 3;
+  if (isFirst) return isLast ? KIND.full : KIND.first;
+  return isLast ? KIND.last : KIND.middle;
 }
 
 function fragment(kind: number, body: Uint8Array): Buffer {
   const piece = Buffer.concat([Buffer.alloc(HEADER_BYTES), body]);
-  piece.writeUInt16LE(body.length, 4);
-  piece.writeUInt8(kind, 6);
-  piece.writeUInt32LE(maskedCrc(piece, 6, piece.length), 0);
+  piece.writeUInt16LE(body.length, LENGTH_AT);
+  piece.writeUInt8(kind, KIND_AT);
+  piece.writeUInt32LE(maskedCrc(piece, KIND_AT, piece.length), 0);
   return piece;
 }

@@ -1,0 +1,115 @@
+import { link, readdir, readFile, rename, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { syncDirectory } from "../../../lib/atomic-file.js";
+import { replaceFile } from "./files.js";
+import { liveLogs, loadManifest, logName, type VerifiedLevel, type WriteAheadLog } from "./verify/verify.js";
+import { recordLog } from "./wal-writer.js";
+
+/**
+ * If LevelDB can't read a write-ahead log while it opens, it skips the rest of the file and deletes it. So the log gets
+ * a second name until the new MANIFEST shows that the replay reached its end.
+ */
+export interface KeptLog {
+  /** The number of the MANIFEST that the open creates. */
+  readonly manifest: number;
+  /** The sequence number that only a complete replay reaches. */
+  readonly lastSequence: number;
+}
+
+const KEPT_NAME = /^KEPT-(\d+)-(\d+)$/;
+/** A batch begins with its first sequence number (8 bytes) and its number of operations (4 bytes). */
+const COUNT_AT = 8;
+const BATCH_HEADER_BYTES = 12;
+
+export function isKeptLog(name: string): boolean {
+  return KEPT_NAME.test(name);
+}
+
+function keptPath(directory: string, { manifest, lastSequence }: KeptLog): string {
+  return join(directory, `KEPT-${manifest}-${lastSequence}`);
+}
+
+/**
+ * Keeps the batches that LevelDB is about to replay. The caller must hold the directory's lock.
+ * @returns undefined if there are none
+ */
+export async function keepLog(directory: string, { manifest, logs }: VerifiedLevel): Promise<KeptLog | undefined> {
+  const newest = logs.at(-1);
+  if (newest === undefined) return undefined;
+  const path = join(directory, newest.name);
+  const batches = batchesOf(logs);
+  // A compaction may have noted the last write in the MANIFEST already. An empty batch then raises the number.
+  const isNoted = lastSequenceOf(batches) <= manifest.lastSequence;
+  if (isNoted) batches.push(emptyBatch(manifest.lastSequence + 1));
+  // The number only proves that the newest log was read, so that log gets all batches. Replaying one twice is harmless.
+  if (batches.length > newest.records.length) await replaceFile(path, recordLog(batches));
+
+  const kept = { manifest: manifest.nextFileNumber, lastSequence: lastSequenceOf(batches) };
+  const second = keptPath(directory, kept);
+  // File systems without hard links disagree about the error code.
+  await link(path, second).catch(async () => replaceFile(second, await readFile(path)));
+  await syncDirectory(directory);
+  return kept;
+}
+
+/**
+ * Removes the kept log if LevelDB, which has the directory open, replayed all of it.
+ * @throws Error if it didn't; close LevelDB, and call `settleKeptLogs`
+ */
+export async function confirmReplay(directory: string, kept: KeptLog): Promise<void> {
+  if ((await loadManifest(directory)).lastSequence < kept.lastSequence) {
+    throw new Error("LevelDB could not read its write-ahead log. Nothing was lost, and the next start reads it again");
+  }
+  await rm(keptPath(directory, kept), { force: true });
+}
+
+/**
+ * Puts a kept log back if its replay was incomplete, and otherwise removes it. The caller must hold the directory's
+ * lock.
+ */
+export async function settleKeptLogs(directory: string): Promise<void> {
+  for (const name of (await readdir(directory)).filter(isKeptLog)) {
+    const [manifest = 0, lastSequence = 0] = name.split("-").slice(1).map(Number);
+    const target = await logToReplace(directory, { manifest, lastSequence });
+    if (target === undefined) await rm(join(directory, name));
+    else await rename(join(directory, name), join(directory, target));
+    await syncDirectory(directory);
+  }
+}
+
+/** The empty write-ahead log that an incomplete replay left; undefined if the kept log isn't needed, or is outdated. */
+async function logToReplace(directory: string, kept: KeptLog): Promise<string | undefined> {
+  const manifest = await loadManifest(directory);
+  // With an older MANIFEST, the original log still exists. A newer one, like a log with content, comes from a version
+  // that ignores kept logs, whose writes must not be overwritten with older values.
+  if (manifest.number !== kept.manifest || manifest.lastSequence >= kept.lastSequence) return undefined;
+  for (const name of await liveLogs(directory, manifest)) {
+    if ((await stat(join(directory, name))).size > 0) return undefined;
+  }
+  return logName(manifest.logNumber);
+}
+
+/** The logs' batches in order, each once, even if a log already repeats its predecessors. */
+function batchesOf(logs: readonly WriteAheadLog[]): Buffer[] {
+  let batches: Buffer[] = [];
+  for (const { records } of logs) {
+    const first = firstSequenceOf(records[0] as Buffer);
+    batches = batches.filter((batch) => firstSequenceOf(batch) < first).concat(records);
+  }
+  return batches;
+}
+
+function firstSequenceOf(batch: Buffer): number {
+  return Number(batch.readBigUInt64LE(0));
+}
+
+function lastSequenceOf(batches: readonly Buffer[]): number {
+  const last = batches.at(-1) as Buffer;
+  return firstSequenceOf(last) + last.readUInt32LE(COUNT_AT) - 1;
+}
+
+function emptyBatch(lastSequence: number): Buffer {
+  const batch = Buffer.alloc(BATCH_HEADER_BYTES);
+  batch.writeBigUInt64LE(BigInt(lastSequence + 1));
+  return batch;
+}
