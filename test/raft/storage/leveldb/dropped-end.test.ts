@@ -1,6 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { Malformed } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
 import { classifyEnd } from "../../../../src/raft/storage/leveldb/verify/dropped-end.js";
@@ -31,7 +31,7 @@ function payloadOf(length: number): Buffer {
 }
 
 /** The writes of a real log. Some have several fragments, and some have a header at the end of a sector or a block. */
-async function realWrites(): Promise<Write[]> {
+async function realWrites(t: Test): Promise<Write[]> {
   const directory = join(temporaryFolder(t), "log");
   const path = join(directory, "000003.log");
   const log = await openLevelLogStore({ directory, nodeId: 1, randomId: () => STORE_ID });
@@ -58,7 +58,8 @@ async function realWrites(): Promise<Write[]> {
   return ends.slice(1).map((end, index) => ({ file: file.subarray(0, end), start: ends[index] as number }));
 }
 
-const writes = await realWrites();
+/** The first test fills this. */
+const writes: Write[] = [];
 
 type Verdict = "intact" | "torn" | "damaged" | "refused";
 
@@ -93,13 +94,24 @@ function headerOf(start: number): number {
   return left < 7 ? start + left : start;
 }
 
-/** Flips a bit. If that leaves only zeros up to the end of the sector, a power cut can leave the same file. */
-function flip(file: Buffer, at: number, bit: number): Verdict {
-  file.writeUInt8(file.readUInt8(at) ^ (1 << bit), at);
-  return file.subarray(at, sectorEnd(at)).every((byte) => byte === 0) ? "torn" : "damaged";
+/** Whether a power cut may have left a byte of the write unwritten. */
+function hasZeroAtSectorEnd({ file, start }: Write): boolean {
+  for (let at = headerOf(start); at < file.length; at = sectorEnd(at)) {
+    if (file[Math.min(file.length, sectorEnd(at)) - 1] === 0) return true;
+  }
+  return false;
+}
+
+/** Flips a bit, unless a zero at a sector's end could then explain the checksum. */
+function flip(write: Write, at: number): { file: Buffer; expected: Verdict } {
+  const file = Buffer.from(write.file);
+  file.writeUInt8(file.readUInt8(at) ^ (1 << number(8)), at);
+  const mayBeTorn = hasZeroAtSectorEnd({ file, start: write.start });
+  return mayBeTorn ? { file: write.file, expected: "intact" } : { file, expected: "damaged" };
 }
 
 t.test("the sample has headers at every position near the end of a sector and a block", async (t) => {
+  writes.push(...(await realWrites(t)));
   for (const unit of [SECTOR, BLOCK]) {
     const distances = new Set(writes.map(({ start }) => (unit - (start % unit)) % unit));
     t.same(
@@ -130,17 +142,20 @@ t.test("whatever a power cut leaves of the write in flight is torn", async (t) =
 });
 
 t.test("a flipped bit in the last record is damage", async (t) => {
-  const anywhere = ({ file, start }: Write) => {
-    const at = headerOf(start) + number(file.length - headerOf(start));
-    return { file, expected: flip(file, at, number(8)) };
-  };
+  t.ok(writes.filter((write) => !hasZeroAtSectorEnd(write)).length > writes.length / 4, "enough writes are tried");
+  const anywhere = (write: Write) =>
+    flip(write, headerOf(write.start) + number(write.file.length - headerOf(write.start)));
   t.same(mismatches(anywhere), []);
   const inHeader = ({ file, start }: Write) => {
     const lastHeader = Math.max(headerOf(start), file.length - 1 - ((file.length - 1) % BLOCK));
-    const at = (number(2) === 0 ? headerOf(start) : lastHeader) + number(7);
-    return { file, expected: flip(file, at, number(8)) };
+    return flip({ file, start }, (number(2) === 0 ? headerOf(start) : lastHeader) + number(7));
   };
   t.same(mismatches(inHeader), []);
+});
+
+t.test("an end that both a flipped bit and a power cut explain is torn", async (t) => {
+  const file = recordLog([Buffer.alloc(1000, 7).fill(0, SECTOR - 7 - 4, SECTOR - 7)]);
+  t.equal(verdictOn(file.fill(6, 100, 101)), "torn");
 });
 
 t.test("garbage in place of the last record is damage", async (t) => {

@@ -83,10 +83,7 @@ class Remains {
   }
 }
 
-/**
- * Whether the checksum of an invalid fragment is consistent with a tear. Four unwritten bytes can explain any checksum,
- * so a single flipped bit that explains it counts as the likelier cause.
- */
+/** Whether unwritten bytes can explain the checksum of an invalid fragment. Four of them can explain any. */
 function checksumAllowsTear(remains: Remains, at: number, room: number): boolean {
   const { file } = remains;
   const length = remains.length(at);
@@ -98,12 +95,8 @@ function checksumAllowsTear(remains: Remains, at: number, room: number): boolean
 
   const stored = file.readUInt32LE(at);
   const computed = maskedCrc(file, at + KIND_AT, bodyAt + length);
-  const wrongBits = stored ^ computed;
-  const isOneBit = wrongBits === 1 << (31 - Math.clz32(wrongBits));
-  if (isOneBit && remains.isCertain(at + ((31 - Math.clz32(wrongBits)) >> 3))) return false;
-
-  const cause = causeOf(unmaskedCrc(stored) ^ unmaskedCrc(computed), remains, at + KIND_AT, bodyAt + length);
-  if (cause !== undefined) return cause === "unwritten bytes";
+  const difference = unmaskedCrc(stored) ^ unmaskedCrc(computed);
+  if (uncertainChanges(remains, at + KIND_AT, bodyAt + length).has(difference)) return true;
   // The checksum proves nothing if it, or the length that it covers, may be incomplete.
   for (let place = at; place < at + KIND_AT; place++) if (!remains.isCertain(place)) return true;
   return false;
@@ -124,26 +117,20 @@ function hasWrongLength(remains: Remains, at: number, room: number): boolean {
 }
 
 /**
- * What in a range can change its CRC by `difference`. A CRC is linear: each bit changes it by a value that depends only
- * on the bit's distance from the end, and several bits by the XOR of their values.
+ * The ways in which a range's uncertain bytes can change its CRC. A CRC is linear: each bit changes it by a value that
+ * depends only on the bit's distance from the end, and several bits by the XOR of their values.
  */
-function causeOf(
-  difference: number,
-  remains: Remains,
-  start: number,
-  end: number,
-): "flipped bit" | "unwritten bytes" | undefined {
-  const unwritten = new XorSpan();
+function uncertainChanges(remains: Remains, start: number, end: number): XorSpan {
+  const changes = new XorSpan();
   let change = POLYNOMIAL;
   for (let at = end - 1; at >= start; at--) {
     const isCertain = remains.isCertain(at);
     for (let bit = 0; bit < 8; bit++) {
-      if (!isCertain) unwritten.add(change);
-      else if (change === difference) return "flipped bit";
+      if (!isCertain) changes.add(change);
       change = (change >>> 1) ^ (change & 1 ? POLYNOMIAL : 0);
     }
   }
-  return unwritten.has(difference) ? "unwritten bytes" : undefined;
+  return changes;
 }
 
 /** The 32-bit values that are the XOR of some of the added ones (Gaussian elimination). */
