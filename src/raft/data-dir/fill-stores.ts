@@ -50,7 +50,8 @@ export async function fillStores<Result>(
 /** Whether the directory is empty, apart from what a run leaves if it is interrupted before it creates the marker. */
 export async function isBare(dataDir: string): Promise<boolean> {
   const names = [...ownNames(await namesIn(dataDir)), ...(await namesIn(join(dataDir, LOG)))];
-  return names.every((name) => name === LOG || isLock(name));
+  // Hidden files come from the operating system, not from a store.
+  return names.every((name) => name === LOG || isLock(name) || name.startsWith("."));
 }
 
 /** Whether a file is a lock against other processes or threads. */

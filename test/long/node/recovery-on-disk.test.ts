@@ -250,6 +250,13 @@ t.test("a failed restore leaves the data directory unchanged", async (t) => {
   }
   t.same(await readdir(folder), ["there"], "a folder that the restore created is removed");
   t.same(await readdir(there), []);
+  await mkdir(join(there, "log"));
+  await writeFile(join(there, "log", ".DS_Store"), "");
+  await t.rejects(
+    fillStores({ dataDir: there, nodeId: 1, notice: () => undefined }, fail),
+    full,
+    "a stray file is no data",
+  );
   const stores = await openStores(there);
   const { storeId } = stores.log;
   await close(stores);

@@ -9,7 +9,7 @@ import { isKeptLog } from "./replay.js";
  * open goes on to the second MANIFEST, before anything can be written.
  */
 const FIRST_CURRENT = "MANIFEST-000001\n";
-const TABLE_OR_LATER_MANIFEST = /\.(ldb|sst)$|^MANIFEST-(?!00000[12]$)/;
+const TABLE_OR_LATER_MANIFEST = /^\d+\.(ldb|sst)$|^MANIFEST-(?!00000[12]$)/;
 
 /**
  * Whether a database's first open never finished, and nothing suggests that it ever held data.

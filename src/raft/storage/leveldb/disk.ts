@@ -264,7 +264,7 @@ export async function databaseExists(directory: string): Promise<boolean> {
  */
 function hasCurrent(directory: string, names: readonly string[]): boolean {
   if (names.includes("CURRENT")) return true;
-  const remains = names.find((name) => /\.(ldb|sst|log)$/.test(name));
+  const remains = names.find((name) => /^\d+\.(ldb|sst|log)$/.test(name));
   if (remains !== undefined) throw damaged(directory, `LevelDB's file CURRENT is missing, but ${remains} exists`);
   return false;
 }

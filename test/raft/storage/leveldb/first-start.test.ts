@@ -24,6 +24,7 @@ const POWER_CUTS: Readonly<Record<string, Files>> = {
   "a zeroed MANIFEST": { "MANIFEST-000001": Buffer.alloc(MANIFEST.length) },
   "an intact MANIFEST": { "MANIFEST-000001": MANIFEST },
   "no MANIFEST": {},
+  "stray files beside it": { ...EMPTY_MANIFEST, "._000003.log": "x", "._000005.ldb": "x", ".DS_Store": "x" },
   "the next files begun": { ...EMPTY_MANIFEST, "000003.log": "", "MANIFEST-000002": "", "000002.dbtmp": "" },
 };
 
