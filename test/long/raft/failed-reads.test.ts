@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import t from "tap";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { readRecords } from "../../../src/raft/storage/leveldb/verify/wal.js";
@@ -14,7 +15,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 const canInject = process.platform === "linux" && spawnSync("gcc", ["--version"], { timeout: WAIT_MS }).status === 0;
 const skip = canInject || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: it needs Linux and gcc";
 
-const library = join(temporaryFolder(t), "file-faults.so");
+const library = fileURLToPath(new URL("file-faults.so", import.meta.url));
 if (!skip) {
   const source = new URL("../../../../test/long/raft/file-faults.c", import.meta.url);
   const input = await readFile(source);
