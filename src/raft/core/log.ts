@@ -202,9 +202,9 @@ export class RaftLog {
     this.#newest = above.at(-1) ?? atBase;
   }
 
-  /** §3.6.1: is a log that ends at `last` at least as up-to-date as this one? */
+  /** Is a log that ends at `last` at least as up-to-date as this one? */
   isUpToDate(last: Position): boolean {
-    return last.term > this.lastTerm || (last.term === this.lastTerm && last.index >= this.lastIndex);
+    return isUpToDate(last, { index: this.lastIndex, term: this.lastTerm });
   }
 
   /**
@@ -217,4 +217,9 @@ export class RaftLog {
     while (candidate > this.#base.index && (this.term(candidate) ?? 0) > term) candidate--;
     return candidate;
   }
+}
+
+/** §3.6.1: is a log that ends at `last` at least as up-to-date as one that ends at `other`? */
+export function isUpToDate(last: Position, other: Position): boolean {
+  return last.term > other.term || (last.term === other.term && last.index >= other.index);
 }

@@ -222,6 +222,24 @@ export class RaftCore {
     this.#end();
   }
 
+  /** Adopts a higher term that the replica has learned of without a Raft message. A lower one changes nothing. */
+  learnTerm(term: Term, now: number): void {
+    this.#begin(now);
+    const state = this.#state;
+    const { hasJustRestarted } = state;
+    if (term > state.term) adoptTerm(state, term, "a peer reported a higher term");
+    // A report doesn't mean that an election has begun, so the early PreVote still applies.
+    state.hasJustRestarted = hasJustRestarted;
+    this.#end();
+  }
+
+  /** Makes the next tick start the election that the node missed while it abstained, unless it has a leader by now. */
+  expireElectionTimer(now: number): void {
+    this.#begin(now);
+    if (this.roleName === "follower" && !hasLiveLeader(this.#state)) this.#state.electionDeadline = now;
+    this.#end();
+  }
+
   /** @returns whether the replica's turn may have something to do */
   receive(message: RaftMessage, now: number): boolean {
     this.#begin(now);

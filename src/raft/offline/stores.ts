@@ -17,6 +17,13 @@ export function writeLog(log: LogStore, write: LogWrite): Promise<void> {
 }
 
 /** @throws StorageFailure WRITE_FAILED */
+export function unmark(log: LogStore): Promise<void> {
+  return new Promise((resolve, reject) => {
+    log.unmark((failure) => (failure === undefined ? resolve() : reject(failure)));
+  });
+}
+
+/** @throws StorageFailure WRITE_FAILED */
 export function flush(state: StateStore): Promise<void> {
   return new Promise((resolve, reject) => {
     state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));

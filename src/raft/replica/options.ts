@@ -152,6 +152,8 @@ export const LIMITS = {
   memberChangesMax: 64,
   /** A store must be silent this long before another takes its id: several times the transport's longest backoff. */
   replaceAfterSilenceMs: 10_000,
+  /** How long a node waits for a missing voter, if a crash explains the dropped end of its log. */
+  missingVoterMs: 60_000,
   /** The digests of this many of the newest entries can be compared. */
   recentDigestsKept: 1_024,
   /** For older versions and for peers that lag, `digestsKept` digests at multiples of this index are kept too. */

@@ -85,6 +85,8 @@ export interface PeerStatus {
   readonly role: RoleName;
   readonly term: Term;
   readonly lastIndex: LogIndex;
+  /** The term of the entry at `lastIndex`. Older versions omit it. */
+  readonly lastTerm?: Term;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
   /** The leader's match index for each member; empty from other nodes. */

@@ -10,6 +10,9 @@ import type {
 } from "../../../src/raft/core/types.js";
 import type { LogRecovery } from "../../../src/raft/storage/log-store.js";
 
+/** How many of a log's last writes a fault can drop. */
+export const DROPPABLE_WRITES = 8;
+
 /**
  * The simulator's own record of what a store holds durably, by which promises and recoveries are judged. The product
  * never reads it, and it survives a wipe.
@@ -26,6 +29,10 @@ export class DurableLog {
   inFlight: LogWrite | undefined;
   /** #terms[i] belongs to entry base.index + 1 + i. */
   #terms: Term[] = [];
+  /** The log before each of its last writes, oldest first. */
+  #earlier: DurableLog[] = [];
+  /** The log as it was whenever its end was dropped. */
+  readonly #dropped: DurableLog[] = [];
 
   get lastIndex(): LogIndex {
     return this.base.index + this.#terms.length;
@@ -41,7 +48,25 @@ export class DurableLog {
     return index < this.base.index || this.termAt(index) === term;
   }
 
+  /** Whether that is true of the log, or was before its end was dropped. A leader can't know of such a loss. */
+  once(isTrue: (log: DurableLog) => boolean): boolean {
+    return isTrue(this) || this.#dropped.some(isTrue);
+  }
+
+  /** The log before that many of its last writes; undefined if that isn't known. */
+  before(writes: number): DurableLog | undefined {
+    return this.#earlier.at(-writes);
+  }
+
+  /** Undoes the last writes, apart from the record of the votes. */
+  dropEnd(writes: number): void {
+    this.#dropped.push(this.copy());
+    const [earlier = this] = this.#earlier.splice(-writes);
+    this.#assign(earlier);
+  }
+
   apply({ hardState, truncateFrom, base, entries }: LogWrite): void {
+    this.#earlier = [...this.#earlier.slice(1 - DROPPABLE_WRITES), this.copy()];
     if (hardState !== undefined) this.#vote(hardState);
     if (truncateFrom !== undefined) this.#terms.length = truncateFrom - this.base.index - 1;
     if (base !== undefined) this.#cut(base);
@@ -67,12 +92,16 @@ export class DurableLog {
 
   copy(): DurableLog {
     const copy = new DurableLog();
-    copy.hardState = this.hardState;
-    copy.base = this.base;
-    copy.stateGeneration = this.stateGeneration;
-    copy.#terms = [...this.#terms];
+    copy.#assign(this);
     copy.inFlight = this.inFlight;
     return copy;
+  }
+
+  #assign(other: DurableLog): void {
+    this.hardState = other.hardState;
+    this.base = other.base;
+    this.stateGeneration = other.stateGeneration;
+    this.#terms = [...other.#terms];
   }
 
   /** Whether a store that was opened holds exactly this. */

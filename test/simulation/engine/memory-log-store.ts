@@ -3,7 +3,12 @@ import { RECORD_RANGE } from "../../../src/raft/storage/log/record.js";
 import { LogScan } from "../../../src/raft/storage/log/scan.js";
 import { DiskLogStore } from "../../../src/raft/storage/log/store.js";
 import type { LogStore } from "../../../src/raft/storage/log-store.js";
-import { claimMemoryDisk, type Defer, type MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { claimMemoryDisk, type Defer, MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { DROPPABLE_WRITES } from "../checkers/durable-log.js";
+
+export function newLogDisk(): MemoryDisk {
+  return new MemoryDisk("log", { undoableWrites: DROPPABLE_WRITES });
+}
 
 export interface MemoryLogStoreOptions {
   readonly disk: MemoryDisk;

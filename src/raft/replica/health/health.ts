@@ -7,6 +7,7 @@ import { type ReplicaContext, STOPPING } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
 import type { AppliedEntry, ApplyObserver } from "../storage/applier.js";
+import { DroppedEndGuard } from "./dropped-end.js";
 import { Abstention, ClockAhead, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
 import { buildStatus, buildView, nonMemberView, type ReplicaView, type SelfReport } from "./report.js";
 import { RollbackAlarm } from "./rollback-alarm.js";
@@ -26,6 +27,8 @@ export interface Progress {
 export class Health implements ApplyObserver {
   isUnsaved = false;
   readonly alarm: RollbackAlarm;
+  /** Undefined unless the node started with a mark on its log. */
+  readonly droppedEnd: DroppedEndGuard | undefined;
   readonly #context: ReplicaContext;
   readonly #membership: Membership;
   readonly #rows: RowsDigest;
@@ -53,6 +56,8 @@ export class Health implements ApplyObserver {
     this.#stalledDisk = new DiskStall(observer, context.gate);
     this.#abstention = new Abstention(peers, observer, electionTimeoutMs);
     this.alarm = new RollbackAlarm(context, peers, () => this.#reportSoon());
+    const { droppedEnd } = context.ports.log.recovery;
+    this.droppedEnd = droppedEnd && new DroppedEndGuard(droppedEnd, context, membership);
   }
 
   #newCheck(): StateCheck {
@@ -104,18 +109,20 @@ export class Health implements ApplyObserver {
     this.#skew.heard(peer, now, peerWall);
   }
 
-  heardStatus(core: RaftCore, from: NodeId, status: PeerStatus): void {
+  heardStatus(core: RaftCore, from: NodeId, status: PeerStatus, now: number): void {
     this.#membership.peers.heard(from, status);
     if (this.#membership.counts(from)) this.#check.heard(from, status);
     this.alarm.heard(core, from, status);
     // A leader with an older configuration may mean another store by this id.
     const lost = this.#membership.isCountedBy(from) ? lostEntries(from, status, core) : undefined;
     if (lost !== undefined) this.#context.lifecycle.fail(lost);
+    else this.droppedEnd?.heardStatus(core, from, status, now);
   }
 
-  /** Keeps a node with a divergent state from leading. Called in every turn, before the core ticks. */
+  /** Keeps a node from leading if its state diverged, or its log may lack entries. Called in every turn, before the core ticks. */
   restrain(core: RaftCore, now: number): void {
     this.#abstention.watch(core, { isOut: this.#check.isOut, isDistrusted: this.#context.gate.distrust !== "" }, now);
+    if (this.droppedEnd?.restrain(core, now) === true) core.abstains = true;
   }
 
   /** Whether this leader's clock is too skewed to stamp an entry. */
@@ -170,7 +177,9 @@ export class Health implements ApplyObserver {
     const timeAheadMs = this.#clockAhead.aheadMs;
     const { clock } = this.#context.ports;
     const skew = membership.core && this.#skew.warning(membership.core, { now: clock.monotonic(), wall: clock.wall() });
-    const warning = this.#clockAhead.warning || membership.warning || (skew ?? "");
+    const current = this.#clockAhead.warning || membership.warning || skew;
+    // A dropped end's warning lasts until the next start, so it must not hide another.
+    const warning = [current, this.droppedEnd?.warning].filter(Boolean).join(" ");
     const self = { ...this.#selfReport(progress), level: membership.level.current, timeAheadMs, warning };
     return membership.core === undefined ? nonMemberView(self) : buildView(membership.core, self, membership);
   }
@@ -187,7 +196,7 @@ export class Health implements ApplyObserver {
     const { core, reason } = this.#membership;
     if (reason !== "" || core === undefined) return reason;
     if (gate.rejection !== "") return gate.rejection;
-    if (core.leader === undefined && !isHandover(core)) return this.#noLeaderReason();
+    if (core.leader === undefined && !isHandover(core)) return this.#noLeaderReason(core);
     // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id))
       return "The node has not heard from the leader recently.";
@@ -206,8 +215,10 @@ export class Health implements ApplyObserver {
   }
 
   /** A node that was removed while it was down never hears from a leader again. */
-  #noLeaderReason(): string {
+  #noLeaderReason(core: RaftCore): string {
     const { peersWithoutThisStore, rejoinAdvice } = this.#membership;
+    const waiting = this.droppedEnd?.reason(core, this.#context.ports.clock.monotonic());
+    if (waiting) return `No leader is known. ${waiting}`;
     if (peersWithoutThisStore.length === 0) return "No leader is known.";
     const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
     return (

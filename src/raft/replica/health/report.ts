@@ -70,6 +70,7 @@ export function buildStatus(
     role,
     term,
     lastIndex,
+    lastTerm: core.state.log.lastTerm,
     commitIndex,
     appliedIndex,
     matches,

@@ -299,6 +299,11 @@ export class Identities {
     return hello !== undefined && hello.storeId !== storeId && isMemberStore(this.#configuration, hello);
   }
 
+  /** The newest hello on the peer's stream; undefined while there is none. */
+  helloOf(peer: NodeId): Hello | undefined {
+    return this.#hellos.get(peer);
+  }
+
   /** Whether the peer's configuration includes this store. */
   isCountedBy(peer: NodeId): boolean {
     return isMemberStore(this.#hellos.get(peer)?.configuration, this.#options.self);

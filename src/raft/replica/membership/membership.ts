@@ -222,6 +222,10 @@ export class Membership {
     return this.#identities.isDuplicate(peer, storeId);
   }
 
+  helloOf(peer: NodeId): Hello | undefined {
+    return this.#identities.helloOf(peer);
+  }
+
   isCountedBy(peer: NodeId): boolean {
     return this.#identities.isCountedBy(peer);
   }

@@ -6,7 +6,7 @@ import type { ReplicaObserver, SnapshotTransferred, StateDivergence } from "../.
 import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { CommandPart, Machine } from "../../../../src/raft/state-machine/state-machine.js";
-import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import type { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type {
@@ -16,7 +16,7 @@ import type {
   Transport,
 } from "../../../../src/raft/transport/transport.js";
 import { EventQueue } from "../../../simulation/engine/event-queue.js";
-import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
+import { newLogDisk, openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
 import { SimulatedNetwork, steadyWeather } from "../../../simulation/engine/network.js";
 import { NodeTime } from "../../../simulation/engine/node-time.js";
 import { Random } from "../../../simulation/engine/random.js";
@@ -38,7 +38,7 @@ export interface Answer {
 export class VirtualNode {
   readonly id: number;
   readonly time: NodeTime;
-  logDisk = new MemoryDisk();
+  logDisk = newLogDisk();
   stateDisks = new MemoryStateDisks();
   replica: Replica | undefined;
   machine: TallyMachine | undefined;
@@ -149,7 +149,7 @@ export class VirtualNode {
   }
 
   wipe(): void {
-    this.logDisk = new MemoryDisk();
+    this.logDisk = newLogDisk();
     this.stateDisks = new MemoryStateDisks();
   }
 

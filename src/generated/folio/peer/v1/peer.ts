@@ -328,7 +328,11 @@ export interface NodeStatus {
     | StateReport
     | undefined;
   /** Absent from versions before 0.11.0. */
-  witness: WitnessReport | undefined;
+  witness:
+    | WitnessReport
+    | undefined;
+  /** The term of the entry at last_index. Absent from versions before 0.12.0. */
+  lastTerm?: number | undefined;
 }
 
 export enum NodeStatus_Role {
@@ -2654,6 +2658,7 @@ function createBaseNodeStatus(): NodeStatus {
     rowsDigest: undefined,
     stateReport: undefined,
     witness: undefined,
+    lastTerm: undefined,
   };
 }
 
@@ -2697,6 +2702,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.witness !== undefined) {
       WitnessReport.encode(message.witness, writer.uint32(106).fork()).join();
+    }
+    if (message.lastTerm !== undefined) {
+      writer.uint32(112).uint64(message.lastTerm);
     }
     return writer;
   },
@@ -2816,6 +2824,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.witness = WitnessReport.decode(reader, reader.uint32());
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.lastTerm = longToNumber(reader.uint64());
             continue;
           }
         }

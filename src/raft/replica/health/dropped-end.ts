@@ -1,0 +1,232 @@
+import { isUpToDate } from "../../core/log.js";
+import { voterIds } from "../../core/quorum.js";
+import type { RaftCore } from "../../core/raft.js";
+import { isHardStateDurable } from "../../core/state.js";
+import type { AppendRequest, InstallSnapshot, LogIndex, NodeId, RaftMessage, VoteRequest } from "../../core/types.js";
+import type { DroppedEnd } from "../../storage/log-store.js";
+import type { PeerStatus } from "../../transport/transport.js";
+import type { ReplicaContext } from "../lifecycle.js";
+import type { Membership } from "../membership/membership.js";
+import { LIMITS } from "../options.js";
+import { aloneWarning, droppedNotice, UNMARKED, waitingReason, wentOnWarning } from "./dropped-end-messages.js";
+import { lastOf, type NodeLog, type Objection, PeerLogs } from "./peer-logs.js";
+
+type Members = Pick<Membership, "peers" | "helloOf">;
+
+/**
+ * Keeps a node that dropped the end of its log from contradicting what it may have promised there (README.md, "A dropped
+ * end of the log"). It only delays and drops the core's input, as a network could.
+ */
+export class DroppedEndGuard {
+  /** Set once the node has gone on without a full comparison. It outlasts the mark. */
+  warning = "";
+  readonly #end: DroppedEnd;
+  readonly #context: ReplicaContext;
+  readonly #membership: Members;
+  readonly #logs: PeerLogs;
+  /** Each candidate's last request, until it can be granted. */
+  readonly #held = new Map<NodeId, VoteRequest>();
+  /** The id of all of this guard's reads. It is random, so a reply to an earlier process doesn't match. */
+  readonly #readId: number;
+  #isMarked = true;
+  /** No leader of a term that this node has forgotten can be ahead of the ones that it follows. */
+  #trustsLeaders = false;
+  /** The start of the wait, in monotonic ms; undefined until there is another node to hold an election with. */
+  #waitingSince: number | undefined;
+  #asked = { term: 0, at: Number.NEGATIVE_INFINITY };
+  /** What a current leader had committed after this process started. */
+  #commitIndex: LogIndex | undefined;
+  #missedElection = false;
+
+  constructor(end: DroppedEnd, context: ReplicaContext, membership: Members) {
+    this.#end = end;
+    this.#context = context;
+    this.#membership = membership;
+    this.#logs = new PeerLogs(context.options.nodeId);
+    this.#readId = context.ports.randomness.uint32() * 2 ** 20;
+    context.ports.observer.notice("warn", droppedNotice(end));
+  }
+
+  /** A reply must go to the process that asked, and a new stream may lead to another. */
+  streamReplaced(peer: NodeId): void {
+    this.#held.delete(peer);
+  }
+
+  heardStatus(core: RaftCore, from: NodeId, status: PeerStatus, now: number): void {
+    const hello = this.#membership.helloOf(from);
+    if (!this.#isMarked || hello === undefined) return;
+    this.#logs.heardStatus(hello, status);
+    this.#waitingSince ??= now;
+    core.learnTerm(this.#logs.knownTerm, now);
+    this.#context.scheduler.wake();
+  }
+
+  /** Whether the core may get this message now. */
+  admits(core: RaftCore, message: RaftMessage, now: number): boolean {
+    if (!this.#isMarked) return true;
+    switch (message.type) {
+      case "voteRequest":
+        return this.#admitsCandidate(core, message, now);
+      case "appendRequest":
+      case "installSnapshot":
+        // The core rejects an earlier term, which deposes that leader.
+        return message.term < core.term || this.#admitsLeader(message, now);
+      case "readReply":
+        if (message.readId !== this.#readId) return true;
+        core.learnTerm(message.term, now);
+        this.#trustsLeaders = true;
+        this.#commitIndex ??= message.readIndex;
+        return false;
+      default:
+        return true;
+    }
+  }
+
+  #admitsCandidate(core: RaftCore, request: VoteRequest, now: number): boolean {
+    const hello = this.#membership.helloOf(request.from);
+    if (hello !== undefined) this.#logs.heardRequest(hello, request);
+    this.#held.delete(request.from);
+    // The core rejects this one with its term, so that the candidate catches up.
+    if (request.preVote && request.term <= core.term) return true;
+    if (this.#mayGrant(request, now)) return true;
+    this.#held.set(request.from, request);
+    return false;
+  }
+
+  #mayGrant(request: VoteRequest, now: number): boolean {
+    const log = this.#logOf(request.from);
+    if (log === undefined || request.term <= this.#logs.knownTerm) return false;
+    const objections = this.#logs.objectionsTo({ ...log, last: lastOf(request) });
+    if (this.#standing(objections, now).length > 0) return false;
+    if (!request.preVote) this.#warnOf(objections);
+    return true;
+  }
+
+  /**
+   * This node may have helped to elect a later leader, and its replies would let the deposed one commit. So it replies
+   * once it knows the voters' terms, or once a read shows that the leader has a majority without it.
+   */
+  #admitsLeader({ from, term }: AppendRequest | InstallSnapshot, now: number): boolean {
+    // The leader's status comes first, because it may prove that this node has lost entries.
+    const log = this.#logOf(from);
+    if (log === undefined) return false;
+    if (!this.#trustsLeaders) {
+      const unheard = this.#logs
+        .objectionsTo(log)
+        .filter(({ kind }) => kind === "unheard" || kind === "unheardLearner");
+      this.#trustsLeaders = this.#standing(unheard, now).length === 0;
+      if (this.#trustsLeaders) this.#warnOf(unheard);
+    }
+    if (this.#trustsLeaders) this.#waitingSince = now;
+    const { options, ports } = this.#context;
+    const isDue = term !== this.#asked.term || now - this.#asked.at >= options.electionTimeoutMs;
+    if (this.#commitIndex === undefined && isDue) {
+      this.#asked = { term, at: now };
+      ports.transport.send(from, [{ type: "readRequest", from: options.nodeId, to: from, term, readId: this.#readId }]);
+    }
+    return this.#trustsLeaders;
+  }
+
+  /**
+   * Called in every turn, before the core ticks: removes the mark if that is due, and hands over the requests that can be
+   * granted by now.
+   * @returns whether the node must not campaign
+   */
+  restrain(core: RaftCore, now: number): boolean {
+    if (!this.#isMarked) return false;
+    const isAlone = voterIds(core.configuration).every((id) => id === core.id);
+    if (isAlone) this.#waitingSince ??= now;
+    const objections = this.#logs.objectionsTo(ownLog(core));
+    const mustWait = this.#standing(objections, now).length > 0;
+    if (core.roleName === "candidate" || core.roleName === "leader") {
+      if (isAlone) this.#warn(aloneWarning(this.#end));
+      else if (!mustWait) this.#warnOf(objections);
+    }
+    if (core.roleName === "leader" && core.termAt(core.commitIndex) === core.term)
+      this.#commitIndex ??= core.commitIndex;
+    if (this.#commitIndex !== undefined && core.applicableIndex >= this.#commitIndex) {
+      this.#unmark();
+      return false;
+    }
+    if (mustWait) this.#missedElection ||= now >= core.nextDeadline;
+    // While it writes a term, the core would ignore both a PreVote and its timer.
+    if (isHardStateDurable(core.state)) this.#resume(core, mustWait, now);
+    return mustWait;
+  }
+
+  /** Catches up on the elections that the wait has delayed, so that they don't cost another election timeout. */
+  #resume(core: RaftCore, mustWait: boolean, now: number): void {
+    for (const [peer, request] of this.#held) {
+      if (!this.#mayGrant(request, now)) continue;
+      this.#held.delete(peer);
+      // Campaigning as well would split the vote.
+      this.#missedElection = false;
+      core.receive(request, now);
+    }
+    if (mustWait || !this.#missedElection) return;
+    this.#missedElection = false;
+    core.expireElectionTimer(now);
+  }
+
+  #unmark(): void {
+    const { log, observer } = this.#context.ports;
+    this.#isMarked = false;
+    this.#held.clear();
+    // A mark that stays only makes the next start careful again.
+    log.unmark((failure) => observer.notice(failure === undefined ? "info" : "warn", failure?.message ?? UNMARKED));
+  }
+
+  /** Why this node keeps the newest log that it knows from being elected; "" if it doesn't. */
+  reason(core: RaftCore, now: number): string {
+    if (!this.#isMarked) return "";
+    const present = this.#logs.all.filter(({ id }) => this.#membership.peers.isReachable(id));
+    const logs = [ownLog(core), ...present].sort(newestFirst);
+    const [newest = ownLog(core)] = logs;
+    const candidate = logs.find(({ id, configuration }) => voterIds(configuration).includes(id)) ?? newest;
+    const standing = this.#standing(this.#logs.objectionsTo(candidate), now);
+    if (standing.length === 0) return "";
+    const isLimited = standing.every((objection) => Number.isFinite(this.#patienceMs(objection)));
+    return waitingReason(this.#end, { awaited: standing.map(({ id }) => id), isLimited, newest: newest.id });
+  }
+
+  /** The objections that this node hasn't waited out. */
+  #standing(objections: readonly Objection[], now: number): readonly Objection[] {
+    const waitedMs = now - (this.#waitingSince ?? now);
+    return objections.filter((objection) => waitedMs < this.#patienceMs(objection));
+  }
+
+  #patienceMs({ id, kind }: Objection): number {
+    // Only a leader can remove a dead learner, so it must not stop the voters for good.
+    if (kind === "unheardLearner") return LIMITS.missingVoterMs;
+    if (kind === "committed" || this.#end === "damaged") return Number.POSITIVE_INFINITY;
+    // A voter with a newer log gets its chance to win once the missing ones no longer count.
+    const isPresent = kind === "newer" && this.#membership.peers.isReachable(id);
+    return (isPresent ? 2 : 1) * LIMITS.missingVoterMs;
+  }
+
+  #logOf(peer: NodeId): NodeLog | undefined {
+    const hello = this.#membership.helloOf(peer);
+    return hello && this.#logs.of(hello);
+  }
+
+  /** @param ignored the objections that the node has waited out */
+  #warnOf(ignored: readonly Objection[]): void {
+    const ids = ignored.map(({ id }) => id);
+    if (ids.length > 0) this.#warn(wentOnWarning(this.#end, ids));
+  }
+
+  #warn(warning: string): void {
+    if (this.warning !== "") return;
+    this.warning = warning;
+    this.#context.ports.observer.notice("warn", warning);
+  }
+}
+
+function ownLog({ id, lastIndex, configuration, state }: RaftCore): NodeLog {
+  return { id, last: { index: lastIndex, term: state.log.lastTerm }, configuration };
+}
+
+/** Equal logs are ordered by id, so that all nodes name the same one. */
+function newestFirst(one: NodeLog, other: NodeLog): number {
+  return Number(isUpToDate(other.last, one.last)) - Number(isUpToDate(one.last, other.last)) || one.id - other.id;
+}

@@ -1,0 +1,105 @@
+import { isUpToDate } from "../../core/log.js";
+import { isVoter, voterIds } from "../../core/quorum.js";
+import type { Configuration, LogIndex, Member, NodeId, Position, Term, VoteRequest } from "../../core/types.js";
+import type { Hello, PeerStatus } from "../../transport/transport.js";
+
+/** With this many voters, the others are a majority without this node. */
+const SELF_SUFFICIENT_VOTERS = 3;
+
+/** A node's log, by its last entry and its newest configuration. */
+export interface NodeLog {
+  readonly id: NodeId;
+  readonly last: Position;
+  readonly configuration: Configuration;
+}
+
+interface PeerLog extends NodeLog {
+  readonly commitIndex: LogIndex;
+  /** False for older versions until they ask for a vote. `last` is then the newest that their status allows. */
+  readonly isExact: boolean;
+}
+
+/** Why a member keeps this node from voting for a log. */
+export interface Objection {
+  readonly id: NodeId;
+  /**
+   * unheard: a voter hasn't reported its log. unheardLearner: neither has a learner, whose promotion may be lost.
+   * newer: a voter's log is newer. committed: the member has committed entries that the log lacks.
+   */
+  readonly kind: "unheard" | "unheardLearner" | "newer" | "committed";
+}
+
+/** What the peers have reported about their logs and terms since this process started. */
+export class PeerLogs {
+  readonly #nodeId: NodeId;
+  /** By store id, because another store under a member's id says nothing about the member's log. */
+  readonly #logs = new Map<string, PeerLog>();
+  #knownTerm: Term = 0;
+
+  constructor(nodeId: NodeId) {
+    this.#nodeId = nodeId;
+  }
+
+  /**
+   * The highest term in the peers' first reports. A candidate's term is durable before it asks for a vote, so a vote that
+   * this node has forgotten is no later. Later reports would include the election in progress.
+   */
+  get knownTerm(): Term {
+    return this.#knownTerm;
+  }
+
+  get all(): readonly NodeLog[] {
+    return [...this.#logs.values()];
+  }
+
+  /** The log of the store that sent this hello; undefined before its first status. */
+  of({ storeId }: Hello): NodeLog | undefined {
+    return this.#logs.get(storeId);
+  }
+
+  heardStatus({ nodeId: id, storeId, configuration }: Hello, status: PeerStatus): void {
+    if (configuration === undefined) return;
+    const known = this.#logs.get(storeId);
+    if (known === undefined) this.#knownTerm = Math.max(this.#knownTerm, status.term);
+    const { lastIndex: index, lastTerm, commitIndex } = status;
+    const asked = lastTerm === undefined && known?.isExact === true ? known.last : undefined;
+    const last = asked ?? { index, term: lastTerm ?? status.term };
+    const isExact = lastTerm !== undefined || asked !== undefined;
+    this.#logs.set(storeId, { id, last, configuration, commitIndex, isExact });
+  }
+
+  heardRequest({ storeId, configuration }: Hello, request: VoteRequest): void {
+    const known = this.#logs.get(storeId);
+    if (known === undefined || configuration === undefined) return;
+    this.#logs.set(storeId, { ...known, last: lastOf(request), configuration, isExact: true });
+  }
+
+  /**
+   * The members that object to a candidate. They are those of its own configuration, since this node's may be out of
+   * date. If none objects, the candidate could have won without this node, so it has every committed entry.
+   */
+  objectionsTo(candidate: NodeLog): readonly Objection[] {
+    return candidate.configuration.members.flatMap((member) => {
+      const isOther = member.id !== this.#nodeId && member.id !== candidate.id;
+      const kind = isOther ? this.#objectionOf(member, candidate) : undefined;
+      return kind === undefined ? [] : [{ id: member.id, kind }];
+    });
+  }
+
+  #objectionOf(member: Member, { last, configuration }: NodeLog): Objection["kind"] | undefined {
+    const log = this.#logs.get(member.storeId);
+    if (log === undefined) {
+      if (isVoter(configuration, member.id)) return "unheard";
+      // This node and a promoted learner may have been a majority by themselves.
+      return voterIds(configuration).length < SELF_SUFFICIENT_VOTERS ? "unheardLearner" : undefined;
+    }
+    if (log.commitIndex > last.index) return "committed";
+    // A learner never campaigns, so its newer log would block every election. Its own log says whether it is one.
+    const { kind } = log.configuration.members.find(({ id }) => id === member.id) ?? member;
+    return kind === "voter" && !isUpToDate(last, log.last) ? "newer" : undefined;
+  }
+}
+
+export function lastOf({ lastLogIndex, lastLogTerm }: VoteRequest): Position {
+  return { index: lastLogIndex, term: lastLogTerm };
+}
