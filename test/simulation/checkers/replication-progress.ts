@@ -1,5 +1,6 @@
 import type { RaftCore } from "../../../src/raft/core/raft.js";
-import type { LogIndex, NodeId, Position } from "../../../src/raft/core/types.js";
+import type { LogIndex, NodeId } from "../../../src/raft/core/types.js";
+import type { DurableLog } from "./durable-log.js";
 import type { Stores } from "./stores.js";
 import type { ReportViolation } from "./violation.js";
 import type { WatchedNode } from "./watched-node.js";
@@ -47,20 +48,16 @@ export class ReplicationProgress {
     const storeId = this.#storeIds.get(progress);
     if (storeId === undefined || matchIndex === 0) return;
     const durable = this.#stores.of({ storeId });
-    // It was true when the peer said so: in a later term another leader may have truncated it since.
-    if (durable !== undefined && durable.hardState.term > core.state.term) return;
     const term = core.termAt(matchIndex);
-    // Below its own base the leader cannot tell the term any more: it has committed.
-    const held =
-      term === undefined ? (durable?.lastIndex ?? 0) >= matchIndex : holds(durable, { index: matchIndex, term });
-    if (held) return;
+    const explains = (log: DurableLog) =>
+      // It was true when the peer said so: in a later term another leader may have truncated it since.
+      log.hardState.term > core.state.term ||
+      // Below its own base the leader cannot tell the term any more: it has committed.
+      (term === undefined ? log.lastIndex >= matchIndex : log.holds({ index: matchIndex, term }));
+    if (durable?.once(explains) === true) return;
     const text =
       `leader n${id} believes that n${peer} has entry ${matchIndex} of term ` +
       `${term}, but that disk has term ${durable?.termAt(matchIndex)}`;
     this.#report("matchIndex is true", text);
   }
-}
-
-function holds(durable: { holds(position: Position): boolean } | undefined, position: Position): boolean {
-  return durable?.holds(position) === true;
 }

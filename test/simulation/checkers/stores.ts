@@ -13,9 +13,10 @@ export class Stores {
     return this.#byId.get(storeId);
   }
 
-  /** How many voters' stores hold the entry. */
+  /** How many voters' stores hold the entry, or acknowledged it before they lost the end of their log. */
   holders(configuration: Configuration, position: Position): number {
-    return votersOf(configuration).filter((voter) => this.of(voter)?.holds(position) === true).length;
+    return votersOf(configuration).filter((voter) => this.of(voter)?.once((log) => log.holds(position)) === true)
+      .length;
   }
 
   /** How many voters' stores once voted so. */

@@ -1,3 +1,4 @@
+import { LIMITS } from "../../../src/raft/replica/options.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import type { ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
@@ -17,6 +18,7 @@ const WRITES_AWAITED = 20;
 /** The one in flight, that of the session of a node that has just started, and a draw's own. */
 const SLOW_LEADER_WRITES = 3;
 const SLOW_CHANCE = 0.15;
+const STAYS_AWAY_CHANCE = 0.2;
 /** A stop waits for writes that began on a slow disk. */
 const ENDING_MS = 10_000;
 const CALL_EVERY_MS = 60;
@@ -36,6 +38,7 @@ export interface RecoveryFigures {
 export async function runRecovery(simulation: Simulation): Promise<RecoveryFigures> {
   const { quorum, slowMs } = healQuorum(simulation);
   settleTies(simulation, new Map());
+  await waitOutMissingMembers(simulation, quorum);
   const healedAtMs = simulation.queue.nowMs;
   const timeoutMs = 2 * simulation.plan.electionTimeoutMs;
   const calls = new FinalCalls(simulation);
@@ -87,7 +90,8 @@ function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[];
   const slowMs = faultRandom.chance(SLOW_CHANCE) ? faultRandom.between(100, 700) : 0;
   // With more than a bare majority, some may be done with their votes while others still write theirs.
   const isEverybodyWell = slowMs > 0 && faultRandom.chance(0.5);
-  const quorum = isEverybodyWell ? simulation.members().filter(isSound) : chooseQuorum(simulation);
+  const chosen = isEverybodyWell ? simulation.members().filter(isSound) : chooseQuorum(simulation);
+  const quorum = withAwaitedVoters(simulation, chosen);
   if (!isEverybodyWell && faultRandom.chance(0.5)) partitionOutsiders(simulation, quorum);
   trace?.note("world", `permanently healed: ${quorum.map(({ name }) => name).join(" ")}; other faults remain`);
   for (const node of quorum) heal(simulation, node, quorum);
@@ -96,6 +100,34 @@ function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[];
   for (const node of quorum) node.extraSyncMs = slowMs;
   if (slowMs > 0) trace?.note("world", `their disks take ${slowMs.toFixed(0)} ms more`);
   return { quorum, slowMs };
+}
+
+function isMarked({ logDisk }: SimulatedNode): boolean {
+  return logDisk.droppedEnd !== undefined;
+}
+
+/**
+ * A marked node waits for all voters, so they usually return. Sometimes they stay away, and it must go on without them.
+ * That is only safe if no log has lost a synced write.
+ */
+function withAwaitedVoters({ nodes, faultRandom }: Simulation, quorum: SimulatedNode[]): SimulatedNode[] {
+  if (!quorum.some(isMarked)) return quorum;
+  const hasLoss = nodes.some(({ integrity }) => integrity === "endDropped");
+  if (!hasLoss && faultRandom.chance(STAYS_AWAY_CHANCE)) return quorum;
+  const hasDroppedEnd = ({ status, integrity }: SimulatedNode) =>
+    integrity === "endDropped" && isSound({ status, integrity: "sound" });
+  return nodes.filter((node) => isSound(node) || hasDroppedEnd(node));
+}
+
+/** Gives the quorum's marked nodes time to go on without the members outside it. With all members up, they get none. */
+async function waitOutMissingMembers(simulation: Simulation, quorum: readonly SimulatedNode[]): Promise<void> {
+  const isComplete = simulation.conceivableConfigurations.every(({ members }) =>
+    members.every(({ storeId }) => quorum.some((node) => node.storeId === storeId)),
+  );
+  if (isComplete || !quorum.some(isMarked)) return;
+  // Clocks drift.
+  const endMs = simulation.queue.nowMs + 2.1 * LIMITS.missingVoterMs;
+  await simulation.runUntil(endMs, () => !quorum.some(isMarked));
 }
 
 /** An operator trusts a sound voter that stays in doubt, but only if the voters can't decide by themselves. */

@@ -5,13 +5,13 @@ import type { Replica } from "../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
-import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks } from "../../../src/raft/storage/memory/state-store.js";
 import type { PeerAddress } from "../../../src/raft/transport/transport.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { DurableLog } from "../checkers/durable-log.js";
 import { allRows, crashDisk, damageRow } from "./disk-damage.js";
+import { newLogDisk } from "./memory-log-store.js";
 import { NodeTime } from "./node-time.js";
 import { type Origin, openStoreId, type Process, type ProcessOwner, startProcess } from "./process.js";
 import type { CrashFate, InstallStep, Integrity, NodeStatus, World, WorldNode } from "./world.js";
@@ -21,7 +21,7 @@ export class SimulatedNode implements ProcessOwner {
   readonly id: NodeId;
   readonly time: NodeTime;
   readonly #world: World;
-  logDisk = new MemoryDisk("log");
+  logDisk = newLogDisk();
   stateDisks = new MemoryStateDisks("state");
   durable = new DurableLog();
   storeId = "";
@@ -209,7 +209,7 @@ export class SimulatedNode implements ProcessOwner {
   }
 
   #empty(): void {
-    this.logDisk = new MemoryDisk("log");
+    this.logDisk = newLogDisk();
     this.stateDisks = new MemoryStateDisks("state");
     this.durable = new DurableLog();
     this.storeId = "";

@@ -28,6 +28,12 @@ export function watchLog(world: World, node: WorldNode, log: LogStore): void {
     world.committed.founded(configuration);
     bootstrap(configuration, done);
   };
+  const unmark = log.unmark.bind(log);
+  log.unmark = (done) =>
+    unmark((failure) => {
+      if (failure === undefined && node.integrity === "endDropped") node.integrity = "sound";
+      done(failure);
+    });
   const write = log.write.bind(log);
   log.write = (change, done) => {
     durable.inFlight = change;

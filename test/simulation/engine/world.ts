@@ -29,7 +29,15 @@ import type { Trace } from "./trace/trace.js";
 export type NodeStatus = "running" | "down" | "out" | "off";
 
 /** How much of what a node once knew its disks may have lost. A faulty node may compute other results than the rest. */
-export type Integrity = "sound" | "faulty" | "logTorn" | "logDamaged" | "stateDamaged" | "logRolledBack" | "wiped";
+export type Integrity =
+  | "sound"
+  | "faulty"
+  | "logTorn"
+  | "endDropped"
+  | "logDamaged"
+  | "stateDamaged"
+  | "logRolledBack"
+  | "wiped";
 
 /** The steps of installing a snapshot, at which a node may crash. */
 export type InstallStep = "building" | "filling" | "finishing" | "built" | "switching" | "switched" | "adopted";

@@ -5,6 +5,7 @@ import { CRASH } from "./crash.js";
 import { CRASH_ALL } from "./crash-all.js";
 import { CUT_TRANSFERS } from "./cut-transfers.js";
 import { DAMAGED_DISK } from "./damaged-disk.js";
+import { END_FAULTS } from "./dropped-end.js";
 import { DYING_INSTALL } from "./dying-install.js";
 import { FAILING_WRITES } from "./failing-writes.js";
 import type { FaultKind } from "./fault-kind.js";
@@ -23,7 +24,7 @@ import { SLOW_DISK } from "./slow-disk.js";
 import { TRANSFER } from "./transfer.js";
 import { LOST_ROW, THROWING_APPLY } from "./wrong-state.js";
 
-/** Every kind of fault; a new one is a file and a line. */
+/** The kinds of fault that every run mixes; a new one is a file and a line. */
 export const FAULTS: readonly FaultKind[] = [
   CRASH,
   CRASH_ALL,
@@ -54,7 +55,7 @@ export const FAULTS: readonly FaultKind[] = [
 ];
 
 export function faultNamed(name: string): FaultKind {
-  const kind = FAULTS.find((fault) => fault.name === name);
+  const kind = [...FAULTS, ...END_FAULTS].find((fault) => fault.name === name);
   if (kind === undefined) throw new Error(`unknown fault ${name}`);
   return kind;
 }

@@ -236,4 +236,26 @@ export const HOST_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
+  {
+    bug: "ignored mark",
+    name: "a node that dropped the end of its log votes as usual",
+    patches: [
+      {
+        file: "src/raft/replica/health/dropped-end.js",
+        find: "return objections.filter((objection) => waitedMs < this.#patienceMs(objection));",
+        replace: "return [];",
+      },
+    ],
+  },
+  {
+    bug: "deposed leader",
+    name: "a node that dropped the end of its log acknowledges any leader",
+    patches: [
+      {
+        file: "src/raft/replica/health/dropped-end.js",
+        find: "#trustsLeaders = false;",
+        replace: "#trustsLeaders = true;",
+      },
+    ],
+  },
 ];

@@ -2,6 +2,8 @@ import { DEFAULTS } from "../../../../src/raft/replica/options.js";
 import { FIRST_LEVEL, logSupports, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { ALL_CLOCKS_LEAP } from "../../faults/all-clocks-leap.js";
 import { FAULTS } from "../../faults/catalogue.js";
+import { END_FAULTS } from "../../faults/dropped-end.js";
+import type { FaultContext } from "../../faults/fault-kind.js";
 import { MUTE_SUCCESSOR } from "../../faults/mute-successor.js";
 import { COMMANDS, READS } from "../../operations/catalogue.js";
 import { JOINT } from "../../operations/joint.js";
@@ -45,7 +47,9 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
   const isDrifting = random.chance(0.5);
   const epochMs = random.chance(0.6) ? ORDINARY_MS : random.pick(BOUNDARIES_MS) - random.integer(0, 14_000);
   const settings = planSettings(random);
-  const faults = planFaults(random, { nodeCount, chaosMs, electionTimeoutMs });
+  const context = { nodeCount, chaosMs, electionTimeoutMs };
+  const faults = [...planFaults(random, context), ...planEndFaults(new Random(seed, "ends"), context)];
+  faults.sort((a, b) => a.atMs - b.atMs);
   const levels = planLevels(seed, nodeCount);
   const keysExpire =
     settings.idempotencyRetentionMs < RUN_MS_MAX || faults.some(({ kind }) => kind === ALL_CLOCKS_LEAP.name);
@@ -196,14 +200,17 @@ function planSeeds(random: Random, settings: SeedSettings, nodeCount: number): O
   return seeds;
 }
 
-function planFaults(
-  random: Random,
-  context: {
-    readonly nodeCount: number;
-    readonly chaosMs: number;
-    readonly electionTimeoutMs: number;
-  },
-): FaultStep[] {
+/** Only one run in three drops the ends of logs, because a cluster that waits for a voter exercises little else. */
+function planEndFaults(random: Random, context: FaultContext): FaultStep[] {
+  return Array.from({ length: random.chance(1 / 3) ? random.integer(1, 4) : 0 }, () => {
+    const kind = random.weighted(END_FAULTS);
+    // Some strike so late that the nodes are still marked when the liveness phase begins.
+    const atMs = random.between(random.chance(0.25) ? context.chaosMs - 1000 : 1000, context.chaosMs - 1);
+    return { atMs, kind: kind.name, settings: kind.plan(random, context) ?? {} };
+  });
+}
+
+function planFaults(random: Random, context: FaultContext): FaultStep[] {
   const count = random.chance(0.05) ? 0 : random.integer(3, 30);
   // Each run has its own mixture, so that some see nothing but a few kinds, over and over.
   const kinds = FAULTS.map((kind) => ({
@@ -230,7 +237,7 @@ function planFaults(
     if (settings !== undefined)
       faults.push({ atMs: context.chaosMs - random.between(1, 900), kind: kind.name, settings });
   }
-  return faults.sort((a, b) => a.atMs - b.atMs);
+  return faults;
 }
 
 function planOperations(
