@@ -104,6 +104,11 @@ function checkClusterIds(reports: readonly FullReport[]): readonly Finding[] {
 
 function checkMajority(cluster: Cluster): readonly Finding[] {
   if (cluster.healthy) return [];
+  const voters = cluster.nodes.filter((node) => node.kind === "voter");
+  if (2 * voters.filter((node) => node.reachable).length > voters.length) {
+    const problem = "a majority of nodes is up, but there is no leader, so all draws fail";
+    return [{ about: CLUSTER, problem, remedy: "see why each node is not serving requests", alert: "FolioNoLeader" }];
+  }
   const down = cluster.nodes.filter((node) => !node.reachable);
   const names = down.map((node) => `${node.id} (${node.address})`).join(", ");
   const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and check that they can reach each other`;

@@ -51,9 +51,10 @@ t.test("doctor finds no faults in a healthy cluster", async (t) => {
 t.test("doctor reports each problem without duplicates and suggests a fix", async (t) => {
   const faults: readonly (readonly [NodeReport | readonly NodeReport[], RegExp])[] = [
     [
-      look({ ...well, healthy: false, nodes: [member(1), member(2)] }),
+      look({ ...well, healthy: false, nodes: [member(1), member(2, { reachable: false })] }),
       /^the cluster: a majority of nodes is unreachable/,
     ],
+    [look({ ...well, healthy: false }), /^the cluster: a majority of nodes is up, but there is no leader/],
     [
       look({ ...well, ready: false, reason: "No leader is known." }),
       /^node 1 .*: is not serving requests: No leader is known\.$/,
