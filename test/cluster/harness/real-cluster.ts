@@ -42,7 +42,7 @@ interface RealClusterOptions extends Pick<LocalClusterOptions, "run"> {
   /** Read whenever a node starts. */
   readonly env?: NodeJS.ProcessEnv;
   /** The command that each node started from now on runs; default: this version. */
-  readonly command?: () => readonly string[];
+  readonly command?: () => readonly string[] | undefined;
   /** For tests in which a node is meant to end by itself. */
   readonly onUnexpectedExit?: (exit: NodeExit) => void;
 }

@@ -1,0 +1,133 @@
+import { cpSync, existsSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { MARK_FILE } from "../../../src/raft/storage/leveldb/mark.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { type Damage, damageLog } from "../../cluster/harness/corrupt-log.js";
+import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
+import { next } from "../../cluster/harness/folio-cluster.js";
+import { agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
+
+/** Enough to fill more than the 4 KiB that are damaged. */
+const DRAWS = 40;
+const VERSION_0_11 = "825b8bbd";
+
+const numberOf = (counter: number) => `SG${String(counter).padStart(6, "0")}`;
+const folderOf = (dataDir: string, id: number) => join(dataDir, `node-${id}`);
+const isMarked = (dataDir: string, id: number) => existsSync(join(folderOf(dataDir, id), "log", MARK_FILE));
+
+async function readiness(cluster: LocalCluster, id: number): Promise<string> {
+  return fetch(`${cluster.rest(id)}/ready`).then(
+    (response) => response.text(),
+    () => "",
+  );
+}
+
+/** The node's state goes back, as if its last flushes hadn't happened yet. A flushed state would prove the loss. */
+async function drawAndDamage(t: Test, damage: Damage, options: Parameters<typeof realClusterIn>[1] = {}) {
+  const { cluster, dataDir } = await realClusterIn(t, options);
+  const [damaged = 0, holder, lagging] = cluster.ids;
+  const state = join(folderOf(dataDir, damaged), "state");
+  const earlier = join(dataDir, "earlier-state");
+  await cluster.kill(damaged, "SIGTERM");
+  cpSync(state, earlier, { recursive: true });
+  await cluster.restart(damaged);
+  if (lagging !== undefined) await cluster.kill(lagging, "SIGTERM");
+  for (let draw = 0; draw < DRAWS; draw++) await next(cluster.rest(damaged), "SG");
+  await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+  rmSync(state, { recursive: true });
+  cpSync(earlier, state, { recursive: true });
+  damageLog(folderOf(dataDir, damaged), damage);
+  return { cluster, dataDir, damaged, holder: holder ?? 0, lagging: lagging ?? 0 };
+}
+
+/** Starts the damaged and the lagging node, and returns once both have tried to be elected. */
+async function startWithoutHolder({ cluster, damaged, holder, lagging }: Awaited<ReturnType<typeof drawAndDamage>>) {
+  const started = Promise.allSettled([cluster.restart(damaged), cluster.restart(lagging)]);
+  await until(async () => (await readiness(cluster, damaged)).includes(`doesn't vote without node ${holder},`));
+  await until(async () => (await readiness(cluster, lagging)).includes("No leader is known"));
+  const draw = await folio(["next", "SG", "--server", cluster.rest(lagging), "--deadline", "2000"]);
+  return { started, draw, reason: await readiness(cluster, damaged) };
+}
+
+for (const damage of ["flipEnd", "cutEnd", "zeroEnd"] as const) {
+  t.test(`a node with a damaged end of its log and a lagging node repeat no number: ${damage}`, async (t) => {
+    const nodes = await drawAndDamage(t, damage);
+    const { cluster, dataDir, damaged, holder } = nodes;
+    const { started, draw, reason } = await startWithoutHolder(nodes);
+    t.match(draw, { code: 6, stdout: "" }, draw.stderr);
+    t.match(reason, damage === "flipEnd" ? /a damaged record.*folio recover/ : /an incomplete write.*waits 60 s/);
+    await cluster.restart(holder);
+    await started;
+    t.equal(await agreedLeader(cluster), holder);
+    t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 1));
+    await until(() => !isMarked(dataDir, damaged));
+    t.notMatch(await readiness(cluster, damaged), "warning");
+  });
+}
+
+t.test("if the missing voter is lost, doctor shows the way on, and following it repeats no number", async (t) => {
+  const nodes = await drawAndDamage(t, "flipEnd");
+  const { cluster, dataDir, damaged, holder } = nodes;
+  const { started } = await startWithoutHolder(nodes);
+  const doctor = await folio(["doctor", "--server", cluster.rest(damaged), "-o", "json"]);
+  t.equal(doctor.code, 1);
+  t.match(doctor.stdout, "a majority of nodes is up, but there is no leader");
+  const [, command = "", id = ""] = /`folio (recover [^`]+)` on node (\d)/.exec(doctor.stdout) ?? [];
+  t.equal(Number(id), damaged, "it has all but the last draw");
+  await cluster.stop();
+  await started;
+  rmSync(folderOf(dataDir, holder), { recursive: true });
+  const place = ["--data-dir", folderOf(dataDir, damaged), "--node-id", id, "--yes"];
+  const recovered = await folio([...command.replace("COUNT", "100").split(" "), ...place]);
+  t.equal(recovered.code, 0, recovered.stderr);
+  await cluster.restart(damaged);
+  t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 100));
+  t.notMatch(await readiness(cluster, damaged), "warning");
+});
+
+t.test("a cluster's only member continues after a cut write, and doctor shows its warning", async (t) => {
+  const { cluster, damaged } = await drawAndDamage(t, "cutEnd", { nodes: 1 });
+  await cluster.restart(damaged);
+  const doctor = await folio(["doctor", "--server", cluster.rest(damaged), "-o", "json"]);
+  t.match(doctor.stdout, /dropped an incomplete write from the end of its log, and has no other voter/);
+});
+
+const skip = !hasCommit(VERSION_0_11) && "this checkout lacks the history";
+t.test(
+  "a marked node waits for nodes of 0.11.0, and its mark doesn't keep 0.11.0 from starting",
+  { skip },
+  async (t) => {
+    let command: readonly string[] | undefined = commandOfVersion(VERSION_0_11);
+    const older = command;
+    const nodes = await drawAndDamage(t, "flipEnd", {
+      env: { HOLD_LEVEL: "true" },
+      command: () => command,
+    });
+    const { cluster, dataDir, damaged, holder, lagging } = nodes;
+    const restart = async (id: number, isOlder: boolean) => {
+      command = isOlder ? older : undefined;
+      const serving = cluster.restart(id).catch(() => undefined);
+      await until(async () => (await readiness(cluster, id)) !== "");
+      return { serving };
+    };
+    const alone = await restart(damaged, false);
+    await until(async () => (await readiness(cluster, damaged)).includes("doesn't vote without"));
+    await cluster.kill(damaged);
+    await alone.serving;
+    await restart(damaged, true);
+    await until(async () => (await readiness(cluster, damaged)).includes("No leader is known"));
+    await cluster.kill(damaged);
+    t.ok(isMarked(dataDir, damaged));
+
+    await restart(damaged, false);
+    await restart(lagging, true);
+    await until(async () => (await readiness(cluster, damaged)).includes(`doesn't vote without node ${holder},`));
+    await restart(holder, true);
+    await cluster.ready(damaged);
+    t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 1));
+    await until(() => !isMarked(dataDir, damaged));
+  },
+);
