@@ -22,7 +22,7 @@ if (!skip) {
   execFileSync("gcc", ["-shared", "-fPIC", "-o", library, "-xc", "-", "-ldl"], { input, timeout: WAIT_MS });
 }
 
-const { EIO, EMFILE } = constants.errno;
+const { EDQUOT, EIO, EMFILE, ENOSPC } = constants.errno;
 const STORES = ["log", "state"] as const;
 const WRITES = 30;
 
@@ -145,6 +145,27 @@ for (const store of STORES) {
     t.ok((await found(original)) === expected, "a store whose CURRENT seems missing is not created anew");
   });
 }
+
+t.test("a node starts without room for a copy of its log, and without symbolic links", { skip }, async (t) => {
+  const original = await stopped(t);
+  await splitLog(join(original, "log"));
+  const expected = await found(await copyOf(t, original));
+  const lacks: Faults[] = [
+    { FAIL_DRAFT: ENOSPC },
+    { FAIL_DRAFT: EDQUOT, NO_LINKS: 1 },
+    { FAIL_DRAFT: EIO, FREE_BLOCKS: 1, NO_LINKS: 1 },
+    { NO_SYMLINKS: 1 },
+  ];
+  for (const faults of lacks) {
+    const dataDir = await copyOf(t, original);
+    t.equal(startWith(dataDir, "log", faults), "started", JSON.stringify(faults));
+    t.notOk((await readdir(join(dataDir, "log"))).includes("DRAFT"));
+    t.ok((await found(dataDir)) === expected);
+  }
+  await flipInLastRecord(join(original, "log"));
+  t.equal(startWith(original, "log", { NO_SYMLINKS: 1 }), "started");
+  t.match(await found(original), '"droppedEnd":"damaged"', "the mark needs no lock");
+});
 
 const KILLS: readonly (Case & { readonly store: string })[] = [
   { store: "log", faults: {}, arrange: flipInLastRecord },

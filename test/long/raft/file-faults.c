@@ -4,14 +4,20 @@
 //   FAIL_READ=n ERRNO=e  its n-th read of a block of a write-ahead log fails
 //   FAIL_ACCESS=1        its test whether CURRENT exists fails
 //   NO_LINKS=1           the file system has no hard links
+//   NO_SYMLINKS=1        no file system has symbolic links
+//   FAIL_DRAFT=e         a draft is created, but then fails with that error
+//   FREE_BLOCKS=n        the file system has this many free blocks
 //   KILL_AT=n            the process is killed before the n-th change of a name
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #undef fread_unlocked
@@ -79,4 +85,27 @@ int rename(const char *from, const char *to) {
 int unlink(const char *path) {
   before_change(path);
   return REAL(unlink)(path);
+}
+
+int symlink(const char *target, const char *path) {
+  if (!setting("NO_SYMLINKS")) return REAL(symlink)(target, path);
+  errno = EPERM;
+  return -1;
+}
+
+int open64(const char *path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  int file = REAL(open64)(path, flags, flags & O_CREAT ? va_arg(rest, int) : 0);
+  va_end(rest);
+  if (!setting("FAIL_DRAFT") || !in_store(path, "/DRAFT")) return file;
+  close(file);
+  errno = setting("FAIL_DRAFT");
+  return -1;
+}
+
+int statfs64(const char *path, struct statfs64 *found) {
+  int result = REAL(statfs64)(path, found);
+  if (setting("FREE_BLOCKS")) found->f_bavail = setting("FREE_BLOCKS");
+  return result;
 }

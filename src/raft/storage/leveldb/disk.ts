@@ -278,7 +278,7 @@ interface Prepared {
 async function openChecked(options: LevelDiskOptions): Promise<Database> {
   const { directory } = options;
   const { isNew, kept }: Prepared = hasCurrent(directory, await namesIn(directory))
-    ? await whileLocked(directory, () => prepare(options))
+    ? await whileLocked(directory, (isLocked) => prepare(options, isLocked))
     : { isNew: true };
   const level = await openLevel(options, isNew);
   try {
@@ -294,19 +294,23 @@ async function openChecked(options: LevelDiskOptions): Promise<Database> {
   }
 }
 
-/** Without the lock, a running node's write in flight would look like a torn one. */
-async function whileLocked<Result>(directory: string, run: () => Promise<Result>): Promise<Result> {
-  const lock = await lockOutOtherProcesses(directory);
+/**
+ * Without the lock, a running node's write in flight would look like a torn one. But taking it needs a folder with free
+ * space and symbolic links, and a node must start without one.
+ */
+async function whileLocked<Result>(directory: string, run: (isLocked: boolean) => Promise<Result>): Promise<Result> {
+  const lock = await lockOutOtherProcesses(directory).catch(() => "unavailable" as const);
+  if (lock === "unavailable") return run(false);
   if (lock === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${LOCKED}.`);
   try {
-    return await run();
+    return await run(true);
   } finally {
     await lock.release();
   }
 }
 
 /** Verifies the files, and records what LevelDB is about to erase. */
-async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions): Promise<Prepared> {
+async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions, isLocked: boolean): Promise<Prepared> {
   const names = await namesIn(directory);
   if (await isUnfinished(directory, names)) {
     await removeUnfinished(directory, names);
@@ -315,9 +319,10 @@ async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions): Promis
   await settleKeptLogs(directory);
   const verified = await verifyLevel(directory);
   const { droppedEnd } = verified;
-  if (marksDroppedEnd === true && droppedEnd !== undefined) await writeMark(directory, droppedEnd);
   await removeDraft(directory);
-  return { isNew: false, kept: await keepLog(directory, verified) };
+  if (marksDroppedEnd === true && droppedEnd !== undefined) await writeMark(directory, droppedEnd);
+  // Keeping a log may replace it, which would take it from under a running node.
+  return { isNew: false, kept: isLocked ? await keepLog(directory, verified) : undefined };
 }
 
 /** Constructs the Level only now, because it opens itself with default options in the next turn. */

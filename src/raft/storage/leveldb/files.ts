@@ -10,8 +10,14 @@ const DRAFT = "DRAFT";
  */
 export async function replaceFile(path: string, content: string | Buffer): Promise<void> {
   const draft = join(dirname(path), DRAFT);
-  await writeFile(draft, content, { flush: true });
-  await publishFile(draft, path, "replace");
+  try {
+    await writeFile(draft, content, { flush: true });
+    await publishFile(draft, path, "replace");
+  } catch (error) {
+    // On a full disk, the draft has taken the rest of the space.
+    await removeDraft(dirname(path)).catch(() => undefined);
+    throw error;
+  }
 }
 
 /** Removes what a crash left of a `replaceFile`. The caller must hold the directory's lock. */

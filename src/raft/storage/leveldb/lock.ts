@@ -55,12 +55,14 @@ export function lockOutOtherProcesses(
   return platform === "win32" ? openExclusively(join(directory, "LOCK")) : takeByLevel(directory);
 }
 
-async function takeByLevel(directory: string): Promise<LevelLock | undefined> {
+function takeByLevel(directory: string): Promise<LevelLock | undefined> {
+  // The temporary folder may be full, or read-only like the rest of a container.
+  return takeFrom(tmpdir(), directory).catch(() => takeFrom(join(directory, ".."), directory));
+}
+
+async function takeFrom(parent: string, directory: string): Promise<LevelLock | undefined> {
   // LevelDB locks the file itself: another database whose lock is the same file cannot be opened while it is held.
-  // In a container with a read-only root, only the data directory may be writable.
-  const folder = await mkdtemp(join(tmpdir(), "folio-lock-")).catch(() =>
-    mkdtemp(join(directory, "..", "folio-lock-")),
-  );
+  const folder = await mkdtemp(join(parent, "folio-lock-"));
   try {
     await symlink(resolve(directory, "LOCK"), join(folder, "LOCK"));
     const level = await openUnlessLocked(folder);

@@ -1,5 +1,6 @@
-import { link, readdir, readFile, rename, rm, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { link, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
+import { constants } from "node:os";
+import { dirname, join } from "node:path";
 import { syncDirectory } from "../../../lib/atomic-file.js";
 import { replaceFile } from "./files.js";
 import { liveLogs, loadManifest, logName, type VerifiedLevel, type WriteAheadLog } from "./verify/verify.js";
@@ -20,6 +21,8 @@ const KEPT_NAME = /^KEPT-(\d+)-(\d+)$/;
 /** A batch begins with its first sequence number (8 bytes) and its number of operations (4 bytes). */
 const COUNT_AT = 8;
 const BATCH_HEADER_BYTES = 12;
+/** Room for a copy of a log, and for the tables of replaying its batches twice. */
+const ROOM_FACTOR = 3;
 
 export function isKeptLog(name: string): boolean {
   return KEPT_NAME.test(name);
@@ -31,25 +34,46 @@ function keptPath(directory: string, { manifest, lastSequence }: KeptLog): strin
 
 /**
  * Keeps the batches that LevelDB is about to replay. The caller must hold the directory's lock.
- * @returns undefined if there are none
+ * @returns undefined if there are none, or there is no room for them
  */
 export async function keepLog(directory: string, { manifest, logs }: VerifiedLevel): Promise<KeptLog | undefined> {
   const newest = logs.at(-1);
   if (newest === undefined) return undefined;
   const path = join(directory, newest.name);
-  const batches = batchesOf(logs);
+  const all = batchesOf(logs);
   // A compaction may have noted the last write in the MANIFEST already. An empty batch then raises the number.
-  const isNoted = lastSequenceOf(batches) <= manifest.lastSequence;
-  if (isNoted) batches.push(emptyBatch(manifest.lastSequence + 1));
+  if (lastSequenceOf(all) <= manifest.lastSequence) all.push(emptyBatch(manifest.lastSequence + 1));
   // The number only proves that the newest log was read, so that log gets all batches. Replaying one twice is harmless.
-  if (batches.length > newest.records.length) await replaceFile(path, recordLog(batches));
+  const isRewritten = all.length > newest.records.length && (await replaceIfRoom(path, recordLog(all)));
+  const batches = isRewritten ? all : newest.records;
 
   const kept = { manifest: manifest.nextFileNumber, lastSequence: lastSequenceOf(batches) };
   const second = keptPath(directory, kept);
   // File systems without hard links disagree about the error code.
-  await link(path, second).catch(async () => replaceFile(second, await readFile(path)));
+  const isKept = await link(path, second).then(
+    () => true,
+    async () => replaceIfRoom(second, await readFile(path)),
+  );
   await syncDirectory(directory);
-  return kept;
+  return isKept ? kept : undefined;
+}
+
+/**
+ * A start on a nearly full disk needs its space for the replay, so it goes without the copy.
+ * @returns whether the file was written
+ */
+async function replaceIfRoom(path: string, content: Buffer): Promise<boolean> {
+  const space = await statfs(dirname(path)).catch(() => undefined);
+  if (space !== undefined && space.bavail * space.bsize < ROOM_FACTOR * content.length) return false;
+  try {
+    await replaceFile(path, content);
+    return true;
+  } catch (error) {
+    // A quota doesn't show in the free space. Node has no name for its error code.
+    const { code, errno = 0 } = error as NodeJS.ErrnoException;
+    if (code === "ENOSPC" || -errno === constants.errno.EDQUOT) return false;
+    throw error;
+  }
 }
 
 /**
