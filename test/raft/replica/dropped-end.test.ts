@@ -1,49 +1,20 @@
 import t from "tap";
-import { LIMITS } from "../../../src/raft/replica/options.js";
 import type { DroppedEnd } from "../../../src/raft/storage/log-store.js";
 import type { PeerMessage } from "../../../src/raft/transport/transport.js";
+import {
+  crash,
+  draw,
+  dropMessages,
+  ENDS,
+  hasLeader,
+  loseLastDraw,
+  MINUTE_MS,
+  reasonOf,
+  start,
+  untilUnmarked,
+  warningOf,
+} from "./harness/dropped-end.js";
 import { readyCluster, type VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
-
-const MINUTE_MS = LIMITS.missingVoterMs;
-const ENDS: readonly DroppedEnd[] = ["torn", "damaged"];
-
-function draw(cluster: VirtualCluster, line: string, node = cluster.leader): number | undefined {
-  const answer = node.propose(line);
-  cluster.time.until(() => answer.result !== undefined || answer.failure !== undefined, 20_000);
-  return answer.result;
-}
-
-const hasLeader = ({ nodes }: VirtualCluster) => nodes.some(({ replica }) => replica?.isLeader === true);
-const reasonOf = ({ replica }: VirtualNode) => replica?.view().reason;
-const warningOf = ({ replica }: VirtualNode) => replica?.view().warning;
-
-async function crash(...nodes: readonly VirtualNode[]): Promise<void> {
-  for (const node of nodes) await node.crash();
-}
-
-async function start(...nodes: readonly VirtualNode[]): Promise<void> {
-  for (const node of nodes) await node.start();
-}
-
-function untilUnmarked({ time, nodes }: VirtualCluster): void {
-  time.until(() => nodes.every(({ replica, logDisk }) => replica === undefined || logDisk.droppedEnd === undefined));
-}
-
-/** A bare majority acknowledges the line "last". Then all nodes are down, and one of that majority has lost the line. */
-async function loseLastDraw(end: DroppedEnd, { size = 3, isLeaderHit = false } = {}) {
-  const cluster = await readyCluster(size);
-  const { leader, followers } = cluster;
-  draw(cluster, "first");
-  cluster.settledLines();
-  const lagging = followers.slice(0, (size - 1) / 2);
-  const majority = [leader, ...followers.slice(lagging.length)];
-  await crash(...lagging);
-  draw(cluster, "last");
-  await crash(...majority);
-  const [marked, ...holders] = (isLeaderHit ? majority : majority.toReversed()) as [VirtualNode, ...VirtualNode[]];
-  marked.logDisk.dropEnd(1, end);
-  return { cluster, marked, lagging, holders, holder: holders[0] as VirtualNode };
-}
 
 /** Makes the nodes' status messages look like those of 0.11.0. */
 function omitLastTerm({ network }: VirtualCluster): void {
@@ -85,7 +56,7 @@ t.test("after a torn write, a node goes on without a missing voter after a minut
   await start(...lagging);
   const startedAt = cluster.time.nowMs;
   cluster.time.advance(1000);
-  t.match(reasonOf(marked), new RegExp(`without node ${holder.id}.*waits 60 s`));
+  t.match(reasonOf(marked), new RegExp(`without node ${holder.id}.*Start node ${holder.id}.*up for 60 s`));
   cluster.time.until(() => hasLeader(cluster), MINUTE_MS);
   t.ok(cluster.time.nowMs - startedAt >= MINUTE_MS);
   cluster.untilReady();
@@ -114,32 +85,38 @@ t.test("after damage, a node keeps waiting across restarts, and names the surviv
 });
 
 t.test("once the minute is over, a voter that is present still gets its newer log elected", async (t) => {
-  for (const isLeaderHit of [false, true]) {
-    const { cluster, marked, lagging, holder } = await loseLastDraw("torn", { size: 5, isLeaderHit });
-    // Its slow disk lets the lagging nodes campaign first.
-    holder.syncMs = 100;
-    await start(marked, holder, ...lagging);
-    cluster.time.until(() => hasLeader(cluster), 2 * MINUTE_MS);
-    cluster.untilReady();
-    t.same(cluster.settledLines(), ["first", "last"]);
-  }
+  const { cluster, marked, lagging, holder } = await loseLastDraw("torn", { size: 5 });
+  dropMessages(cluster, ({ type }, from) => from === holder.id && type === "voteRequest");
+  await start(marked, holder);
+  // The minute only begins with a majority.
+  cluster.time.advance(2.1 * MINUTE_MS);
+  await start(...lagging);
+  cluster.time.advance(1.1 * MINUTE_MS);
+  t.notOk(hasLeader(cluster));
+  dropMessages(cluster, () => false);
+  cluster.untilReady();
+  t.same(cluster.settledLines(), ["first", "last"]);
 });
 
-t.test("a voter that can't win delays the nodes with a torn end for two minutes at most", async (t) => {
-  const cluster = await readyCluster(3);
-  const { leader, followers } = cluster;
-  for (const { id } of followers) cluster.network.cut(leader.id, id);
-  leader.propose("never committed");
-  cluster.time.advance(20);
-  await crash(...cluster.nodes);
-  for (const node of followers) node.logDisk.dropEnd(0, "torn");
-  for (const { id } of followers) cluster.network.heal(leader.id, id);
-  cluster.network.filter = (from, _to, messages) =>
-    messages.filter(({ type }) => from !== leader.id || type !== "voteRequest");
-  await start(...cluster.nodes);
-  cluster.time.advance(2 * MINUTE_MS + 2000);
-  t.equal(draw(cluster, "next"), 1);
-});
+for (const end of ENDS) {
+  t.test(`nodes with a ${end} end name a voter whose log is newer, but which can't win`, async (t) => {
+    const cluster = await readyCluster(3);
+    const { leader, followers } = cluster;
+    for (const { id } of followers) cluster.network.cut(leader.id, id);
+    leader.propose("never committed");
+    cluster.time.advance(20);
+    await crash(...cluster.nodes);
+    for (const node of followers) node.logDisk.dropEnd(0, end);
+    for (const { id } of followers) cluster.network.heal(leader.id, id);
+    dropMessages(cluster, ({ type }, from) => from === leader.id && type === "voteRequest");
+    await start(...cluster.nodes);
+    cluster.time.advance(2000);
+    const otherwise = end === "torn" ? "up for 120 s" : `folio recover.* on node ${leader.id},`;
+    for (const node of followers) t.match(reasonOf(node), new RegExp(`check node ${leader.id}.*${otherwise}`));
+    cluster.time.advance(2 * MINUTE_MS);
+    t.equal(hasLeader(cluster), end === "torn");
+  });
+}
 
 t.test("a node doesn't go on without a voter that has shown it a committed entry that the rest lack", async (t) => {
   const { cluster, marked, lagging, holder } = await loseLastDraw("torn");
@@ -147,13 +124,15 @@ t.test("a node doesn't go on without a voter that has shown it a committed entry
   cluster.time.until(() => holder.isReady);
   // Only the holder's status reaches the marked node. Then the lagging node is rolled back behind it.
   const [behind] = lagging as [VirtualNode];
-  cluster.network.filter = (_from, to, messages) =>
-    messages.filter(({ type }) => to !== marked.id || type === "hello" || type === "status");
+  dropMessages(cluster, ({ type }, _from, to) => to === marked.id && type !== "hello" && type !== "status");
   await crash(behind);
   await start(marked);
   cluster.time.advance(100);
+  // After a restart, it reports a lower commit index.
+  await holder.restart();
+  cluster.time.advance(100);
   await crash(holder);
-  cluster.network.filter = (_from, _to, messages) => messages;
+  dropMessages(cluster, () => false);
   behind.logDisk.dropEnd(1, "torn");
   await start(behind);
   cluster.time.advance(3 * MINUTE_MS);
@@ -178,34 +157,56 @@ t.test("a marked node follows a leader that has a majority without it, even if a
   t.equal(draw(cluster, "third"), 3, "without the mark, its vote counts as usual");
 });
 
-t.test("the mark stays until the committed entries are on the node's disk", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("damaged");
+/** The marked node follows the holder, but gets none of its entries. */
+async function followWithoutEntries(end: DroppedEnd) {
+  const nodes = await loseLastDraw(end);
+  const { cluster, marked, lagging, holder } = nodes;
   await start(holder, ...lagging);
   cluster.untilReady();
-  cluster.network.filter = (_from, to, messages) =>
-    messages.filter((message) => to !== marked.id || message.type !== "appendRequest" || message.entries.length === 0);
+  dropMessages(cluster, (message, _from, to) => to === marked.id && "entries" in message && message.entries.length > 0);
   await start(marked);
+  return nodes;
+}
+
+t.test("the mark stays until the committed entries are on the node's disk", async (t) => {
+  const { cluster, marked } = await followWithoutEntries("damaged");
   cluster.time.advance(5000);
   t.equal(marked.replica?.view().leader, cluster.leader.id);
   t.equal(marked.logDisk.droppedEnd, "damaged");
-  cluster.network.filter = (_from, _to, messages) => messages;
+  dropMessages(cluster, () => false);
   untilUnmarked(cluster);
+  t.equal(marked.replica?.core?.durableIndex, cluster.leader.replica?.core?.commitIndex);
   t.same(cluster.settledLines(), ["first", "last"]);
+});
+
+t.test("the minute doesn't run while a marked node follows a leader", async (t) => {
+  const { cluster, marked, holder } = await followWithoutEntries("torn");
+  cluster.time.advance(1.1 * MINUTE_MS);
+  // The leader's last entry reaches no other node, but its status does.
+  dropMessages(cluster, (message) => "entries" in message && message.entries.length > 0);
+  holder.propose("never committed");
+  cluster.time.advance(1000);
+  await crash(holder);
+  dropMessages(cluster, () => false);
+  cluster.time.advance(5000);
+  t.notOk(hasLeader(cluster));
+  t.equal(warningOf(marked), "");
+  cluster.time.until(() => hasLeader(cluster), MINUTE_MS);
+  t.match(warningOf(marked), `went on without node ${holder.id}`);
 });
 
 /** Pauses the leader. One follower wins the other's vote, and writes its first entry. The voter then forgets its vote. */
 async function forgetVote() {
   const cluster = await readyCluster(3);
-  const { leader: deposed, followers, network, time } = cluster;
+  const { leader: deposed, followers, time } = cluster;
   deposed.time.pause();
-  network.filter = (from, to, messages) =>
-    messages.filter(({ type }) => to !== deposed.id && (from === deposed.id || type !== "appendRequest"));
+  dropMessages(cluster, ({ type }, from, to) => to === deposed.id || (from !== deposed.id && type === "appendRequest"));
   time.until(() => followers.some(({ replica }) => replica?.isLeader === true));
   time.advance(10);
   const winner = followers.find(({ replica }) => replica?.isLeader === true) as VirtualNode;
   const marked = followers.find((node) => node !== winner) as VirtualNode;
   await crash(winner, marked);
-  network.filter = (_from, _to, messages) => messages;
+  dropMessages(cluster, () => false);
   marked.logDisk.dropEnd(1, "damaged");
   return { cluster, deposed, winner, marked };
 }
@@ -228,17 +229,24 @@ t.test("a node that forgot its vote doesn't vote again in that term", async (t) 
   const term = (second.replica?.view().term ?? 0) + 1;
   await crash(...cluster.nodes);
   // The first candidate gets the vote, and dies before it hears of it.
-  cluster.network.filter = (from, _to, messages) =>
-    messages.filter((message) => from !== marked.id || (message.type !== "voteRequest" && !isVote(message)));
+  dropMessages(cluster, (message, from) => from === marked.id && (message.type === "voteRequest" || isVote(message)));
   await start(marked, first);
   cluster.time.until(() => marked.replica?.core?.state.votedFor === first.id && marked.replica.view().term === term);
   cluster.time.advance(10);
   await crash(marked, first);
   marked.logDisk.dropEnd(1, "damaged");
   cluster.network.cut(first.id, second.id);
+  // The second candidate asks for a vote in that term too, as if it had won a PreVote elsewhere.
   cluster.network.filter = (from, _to, messages) =>
-    messages.filter(({ type }) => from === second.id || type !== "voteRequest");
+    messages.flatMap((message): PeerMessage[] => {
+      if (message.type !== "voteRequest") return [message];
+      return from === second.id ? [{ ...message, preVote: false, term }] : [];
+    });
   await start(...cluster.nodes);
+  cluster.time.advance(2000);
+  t.equal(marked.replica?.core?.term, term);
+  t.not(marked.replica?.core?.state.votedFor, second.id);
+  dropMessages(cluster, ({ type }, from) => from !== second.id && type === "voteRequest");
   cluster.time.until(() => hasLeader(cluster));
   t.equal(cluster.leader, second);
   t.ok((second.replica?.view().term ?? 0) > term);
@@ -248,80 +256,20 @@ function isVote(message: PeerMessage): boolean {
   return message.type === "voteReply" && !message.preVote;
 }
 
-async function addLearner(cluster: VirtualCluster, id: number): Promise<VirtualNode> {
-  const node = cluster.joiner(id);
-  await node.start();
-  cluster.changed({ kind: "add", nodeId: id, storeId: node.storeId, address: node.address });
-  cluster.untilReady();
-  return node;
-}
-
-t.test("a node that lost its own promotion votes with care too", async (t) => {
-  const cluster = await readyCluster(2);
-  const { leader } = cluster;
-  const [lagging] = cluster.followers as [VirtualNode];
-  const marked = await addLearner(cluster, 3);
-  cluster.changed({ kind: "promote", nodeId: 3 });
-  cluster.settledLines();
-  await crash(lagging);
-  draw(cluster, "last");
-  await crash(leader, marked);
-  marked.logDisk.dropEnd(2, "damaged");
-  await start(marked, lagging);
-  t.equal(marked.replica?.view().members.at(-1)?.kind, "learner");
-  cluster.time.advance(2 * MINUTE_MS);
-  t.notOk(hasLeader(cluster));
-  t.match(reasonOf(marked), `doesn't vote without node ${leader.id},`);
-  await start(leader);
-  cluster.untilReady();
-  t.same(cluster.settledLines(), ["last"]);
-});
-
-t.test("a single voter that lost a learner's promotion doesn't lead alone", async (t) => {
-  const cluster = await readyCluster(1);
-  const marked = cluster.leader;
-  const promoted = await addLearner(cluster, 2);
-  cluster.changed({ kind: "promote", nodeId: 2 });
-  draw(cluster, "last");
-  await crash(marked, promoted);
-  marked.logDisk.dropEnd(2, "damaged");
-  await start(marked);
-  t.equal(marked.replica?.view().members.at(-1)?.kind, "learner");
-  cluster.time.advance(MINUTE_MS - 1000);
-  t.notOk(hasLeader(cluster));
-  await start(promoted);
-  cluster.untilReady();
-  t.same(cluster.settledLines(), ["last"]);
-});
-
-t.test("a dead learner delays a single voter for a minute, and three voters not at all", async (t) => {
-  for (const [size, limitMs] of [
-    [1, MINUTE_MS + 2000],
-    [3, 1000],
-  ] as const) {
-    const cluster = await readyCluster(size);
-    const voters = [...cluster.nodes];
-    await addLearner(cluster, size + 1);
-    await crash(...cluster.nodes);
-    for (const node of voters) node.logDisk.dropEnd(0, "damaged");
-    await start(...voters);
-    cluster.time.advance(limitMs);
-    t.equal(draw(cluster, "next"), 1);
-  }
-});
-
-t.test("a marked node doesn't wait for a voter that was removed while it was down", async (t) => {
-  const cluster = await readyCluster(4);
-  const [marked, removed] = cluster.followers as [VirtualNode, VirtualNode];
-  await crash(marked);
-  cluster.changed({ kind: "remove", nodeId: removed.id });
-  await crash(...cluster.nodes);
-  const voters = cluster.nodes.filter((node) => node !== removed);
-  for (const node of voters) node.logDisk.dropEnd(0, "damaged");
-  await start(...voters);
-  cluster.untilReady();
-  untilUnmarked(cluster);
-  t.same(voters.map(warningOf), ["", "", ""]);
+t.test("a request that a marked node held back isn't answered on a new stream", async (t) => {
+  const { cluster, marked, lagging, holder } = await loseLastDraw("damaged");
+  await start(marked, holder);
+  cluster.time.advance(1000);
+  let replies = 0;
+  dropMessages(cluster, ({ type }, from) => {
+    if (type === "voteReply" && from === marked.id) replies++;
+    return type === "voteRequest";
+  });
+  await holder.restart();
+  cluster.time.advance(100);
+  await start(...lagging);
+  cluster.time.advance(1000);
+  t.equal(replies, 0);
 });
 
 for (const end of ENDS) {
@@ -379,5 +327,26 @@ t.test("with all nodes present, marks cost a restart at most one more round trip
   for (const lastStartsAfterMs of [0, 150, 1000]) {
     const tookMs = await medianRestartMs("damaged", lastStartsAfterMs);
     t.ok(tookMs <= limitMs, `${tookMs} of ${limitMs} simulated ms, if one node starts ${lastStartsAfterMs} ms later`);
+  }
+});
+
+t.test("an election that had to wait for a late status goes ahead as soon as that arrives", async (t) => {
+  // In the first case, all three nodes miss their turn. In the second, one asks, and the others hold its request.
+  for (const late of [[1, 2, 3], [3]]) {
+    const cluster = await readyCluster(3);
+    cluster.settledLines();
+    await crash(...cluster.nodes);
+    for (const node of cluster.nodes) node.logDisk.dropEnd(0, "damaged");
+    dropMessages(cluster, ({ type }, from) => type === "status" && late.includes(from));
+    await start(...cluster.nodes);
+    cluster.time.advance(2000);
+    const awaited = new Set(late);
+    dropMessages(cluster, ({ type }, from) => {
+      if (type === "status") awaited.delete(from);
+      return false;
+    });
+    cluster.time.until(() => awaited.size === 0);
+    cluster.time.advance(10);
+    t.ok(hasLeader(cluster), `late: ${late}`);
   }
 });

@@ -242,7 +242,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/health/dropped-end.js",
-        find: "return objections.filter((objection) => waitedMs < this.#patienceMs(objection));",
+        find: "return objections.filter((objection) => this.#waitedMs < this.#patienceMs(objection));",
         replace: "return [];",
       },
     ],

@@ -1,6 +1,5 @@
 import type { NodeId } from "../../core/types.js";
 import type { DroppedEnd } from "../../storage/log-store.js";
-import { LIMITS } from "../options.js";
 
 // What a node with a dropped end of its log tells operators. docs/troubleshooting.md quotes these texts.
 
@@ -32,21 +31,25 @@ export function wentOnWarning(end: DroppedEnd, ignored: readonly NodeId[]): stri
 
 interface Wait {
   readonly awaited: readonly NodeId[];
-  /** The node will go on without them. */
-  readonly isLimited: boolean;
+  /** The awaited nodes that aren't reachable. */
+  readonly missing: readonly NodeId[];
+  /** When the node goes on without them; may be infinite. */
+  readonly limitMs: number;
   /** The reachable node with the newest log. */
   readonly newest: NodeId;
 }
 
-export function waitingReason(end: DroppedEnd, { awaited, isLimited, newest }: Wait): string {
+export function waitingReason(end: DroppedEnd, { awaited, missing, limitMs, newest }: Wait): string {
   const waits = `${FINDING[end]}, and doesn't vote without ${names(awaited)}, which may have numbers that it lost.`;
-  const them = awaited.length === 1 ? "it" : "them";
-  if (isLimited)
-    return `${waits} It waits ${LIMITS.missingVoterMs / 1000} s for ${them}, and then goes on with a warning.`;
-  const recover = `\`folio recover --new-cluster --safety-distance COUNT\` on node ${newest}, which has the newest log`;
-  const count = "COUNT must exceed the draws that any sequence may have lost";
-  if (awaited.includes(newest)) return `${waits} Stop all nodes, and run ${recover}. ${count}.`;
-  return `${waits} Start ${them}. To go on without ${them}, stop all nodes, and run ${recover} of the rest. ${count}.`;
+  const first =
+    missing.length > 0
+      ? `Start ${names(missing)} on the same data.`
+      : `If no leader is elected, check ${names(awaited)}, and start any voter that is down.`;
+  const otherwise = Number.isFinite(limitMs)
+    ? `Otherwise this node goes on with a warning, once a majority has been up for ${limitMs / 1000} s.`
+    : "Only if that is impossible, stop all nodes, and run `folio recover --new-cluster --safety-distance COUNT` on " +
+      `node ${newest}, which has the newest reachable log. COUNT must exceed the draws that any sequence may have lost.`;
+  return `${waits} ${first} ${otherwise}`;
 }
 
 function names(ids: readonly NodeId[]): string {

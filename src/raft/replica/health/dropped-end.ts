@@ -1,5 +1,5 @@
 import { isUpToDate } from "../../core/log.js";
-import { voterIds } from "../../core/quorum.js";
+import { isVoter, majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import { isHardStateDurable } from "../../core/state.js";
 import type { AppendRequest, InstallSnapshot, LogIndex, NodeId, RaftMessage, VoteRequest } from "../../core/types.js";
@@ -11,7 +11,7 @@ import { LIMITS } from "../options.js";
 import { aloneWarning, droppedNotice, UNMARKED, waitingReason, wentOnWarning } from "./dropped-end-messages.js";
 import { lastOf, type NodeLog, type Objection, PeerLogs } from "./peer-logs.js";
 
-type Members = Pick<Membership, "peers" | "helloOf">;
+type Members = Pick<Membership, "helloOf">;
 
 /**
  * Keeps a node that dropped the end of its log from contradicting what it may have promised there (README.md, "A dropped
@@ -29,10 +29,12 @@ export class DroppedEndGuard {
   /** The id of all of this guard's reads. It is random, so a reply to an earlier process doesn't match. */
   readonly #readId: number;
   #isMarked = true;
-  /** No leader of a term that this node has forgotten can be ahead of the ones that it follows. */
+  /** The node knows that it hasn't helped to depose the leaders that it follows. */
   #trustsLeaders = false;
-  /** The start of the wait, in monotonic ms; undefined until there is another node to hold an election with. */
-  #waitingSince: number | undefined;
+  /** How long a majority has been reachable since the last message of a trusted leader. */
+  #waitedMs = 0;
+  /** The last turn, in monotonic ms, if a majority was reachable then. */
+  #waitingAt: number | undefined;
   #asked = { term: 0, at: Number.NEGATIVE_INFINITY };
   /** What a current leader had committed after this process started. */
   #commitIndex: LogIndex | undefined;
@@ -56,7 +58,6 @@ export class DroppedEndGuard {
     const hello = this.#membership.helloOf(from);
     if (!this.#isMarked || hello === undefined) return;
     this.#logs.heardStatus(hello, status);
-    this.#waitingSince ??= now;
     core.learnTerm(this.#logs.knownTerm, now);
     this.#context.scheduler.wake();
   }
@@ -66,7 +67,7 @@ export class DroppedEndGuard {
     if (!this.#isMarked) return true;
     switch (message.type) {
       case "voteRequest":
-        return this.#admitsCandidate(core, message, now);
+        return this.#admitsCandidate(core, message);
       case "appendRequest":
       case "installSnapshot":
         // The core rejects an earlier term, which deposes that leader.
@@ -82,22 +83,22 @@ export class DroppedEndGuard {
     }
   }
 
-  #admitsCandidate(core: RaftCore, request: VoteRequest, now: number): boolean {
+  #admitsCandidate(core: RaftCore, request: VoteRequest): boolean {
     const hello = this.#membership.helloOf(request.from);
     if (hello !== undefined) this.#logs.heardRequest(hello, request);
     this.#held.delete(request.from);
     // The core rejects this one with its term, so that the candidate catches up.
     if (request.preVote && request.term <= core.term) return true;
-    if (this.#mayGrant(request, now)) return true;
+    if (this.#mayGrant(request)) return true;
     this.#held.set(request.from, request);
     return false;
   }
 
-  #mayGrant(request: VoteRequest, now: number): boolean {
+  #mayGrant(request: VoteRequest): boolean {
     const log = this.#logOf(request.from);
     if (log === undefined || request.term <= this.#logs.knownTerm) return false;
     const objections = this.#logs.objectionsTo({ ...log, last: lastOf(request) });
-    if (this.#standing(objections, now).length > 0) return false;
+    if (this.#standing(objections).length > 0) return false;
     if (!request.preVote) this.#warnOf(objections);
     return true;
   }
@@ -114,10 +115,10 @@ export class DroppedEndGuard {
       const unheard = this.#logs
         .objectionsTo(log)
         .filter(({ kind }) => kind === "unheard" || kind === "unheardLearner");
-      this.#trustsLeaders = this.#standing(unheard, now).length === 0;
+      this.#trustsLeaders = this.#standing(unheard).length === 0;
       if (this.#trustsLeaders) this.#warnOf(unheard);
     }
-    if (this.#trustsLeaders) this.#waitingSince = now;
+    if (this.#trustsLeaders) this.#waitedMs = 0;
     const { options, ports } = this.#context;
     const isDue = term !== this.#asked.term || now - this.#asked.at >= options.electionTimeoutMs;
     if (this.#commitIndex === undefined && isDue) {
@@ -135,9 +136,9 @@ export class DroppedEndGuard {
   restrain(core: RaftCore, now: number): boolean {
     if (!this.#isMarked) return false;
     const isAlone = voterIds(core.configuration).every((id) => id === core.id);
-    if (isAlone) this.#waitingSince ??= now;
+    this.#countWait(core, now);
     const objections = this.#logs.objectionsTo(ownLog(core));
-    const mustWait = this.#standing(objections, now).length > 0;
+    const mustWait = this.#standing(objections).length > 0;
     if (core.roleName === "candidate" || core.roleName === "leader") {
       if (isAlone) this.#warn(aloneWarning(this.#end));
       else if (!mustWait) this.#warnOf(objections);
@@ -157,7 +158,7 @@ export class DroppedEndGuard {
   /** Catches up on the elections that the wait has delayed, so that they don't cost another election timeout. */
   #resume(core: RaftCore, mustWait: boolean, now: number): void {
     for (const [peer, request] of this.#held) {
-      if (!this.#mayGrant(request, now)) continue;
+      if (!this.#mayGrant(request)) continue;
       this.#held.delete(peer);
       // Campaigning as well would split the vote.
       this.#missedElection = false;
@@ -176,23 +177,44 @@ export class DroppedEndGuard {
     log.unmark((failure) => observer.notice(failure === undefined ? "info" : "warn", failure?.message ?? UNMARKED));
   }
 
-  /** Why this node keeps the newest log that it knows from being elected; "" if it doesn't. */
-  reason(core: RaftCore, now: number): string {
+  /** The wait only counts while it delays an election. Otherwise it could be over before the first one is possible. */
+  #countWait(core: RaftCore, now: number): void {
+    const { present, candidate } = this.#survey(core);
+    const voters = voterIds(candidate.configuration);
+    const hasMajority = present.filter(({ id }) => voters.includes(id)).length >= majority(voters.length);
+    this.#waitedMs += now - (this.#waitingAt ?? now);
+    this.#waitingAt = hasMajority ? now : undefined;
+  }
+
+  /** The logs of this node and the reachable ones, newest first, and the first of them whose node is a voter. */
+  #survey(core: RaftCore): { readonly present: readonly NodeLog[]; readonly candidate: NodeLog } {
+    const reachable = this.#logs.all.filter((log) => this.#logOf(log.id) === log);
+    const present = [ownLog(core), ...reachable].sort(newestFirst);
+    return { present, candidate: present.find(({ id, configuration }) => isVoter(configuration, id)) ?? ownLog(core) };
+  }
+
+  /** Why this node may be delaying an election; "" if it isn't. */
+  reason(core: RaftCore): string {
     if (!this.#isMarked) return "";
-    const present = this.#logs.all.filter(({ id }) => this.#membership.peers.isReachable(id));
-    const logs = [ownLog(core), ...present].sort(newestFirst);
-    const [newest = ownLog(core)] = logs;
-    const candidate = logs.find(({ id, configuration }) => voterIds(configuration).includes(id)) ?? newest;
-    const standing = this.#standing(this.#logs.objectionsTo(candidate), now);
-    if (standing.length === 0) return "";
-    const isLimited = standing.every((objection) => Number.isFinite(this.#patienceMs(objection)));
-    return waitingReason(this.#end, { awaited: standing.map(({ id }) => id), isLimited, newest: newest.id });
+    const { present, candidate } = this.#survey(core);
+    // No candidate needs the vote of a removed node.
+    if (!isVoter(candidate.configuration, core.id)) return "";
+    const toCandidate = this.#standing(this.#logs.objectionsTo(candidate));
+    // The candidate may be unable to campaign, for example because its disk hangs.
+    const standing = toCandidate.length > 0 ? toCandidate : this.#standing(this.#logs.objectionsTo(ownLog(core)));
+    const awaited = standing.map(({ id }) => id);
+    if (awaited.length === 0) return "";
+    return waitingReason(this.#end, {
+      awaited,
+      missing: awaited.filter((id) => !present.some((log) => log.id === id)),
+      limitMs: Math.max(...standing.map((objection) => this.#patienceMs(objection))),
+      newest: (present[0] ?? candidate).id,
+    });
   }
 
   /** The objections that this node hasn't waited out. */
-  #standing(objections: readonly Objection[], now: number): readonly Objection[] {
-    const waitedMs = now - (this.#waitingSince ?? now);
-    return objections.filter((objection) => waitedMs < this.#patienceMs(objection));
+  #standing(objections: readonly Objection[]): readonly Objection[] {
+    return objections.filter((objection) => this.#waitedMs < this.#patienceMs(objection));
   }
 
   #patienceMs({ id, kind }: Objection): number {
@@ -200,10 +222,11 @@ export class DroppedEndGuard {
     if (kind === "unheardLearner") return LIMITS.missingVoterMs;
     if (kind === "committed" || this.#end === "damaged") return Number.POSITIVE_INFINITY;
     // A voter with a newer log gets its chance to win once the missing ones no longer count.
-    const isPresent = kind === "newer" && this.#membership.peers.isReachable(id);
+    const isPresent = kind === "newer" && this.#logOf(id) !== undefined;
     return (isPresent ? 2 : 1) * LIMITS.missingVoterMs;
   }
 
+  /** Undefined unless the peer is connected, and has sent a status. */
   #logOf(peer: NodeId): NodeLog | undefined {
     const hello = this.#membership.helloOf(peer);
     return hello && this.#logs.of(hello);

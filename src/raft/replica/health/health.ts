@@ -217,7 +217,7 @@ export class Health implements ApplyObserver {
   /** A node that was removed while it was down never hears from a leader again. */
   #noLeaderReason(core: RaftCore): string {
     const { peersWithoutThisStore, rejoinAdvice } = this.#membership;
-    const waiting = this.droppedEnd?.reason(core, this.#context.ports.clock.monotonic());
+    const waiting = this.droppedEnd?.reason(core);
     if (waiting) return `No leader is known. ${waiting}`;
     if (peersWithoutThisStore.length === 0) return "No leader is known.";
     const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");

@@ -61,7 +61,9 @@ export class PeerLogs {
     if (configuration === undefined) return;
     const known = this.#logs.get(storeId);
     if (known === undefined) this.#knownTerm = Math.max(this.#knownTerm, status.term);
-    const { lastIndex: index, lastTerm, commitIndex } = status;
+    const { lastIndex: index, lastTerm } = status;
+    // A peer that has restarted reports less than it knew.
+    const commitIndex = Math.max(status.commitIndex, known?.commitIndex ?? 0);
     const asked = lastTerm === undefined && known?.isExact === true ? known.last : undefined;
     const last = asked ?? { index, term: lastTerm ?? status.term };
     const isExact = lastTerm !== undefined || asked !== undefined;

@@ -1,0 +1,127 @@
+import t from "tap";
+import {
+  addLearner,
+  crash,
+  draw,
+  hasLeader,
+  MINUTE_MS,
+  reasonOf,
+  start,
+  untilUnmarked,
+  warningOf,
+} from "../harness/dropped-end.js";
+import { readyCluster, type VirtualNode } from "../harness/virtual-cluster.js";
+
+t.test("a node that lost its own promotion votes with care too", async (t) => {
+  const cluster = await readyCluster(2);
+  const { leader } = cluster;
+  const [lagging] = cluster.followers as [VirtualNode];
+  const marked = await addLearner(cluster, 3);
+  cluster.changed({ kind: "promote", nodeId: 3 });
+  cluster.settledLines();
+  await crash(lagging);
+  draw(cluster, "last");
+  await crash(leader, marked);
+  marked.logDisk.dropEnd(2, "damaged");
+  await start(marked, lagging);
+  t.equal(marked.replica?.view().members.at(-1)?.kind, "learner");
+  cluster.time.advance(2 * MINUTE_MS);
+  t.notOk(hasLeader(cluster));
+  t.match(reasonOf(marked), `doesn't vote without node ${leader.id},`);
+  await start(leader);
+  cluster.untilReady();
+  t.same(cluster.settledLines(), ["last"]);
+});
+
+t.test("a single voter that lost a learner's promotion doesn't lead alone", async (t) => {
+  const cluster = await readyCluster(1);
+  const marked = cluster.leader;
+  const promoted = await addLearner(cluster, 2);
+  cluster.changed({ kind: "promote", nodeId: 2 });
+  draw(cluster, "last");
+  await crash(marked, promoted);
+  marked.logDisk.dropEnd(2, "damaged");
+  await start(marked);
+  t.equal(marked.replica?.view().members.at(-1)?.kind, "learner");
+  cluster.time.advance(MINUTE_MS - 1000);
+  t.notOk(hasLeader(cluster));
+  await start(promoted);
+  cluster.untilReady();
+  t.same(cluster.settledLines(), ["last"]);
+});
+
+t.test("a dead learner delays a single voter for a minute, and three voters not at all", async (t) => {
+  for (const [size, limitMs] of [
+    [1, MINUTE_MS + 2000],
+    [3, 1000],
+  ] as const) {
+    const cluster = await readyCluster(size);
+    const voters = [...cluster.nodes];
+    await addLearner(cluster, size + 1);
+    await crash(...cluster.nodes);
+    for (const node of voters) node.logDisk.dropEnd(0, "damaged");
+    await start(...voters);
+    cluster.time.advance(limitMs);
+    t.equal(draw(cluster, "next"), 1);
+  }
+});
+
+t.test("a marked node doesn't wait for a voter that was removed while it was down", async (t) => {
+  const cluster = await readyCluster(4);
+  const [marked, removed] = cluster.followers as [VirtualNode, VirtualNode];
+  await crash(marked);
+  cluster.changed({ kind: "remove", nodeId: removed.id });
+  await crash(...cluster.nodes);
+  const voters = cluster.nodes.filter((node) => node !== removed);
+  for (const node of voters) node.logDisk.dropEnd(0, "damaged");
+  await start(...voters);
+  cluster.untilReady();
+  untilUnmarked(cluster);
+  t.same(voters.map(warningOf), ["", "", ""]);
+});
+
+t.test("a learner's uncommitted entry doesn't keep a marked single voter from leading", async (t) => {
+  const cluster = await readyCluster(1);
+  const voter = cluster.leader;
+  const learner = await addLearner(cluster, 2);
+  voter.syncMs = 100;
+  voter.propose("never committed");
+  cluster.time.advance(50);
+  await crash(voter);
+  voter.logDisk.dropEnd(0, "damaged");
+  await start(voter);
+  t.ok((learner.replica?.core?.lastIndex ?? 0) > (voter.replica?.core?.lastIndex ?? 0));
+  cluster.time.until(() => hasLeader(cluster), 2000);
+  t.same(cluster.settledLines(), []);
+});
+
+t.test("a marked node that only sees a learner advises starting the voters first", async (t) => {
+  const cluster = await readyCluster(3);
+  const [marked, other] = cluster.followers as [VirtualNode, VirtualNode];
+  const voters = [cluster.leader, other].map(({ id }) => `node ${id}`).sort();
+  await addLearner(cluster, 4);
+  await crash(marked);
+  draw(cluster, "first");
+  cluster.settledLines();
+  await crash(cluster.leader, other);
+  marked.logDisk.dropEnd(0, "torn");
+  await start(marked);
+  cluster.time.advance(3000);
+  t.match(reasonOf(marked), `Start ${voters.join(" and ")} on the same data. Only if that is impossible`);
+});
+
+t.test("a marked node that was replaced while it was down says so, and advises no recovery", async (t) => {
+  const cluster = await readyCluster(3);
+  const [marked] = cluster.followers as [VirtualNode];
+  await crash(marked);
+  cluster.changed({ kind: "remove", nodeId: marked.id });
+  await addLearner(cluster, 4);
+  cluster.changed({ kind: "promote", nodeId: 4 });
+  cluster.network.cut(marked.id, 4);
+  cluster.time.advance(3000);
+  marked.logDisk.dropEnd(0, "damaged");
+  await start(marked);
+  cluster.time.advance(5000);
+  t.match(reasonOf(marked), "it was removed while it was offline");
+  t.notMatch(reasonOf(marked), "recover");
+});
