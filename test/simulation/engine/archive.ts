@@ -7,6 +7,7 @@ import {
   readCatalog,
   readSegment,
 } from "../../../src/node/recovery/archive/layout.js";
+import { ARCHIVE_LIMITS } from "../../../src/node/recovery/archive/limits.js";
 import { DigestMismatch } from "../../../src/node/recovery/rebuild/apply-archived.js";
 import { ArchiveBroken, loadArchived } from "../../../src/node/recovery/rebuild/archived-log.js";
 import { WHOLE_HISTORY } from "../../../src/node/recovery/rebuild/cut.js";
@@ -49,6 +50,8 @@ export function planArchive(random: Random, mounts: Random, chaosMs: number): Ar
 const CHECKER = "archive";
 /** How long a healed cluster may take to archive everything. */
 export const ARCHIVED_WITHIN_MS = 10_000;
+/** How long a new leader takes to check the archive's names. */
+export const FIRST_CHECK_MS = 1.5 * ARCHIVE_LIMITS.retryMs;
 /** A run is too short to wait out longer ones. */
 const SHORT_PAUSES = { checkPauseMaxMs: 2000, fullPauseMaxMs: 2000, repairPauseMaxMs: 2000 };
 const WITNESS_OBJECTS = /differs from the one in the archive|was replaced|doesn't continue/;

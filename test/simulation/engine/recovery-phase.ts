@@ -4,7 +4,7 @@ import type { DiskRow } from "../../../src/raft/storage/disk.js";
 import type { ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
 import { quorumOf, votersOf } from "../checkers/stores.js";
 import { HOT } from "../operations/prefixes.js";
-import { ARCHIVED_WITHIN_MS } from "./archive.js";
+import { ARCHIVED_WITHIN_MS, FIRST_CHECK_MS } from "./archive.js";
 import { FinalCalls } from "./final-calls.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import { isSound, type Simulation } from "./simulation.js";
@@ -68,6 +68,8 @@ export async function runRecovery(simulation: Simulation): Promise<RecoveryFigur
 async function checkArchive(simulation: Simulation): Promise<void> {
   const { archive, queue } = simulation;
   if (archive === undefined) return;
+  // The leader has just changed, and only looks for a hole that an unmount left after a pause.
+  if (simulation.plan.archive?.unmounts.length !== 0) await simulation.runUntil(queue.nowMs + FIRST_CHECK_MS);
   const leader = () => simulation.serving().find((node) => node.isLeader && archive.hasCaughtUp(node));
   // A new leader may need a full backup, which is throttled like any other snapshot.
   const limitMs = Math.ceil(ARCHIVED_WITHIN_MS + transfersMs(simulation));
@@ -138,7 +140,8 @@ function settleTies(simulation: Simulation, since: Map<SimulatedNode, number>): 
   const sound = simulation.serving().filter((node) => isSound(node) && voters.some(({ id }) => id === node.id));
   // A voter that needs a snapshot, or once had one, may be unable to vouch for the entry in question.
   const baseIndex = Math.max(...nodes.map(({ durable }) => durable.base.index));
-  const witnesses = sound.filter(({ durable }) => durable.stateGeneration === 0 && durable.lastIndex >= baseIndex);
+  const base = { index: baseIndex, term: committed.termAt(baseIndex) ?? 0 };
+  const witnesses = sound.filter(({ durable }) => durable.stateGeneration === 0 && durable.holds(base));
   const canDecide = witnesses.length >= Math.max(voters.length - 1, quorumOf(voters.length));
   for (const node of sound) {
     if (node.replica?.isDistrusted !== true) since.delete(node);
