@@ -112,13 +112,15 @@ function isMarked({ logDisk }: SimulatedNode): boolean {
  * A marked node waits for all voters, so they usually return. Sometimes they stay away, and it must go on without them.
  * That is only safe if no log has lost a synced write.
  */
-function withAwaitedVoters({ nodes, faultRandom }: Simulation, quorum: SimulatedNode[]): SimulatedNode[] {
+function withAwaitedVoters(simulation: Simulation, quorum: SimulatedNode[]): SimulatedNode[] {
+  const { nodes, faultRandom, conceivableConfigurations } = simulation;
   if (!quorum.some(isMarked)) return quorum;
   const hasLoss = nodes.some(({ integrity }) => integrity === "endDropped");
   if (!hasLoss && faultRandom.chance(STAYS_AWAY_CHANCE)) return quorum;
   const hasDroppedEnd = ({ status, integrity }: SimulatedNode) =>
     integrity === "endDropped" && isSound({ status, integrity: "sound" });
-  return nodes.filter((node) => isSound(node) || hasDroppedEnd(node));
+  const isMember = (node: SimulatedNode) => conceivableConfigurations.some((named) => simulation.isNamed(node, named));
+  return nodes.filter((node) => quorum.includes(node) || (isMember(node) && (isSound(node) || hasDroppedEnd(node))));
 }
 
 /** Gives the quorum's marked nodes time to go on without the members outside it. With all members up, they get none. */

@@ -131,7 +131,8 @@ function judgeExplain(books: Books, call: CallOf<"explain">): void {
   const isMeant = ({ drawId: id, counter }: Holding) => id === drawId && counter === (number?.counter ?? counter);
   const holdings = books.holdings(prefix).filter(isMeant);
   for (const holding of holdings) books.explanations.push({ holding, id: call.id });
-  if (number !== undefined) expectSame(call, "date", Object(call.result).documentDate, holdings[0]?.date);
+  // The command has the date from when it was sent. In a cluster, a correction may overtake it.
+  if (number !== undefined) expectSame(call, "date", Object(call.result).documentDate, number.date);
 }
 
 function judgeSeed(books: Books, call: CallOf<"seedSettings">): void {
