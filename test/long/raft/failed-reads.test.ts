@@ -22,7 +22,7 @@ if (!skip) {
   execFileSync("gcc", ["-shared", "-fPIC", "-o", library, "-xc", "-", "-ldl"], { input, timeout: WAIT_MS });
 }
 
-const { EDQUOT, EIO, EMFILE, ENOSPC } = constants.errno;
+const { EDQUOT, EIO, EMFILE, ENOSPC, EPERM } = constants.errno;
 const STORES = ["log", "state"] as const;
 const WRITES = 30;
 
@@ -154,7 +154,7 @@ t.test("a node starts without room for a copy of its log, and without symbolic l
     { FAIL_DRAFT: ENOSPC },
     { FAIL_DRAFT: EDQUOT, NO_LINKS: 1 },
     { FAIL_DRAFT: EIO, FREE_BLOCKS: 1, NO_LINKS: 1 },
-    { NO_SYMLINKS: 1 },
+    { FAIL_SYMLINK: EPERM },
   ];
   for (const faults of lacks) {
     const dataDir = await copyOf(t, original);
@@ -162,8 +162,9 @@ t.test("a node starts without room for a copy of its log, and without symbolic l
     t.notOk((await readdir(join(dataDir, "log"))).includes("DRAFT"));
     t.ok((await found(dataDir)) === expected);
   }
+  t.match(startWith(original, "log", { FAIL_SYMLINK: EIO }), /^OPEN_FAILED/, "a failing disk gets no unguarded replay");
   await flipInLastRecord(join(original, "log"));
-  t.equal(startWith(original, "log", { NO_SYMLINKS: 1 }), "started");
+  t.equal(startWith(original, "log", { FAIL_SYMLINK: EPERM }), "started");
   t.match(await found(original), '"droppedEnd":"damaged"', "the mark needs no lock");
 });
 

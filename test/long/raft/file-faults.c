@@ -4,7 +4,7 @@
 //   FAIL_READ=n ERRNO=e  its n-th read of a block of a write-ahead log fails
 //   FAIL_ACCESS=1        its test whether CURRENT exists fails
 //   NO_LINKS=1           the file system has no hard links
-//   NO_SYMLINKS=1        no file system has symbolic links
+//   FAIL_SYMLINK=e       creating a symbolic link fails with that error
 //   FAIL_DRAFT=e         a draft is created, but then fails with that error
 //   FREE_BLOCKS=n        the file system has this many free blocks
 //   KILL_AT=n            the process is killed before the n-th change of a name
@@ -88,8 +88,8 @@ int unlink(const char *path) {
 }
 
 int symlink(const char *target, const char *path) {
-  if (!setting("NO_SYMLINKS")) return REAL(symlink)(target, path);
-  errno = EPERM;
+  if (!setting("FAIL_SYMLINK")) return REAL(symlink)(target, path);
+  errno = setting("FAIL_SYMLINK");
   return -1;
 }
 

@@ -39,6 +39,8 @@ const CHUNK_ROWS = 4096;
 const CHUNK_BYTES = 1024 * 1024;
 const OPEN_FILES_MAX = 512;
 const TABLE_BYTES = 8 * 1024 * 1024;
+/** Errors, in the words of Node and of LevelDB, that would also make the replay skip a write-ahead log. */
+const PASSING_FAULT = /EMFILE|ENFILE|EIO|Too many open files|Input\/output error/;
 const LOCKED = "it is locked by another process";
 
 type Database = Level<string, Buffer>;
@@ -299,7 +301,11 @@ async function openChecked(options: LevelDiskOptions): Promise<Database> {
  * space and symbolic links, and a node must start without one.
  */
 async function whileLocked<Result>(directory: string, run: (isLocked: boolean) => Promise<Result>): Promise<Result> {
-  const lock = await lockOutOtherProcesses(directory).catch(() => "unavailable" as const);
+  const lock = await lockOutOtherProcesses(directory).catch((reason: unknown) => {
+    const error = asError(reason);
+    if (PASSING_FAULT.test(asError(error.cause ?? error).message)) throw error;
+    return "unavailable" as const;
+  });
   if (lock === "unavailable") return run(false);
   if (lock === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${LOCKED}.`);
   try {
