@@ -58,7 +58,10 @@ for (const damage of ["flipEnd", "cutEnd", "zeroEnd"] as const) {
     const { cluster, dataDir, damaged, holder } = nodes;
     const { started, draw, reason } = await startWithoutHolder(nodes);
     t.match(draw, { code: 6, stdout: "" }, draw.stderr);
-    t.match(reason, damage === "flipEnd" ? /a damaged record.*folio recover/ : /an incomplete write.*up for 60 s/);
+    t.match(
+      reason,
+      damage === "flipEnd" ? /a damaged record.*folio recover/ : /an incomplete write.*majority for 60 s/,
+    );
     await cluster.restart(holder);
     await started;
     t.equal(await agreedLeader(cluster), holder);

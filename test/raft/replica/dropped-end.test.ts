@@ -56,7 +56,7 @@ t.test("after a torn write, a node goes on without a missing voter after a minut
   await start(...lagging);
   const startedAt = cluster.time.nowMs;
   cluster.time.advance(1000);
-  t.match(reasonOf(marked), new RegExp(`without node ${holder.id}.*Start node ${holder.id}.*up for 60 s`));
+  t.match(reasonOf(marked), new RegExp(`without node ${holder.id}.*Start node ${holder.id}.*majority for 60 s`));
   cluster.time.until(() => hasLeader(cluster), MINUTE_MS);
   t.ok(cluster.time.nowMs - startedAt >= MINUTE_MS);
   cluster.untilReady();
@@ -110,13 +110,40 @@ for (const end of ENDS) {
     for (const { id } of followers) cluster.network.heal(leader.id, id);
     dropMessages(cluster, ({ type }, from) => from === leader.id && type === "voteRequest");
     await start(...cluster.nodes);
-    cluster.time.advance(2000);
-    const otherwise = end === "torn" ? "up for 120 s" : `folio recover.* on node ${leader.id},`;
+    cluster.time.advance(1000);
+    for (const node of followers) t.equal(reasonOf(node), "No leader is known.", "an election may still be under way");
+    cluster.time.advance(3000);
+    const otherwise = end === "torn" ? "majority for 120 s" : `folio recover.* on node ${leader.id},`;
     for (const node of followers) t.match(reasonOf(node), new RegExp(`check node ${leader.id}.*${otherwise}`));
     cluster.time.advance(2 * MINUTE_MS);
     t.equal(hasLeader(cluster), end === "torn");
   });
 }
+
+t.test("a voter that has shown a newer log and then fails gets its own minute to return", async (t) => {
+  const { cluster, marked, lagging, holder } = await loseLastDraw("torn");
+  await start(marked, holder);
+  cluster.time.advance(MINUTE_MS - 2000);
+  await crash(holder);
+  await start(...lagging);
+  cluster.time.advance(MINUTE_MS - 2000);
+  t.notOk(hasLeader(cluster));
+  await start(holder);
+  cluster.untilReady();
+  t.same(cluster.settledLines(), ["first", "last"]);
+});
+
+t.test("a marked node that can't reach the leader advises no recovery while the others serve", async (t) => {
+  const cluster = await readyCluster(5);
+  const [marked] = cluster.followers as [VirtualNode];
+  await crash(marked);
+  draw(cluster, "first");
+  marked.logDisk.dropEnd(0, "damaged");
+  cluster.network.cut(marked.id, cluster.leader.id);
+  await start(marked);
+  cluster.time.advance(5000);
+  t.equal(reasonOf(marked), "No leader is known.");
+});
 
 t.test("a node doesn't go on without a voter that has shown it a committed entry that the rest lack", async (t) => {
   const { cluster, marked, lagging, holder } = await loseLastDraw("torn");

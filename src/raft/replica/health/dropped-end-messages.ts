@@ -43,10 +43,10 @@ export function waitingReason(end: DroppedEnd, { awaited, missing, limitMs, newe
   const waits = `${FINDING[end]}, and doesn't vote without ${names(awaited)}, which may have numbers that it lost.`;
   const first =
     missing.length > 0
-      ? `Start ${names(missing)} on the same data.`
+      ? `Start ${names(missing)} on the same data, or check the connection.`
       : `If no leader is elected, check ${names(awaited)}, and start any voter that is down.`;
   const otherwise = Number.isFinite(limitMs)
-    ? `Otherwise this node goes on with a warning, once a majority has been up for ${limitMs / 1000} s.`
+    ? `Otherwise this node goes on with a warning, once it has reached a majority for ${Math.round(limitMs / 1000)} s.`
     : "Only if that is impossible, stop all nodes, and run `folio recover --new-cluster --safety-distance COUNT` on " +
       `node ${newest}, which has the newest reachable log. COUNT must exceed the draws that any sequence may have lost.`;
   return `${waits} ${first} ${otherwise}`;

@@ -11,7 +11,10 @@ import { LIMITS } from "../options.js";
 import { aloneWarning, droppedNotice, UNMARKED, waitingReason, wentOnWarning } from "./dropped-end-messages.js";
 import { lastOf, type NodeLog, type Objection, PeerLogs } from "./peer-logs.js";
 
-type Members = Pick<Membership, "helloOf">;
+type Members = Pick<Membership, "peers" | "helloOf">;
+
+/** A reachable node with the newest log that isn't elected within this many election timeouts has a problem. */
+const UNELECTED_TIMEOUTS = 10;
 
 /**
  * Keeps a node that dropped the end of its log from contradicting what it may have promised there (README.md, "A dropped
@@ -33,6 +36,8 @@ export class DroppedEndGuard {
   #trustsLeaders = false;
   /** How long a majority has been reachable since the last message of a trusted leader. */
   #waitedMs = 0;
+  /** How far the wait had come when each peer was last reachable. */
+  readonly #reachedAtMs = new Map<NodeId, number>();
   /** The last turn, in monotonic ms, if a majority was reachable then. */
   #waitingAt: number | undefined;
   #asked = { term: 0, at: Number.NEGATIVE_INFINITY };
@@ -118,7 +123,10 @@ export class DroppedEndGuard {
       this.#trustsLeaders = this.#standing(unheard).length === 0;
       if (this.#trustsLeaders) this.#warnOf(unheard);
     }
-    if (this.#trustsLeaders) this.#waitedMs = 0;
+    if (this.#trustsLeaders) {
+      this.#waitedMs = 0;
+      this.#reachedAtMs.clear();
+    }
     const { options, ports } = this.#context;
     const isDue = term !== this.#asked.term || now - this.#asked.at >= options.electionTimeoutMs;
     if (this.#commitIndex === undefined && isDue) {
@@ -184,6 +192,7 @@ export class DroppedEndGuard {
     const hasMajority = present.filter(({ id }) => voters.includes(id)).length >= majority(voters.length);
     this.#waitedMs += now - (this.#waitingAt ?? now);
     this.#waitingAt = hasMajority ? now : undefined;
+    for (const { id } of present) this.#reachedAtMs.set(id, this.#waitedMs);
   }
 
   /** The logs of this node and the reachable ones, newest first, and the first of them whose node is a voter. */
@@ -193,15 +202,17 @@ export class DroppedEndGuard {
     return { present, candidate: present.find(({ id, configuration }) => isVoter(configuration, id)) ?? ownLog(core) };
   }
 
-  /** Why this node may be delaying an election; "" if it isn't. */
+  /** Why this node may be delaying an election; "" if the cluster has a leader, or doesn't need this node's vote. */
   reason(core: RaftCore): string {
     if (!this.#isMarked) return "";
     const { present, candidate } = this.#survey(core);
-    // No candidate needs the vote of a removed node.
-    if (!isVoter(candidate.configuration, core.id)) return "";
+    const isServing = present.some(({ id }) => this.#membership.peers.statusOf(id)?.ready === true);
+    if (isServing || !isVoter(candidate.configuration, core.id)) return "";
     const toCandidate = this.#standing(this.#logs.objectionsTo(candidate));
     // The candidate may be unable to campaign, for example because its disk hangs.
-    const standing = toCandidate.length > 0 ? toCandidate : this.#standing(this.#logs.objectionsTo(ownLog(core)));
+    const isStuck = this.#waitedMs >= UNELECTED_TIMEOUTS * this.#context.options.electionTimeoutMs;
+    const standing =
+      toCandidate.length === 0 && isStuck ? this.#standing(this.#logs.objectionsTo(ownLog(core))) : toCandidate;
     const awaited = standing.map(({ id }) => id);
     if (awaited.length === 0) return "";
     return waitingReason(this.#end, {
@@ -221,9 +232,9 @@ export class DroppedEndGuard {
     // Only a leader can remove a dead learner, so it must not stop the voters for good.
     if (kind === "unheardLearner") return LIMITS.missingVoterMs;
     if (kind === "committed" || this.#end === "damaged") return Number.POSITIVE_INFINITY;
-    // A voter with a newer log gets its chance to win once the missing ones no longer count.
-    const isPresent = kind === "newer" && this.#logOf(id) !== undefined;
-    return (isPresent ? 2 : 1) * LIMITS.missingVoterMs;
+    // A voter with a newer log gets its chance to win once the missing ones no longer count, and a minute to return.
+    const reachedAtMs = this.#logOf(id) === undefined ? (this.#reachedAtMs.get(id) ?? 0) : Number.POSITIVE_INFINITY;
+    return LIMITS.missingVoterMs + (kind === "newer" ? Math.min(reachedAtMs, LIMITS.missingVoterMs) : 0);
   }
 
   /** Undefined unless the peer is connected, and has sent a status. */

@@ -107,7 +107,10 @@ t.test("a marked node that only sees a learner advises starting the voters first
   marked.logDisk.dropEnd(0, "torn");
   await start(marked);
   cluster.time.advance(3000);
-  t.match(reasonOf(marked), `Start ${voters.join(" and ")} on the same data. Only if that is impossible`);
+  t.match(
+    reasonOf(marked),
+    `Start ${voters.join(" and ")} on the same data, or check the connection. Only if that is impossible`,
+  );
 });
 
 t.test("a marked node that was replaced while it was down says so, and advises no recovery", async (t) => {
