@@ -41,7 +41,7 @@ export class DroppedEndGuard {
   /** The last turn, in monotonic ms, if a majority was reachable then. */
   #waitingAt: number | undefined;
   #asked = { term: 0, at: Number.NEGATIVE_INFINITY };
-  /** What a current leader had committed after this process started. */
+  /** A current leader's commit index, read after this process started. */
   #commitIndex: LogIndex | undefined;
   #missedElection = false;
 

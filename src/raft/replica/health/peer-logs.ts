@@ -29,7 +29,7 @@ export interface Objection {
   readonly kind: "unheard" | "unheardLearner" | "newer" | "committed";
 }
 
-/** What the peers have reported about their logs and terms since this process started. */
+/** The peers' logs and terms, as they have reported them since this process started. */
 export class PeerLogs {
   readonly #nodeId: NodeId;
   /** By store id, because another store under a member's id says nothing about the member's log. */
@@ -77,7 +77,7 @@ export class PeerLogs {
   }
 
   /**
-   * The members that object to a candidate. They are those of its own configuration, since this node's may be out of
+   * The members that object to a candidate. They come from the candidate's configuration, since this node's may be out of
    * date. If none objects, the candidate could have won without this node, so it has every committed entry.
    */
   objectionsTo(candidate: NodeLog): readonly Objection[] {

@@ -271,7 +271,7 @@ function hasCurrent(directory: string, names: readonly string[]): boolean {
   return false;
 }
 
-/** What was found before LevelDB opens a directory. */
+/** A directory's state just before LevelDB opens it. */
 interface Prepared {
   readonly isNew: boolean;
   readonly kept?: KeptLog | undefined;
