@@ -207,14 +207,16 @@ t.test("hours after the archive's end, the preview also shows the distance for n
 });
 
 t.test("a hole limits what `folio archive` calls restorable, and the preview proposes nothing", async (t) => {
-  const { world, day } = await history(t, [0, 0.1, 0.2, 0.3, 1.5, 1.6, 1.7, 1.8]);
+  const { world, fulls, day } = await history(t, [0, 0.1, 0.2, 0.3, 1.5, 1.6, 1.7, 1.8]);
   const describe = async () => JSON.parse((await folio(["archive", world.archive, "-o", "json"])).stdout);
   t.equal((await describe()).histories[0].restorable_ranges.length, 1);
   const segments = (await world.objects()).filter((name) => name.endsWith(".log"));
   await rm(join(world.archive, segments.at(-6) ?? ""));
   const [healed] = (await describe()).histories;
   t.has(healed, { is_complete: true, restorable_ranges: { length: 2 } });
-  t.ok(healed.restorable_from > day(1.4), healed.restorable_from);
+  // The second full backup is due once the clock has jumped, so it may just precede the draw that follows the jump.
+  t.ok(healed.restorable_from >= day(0.3), "it starts after the hole");
+  t.match((await fulls()).at(-1), `-${Date.parse(healed.restorable_from)}-`, "at the second full backup");
   t.match(segments.at(-7), `-${Date.parse(healed.restorable_ranges[0].until)}-`, "it ends before the hole");
 
   await rm(join(world.archive, segments.at(-2) ?? ""));
