@@ -101,13 +101,13 @@ t.test("--until finds an earlier match in a segment whose name doesn't show the 
   t.same(await choices(41), [2, 5], "also if the later full backups are damaged");
 });
 
-t.test("--until finds such a match after the newest full backup", async (t) => {
+t.test("--until finds a match before a hidden set-back that follows the newest full backup", async (t) => {
   const { choices, fulls } = await history(t, [0, [0.4, 0.42, "set back", 0.03], 0.39, 0.43]);
   t.equal((await fulls()).length, 1);
   t.same(await choices(0.41), [2, 5]);
 });
 
-t.test("--until finds a later match in such a segment, even if the clock is set back again", async (t) => {
+t.test("--until finds a later match in a segment whose name hides a set-back, even after another", async (t) => {
   const { choices } = await history(t, [0, 40, 42, ["set back", 3, 39, 43], 50, 52, "set back", 51, 54]);
   t.same(await choices(41), [2, 5]);
 });

@@ -84,7 +84,7 @@ const CLUSTER_ID = /^[0-9a-f]{32}$/;
 const MARK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
 const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${MARK}\.backup$`);
 const SEGMENT_NAME = new RegExp(String.raw`^${MARK}-(\d{1,16})-(\d{1,16})\.log$`);
-/** What an interrupted write to a folder appends to the object's name. */
+/** The suffix of the temporary file that an interrupted write leaves in a folder. */
 const PARTIAL_SUFFIX = /\.[0-9a-f]+\.partial$/;
 const CONTINUES = "continues-";
 const COVERS = /^covers-([0-9a-f]{32})-(\d{1,16})-([0-9a-f]{16})$/;
