@@ -17,17 +17,35 @@ import { proposeAtLevel } from "./replica-calls.js";
 
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const LONG_READS_MAX = 64;
-/** Queries that read much of the journal, or many rows. */
-const LONG_READS: ReadonlySet<QueryKind> = new Set([
-  "audit",
-  "export",
-  "gaps",
-  "validation",
-  "periodReport",
-  "overlaps",
-]);
-const isLongRead = (query: Query) =>
-  LONG_READS.has(query.kind) || (query.kind === "number" && !isOneSequence(query.prefix));
+/** Whether a query reads much of the journal, or many rows. */
+const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
+  status: false,
+  preview: false,
+  definition: false,
+  definitions: false,
+  tenants: false,
+  keyHolders: false,
+  document: false,
+  number: false,
+  counterSearch: false,
+  counter: false,
+  gaps: true,
+  validation: true,
+  closings: false,
+  period: false,
+  periodReport: true,
+  audit: true,
+  export: true,
+  checkpoints: false,
+  events: false,
+  dryRun: false,
+  importDryRun: false,
+  otherText: false,
+  correction: false,
+  sharedNumbers: false,
+  overlaps: true,
+};
+const isLongRead = (query: Query) => IS_LONG[query.kind] || (query.kind === "number" && !isOneSequence(query.prefix));
 const SEEDING = "The cluster is still creating its initial sequences.";
 const DISK_FULL = "The node's disk is almost full. The node will stop if a write fails.";
 

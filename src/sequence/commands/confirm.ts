@@ -1,6 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
+import { skipReason } from "../draws/skips.js";
 import { invalid, type Refused } from "../refusal.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { documentHolder, type ReservationRef, settleReservation } from "../settlement/reservation.js";
@@ -15,7 +16,6 @@ import { type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { skipReason } from "./restore.js";
 
 /** Marks numbers as permanently used: a whole reservation, one of its numbers, or any drawn number. */
 export interface Confirm extends NumberRef, ReservationRef, NormalForms {

@@ -12,6 +12,7 @@ import {
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
+import { skipOf, skippedRange, skipReason } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
@@ -22,7 +23,6 @@ import { normalForms, normalizedDocument, normalizedScope } from "../state/norma
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { skipOf, skippedRange, skipReason } from "./restore.js";
 
 /**
  * The first failing check decides, in this order: the request itself; a retry by key; a retry by document; whether the

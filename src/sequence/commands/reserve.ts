@@ -12,6 +12,7 @@ import {
   takeNumbers,
 } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
+import { skipOf, skippedRange, skipReason } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import type { EarlierDraw } from "../retries/earlier-draw.js";
@@ -27,7 +28,6 @@ import { RESERVED_MAX, RESERVED_MS_MAX, type Reservation, reservedNumbers } from
 import { recordedStep } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { skipOf, skippedRange, skipReason } from "./restore.js";
 
 /** Holds numbers for a limited time. They are released unless confirmed in time. */
 export interface Reserve extends NormalForms {

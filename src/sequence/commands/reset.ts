@@ -13,6 +13,7 @@ import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
 import { openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
+import { waiveSkipIfForced } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
@@ -35,7 +36,6 @@ import {
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { tenantOf } from "../tenants.js";
-import { waiveSkipIfForced } from "./restore.js";
 
 /** Moves a counter. */
 export interface Reset extends NormalForms {
@@ -112,7 +112,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const reached = Math.min(series.current, newValue);
   giveUpList(series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
-  else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealSegment(series, run));
+  else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
   waiveSkipIfForced(state, series, plan, context.index);
   if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
@@ -190,7 +190,7 @@ function mayStartAnew(ledger: Ledger, series: Series | undefined, reset: Reset, 
 function startNewSeries(state: SequenceState, ledger: Ledger, series: Series, { newValue, force }: Reset): void {
   const { keptEpochs } = series;
   state.putSeries({ ...series, hasEnded: true });
-  moveCounter(series, newValue, true, (run) => state.sealSegment(series, run));
+  moveCounter(series, newValue, true, (run) => state.sealRun(series, run));
   series.keptEpochs = keptEpochs + 1;
   if (force) series.forcedEpoch = series.epoch;
   ledger.pastForms = ledger.pastForms.map((form) => ({ ...form, isSuperseded: true }));
@@ -217,9 +217,9 @@ function skipSafetyDistance(
 }
 
 /** The counters that a reset moved over. Before a series' first number they begin with its gap, since imports record holes up to there. */
-function passedSlots({ current, segment }: Series, { oldValue, skipped }: SeriesReset, rules: Rules): NumberRange {
+function passedSlots({ current, run }: Series, { oldValue, skipped }: SeriesReset, rules: Rules): NumberRange {
   const passed = { first: oldValue + 1, last: current };
-  if (!rules.gapsIgnoreStart || segment !== undefined) return passed;
+  if (!rules.gapsIgnoreStart || run !== undefined) return passed;
   return { ...passed, first: Math.max(passed.first, skipped?.first ?? current + 1) };
 }
 

@@ -1,22 +1,9 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Definition } from "../definition/definition.js";
-import { openEnd } from "../draws/list-ends.js";
+import { isSkipping } from "../draws/skips.js";
 import type { Provenance } from "../state/provenance.js";
-import {
-  type DrawSkip,
-  NO_FLOOR,
-  type NumberRange,
-  nextCounter,
-  roomFrom,
-  type Series,
-  type SeriesReset,
-} from "../state/series.js";
 import type { HistoryEnd, Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { CLUSTER } from "../text.js";
-
-// A restore can only advance the series that it knows, under today's definitions. The lost data may have had others, or
-// a higher maximum, so each of those series skips the safety distance at its next draw, until an administrator ends that.
 
 /** Follows the resets of a restore or recovery. Not available through the API. */
 export interface NoteRestore extends Pick<Restore, "predecessors"> {
@@ -39,9 +26,6 @@ export interface SkippingEnded {
   readonly wasSkipping: boolean;
 }
 
-/** The reasons in the audit record of a draw that skipped. They are hashed, so they must never change. */
-const RESTORE_REASON = "safety distance of a restore: the lost data may have used these numbers";
-const IMPORT_REASON = "unfinished import: the previous system may have used these numbers";
 const PREDECESSORS_MAX = 100;
 const ENDS_MAX = 200;
 
@@ -64,104 +48,6 @@ function applyEnd(state: SequenceState, _command: EndSkipping, { index }: Comman
   state.putRestore({ ...restore, skips: [] });
   state.indexAudit(CLUSTER, index);
   return { kind: "skippingEnded", wasSkipping: true };
-}
-
-export function isSkipping(restore: Restore | undefined): restore is Restore {
-  return restore !== undefined && restore.skips.length > 0;
-}
-
-/** How many slots a new series skips. Distances add up: one that began in the lost data began after the earlier distance. */
-export function totalDistance({ skips }: Pick<Restore, "skips">): number {
-  return skips.reduce((sum, { distance }) => sum + distance, 0);
-}
-
-/** Records that the series' counters from `first` on can't have been issued before the restore. */
-export function markRestored(series: Series, first: number, index: number): void {
-  series.wasRestored = true;
-  series.firstAfterRestore = first;
-  series.restoredIndex = index;
-}
-
-/** With force, the administrator has accepted that numbers repeat, and expects the next one to follow the new value. */
-export function waiveSkipIfForced(state: SequenceState, series: Series, plan: SeriesReset, index: number): void {
-  if (plan.newEpoch && !plan.isNewSeries && isSkipping(state.restore()))
-    markRestored(series, series.current + 1, index);
-}
-
-/** The slots that a series skips at its next draw. Until then, it reuses no released number. */
-export interface PendingSkip {
-  /** How many slots; 0 if the series is past the lost counters already. */
-  readonly slots: number;
-  /** The skipped slots that fit below the maximum. */
-  readonly range: DrawSkip | undefined;
-}
-
-/**
- * What the restores have left to skip.
- * @param listed the end of an unfinished import, which the distance follows
- * @returns undefined if no restore concerns the series
- */
-function pendingSkip(
-  state: Pick<SequenceState, "restore">,
-  definition: Definition,
-  series: Series | undefined,
-  floor: number,
-  listed = NO_FLOOR,
-): PendingSkip | undefined {
-  const restore = state.restore();
-  if (restore === undefined) return undefined;
-  let [distance, highest] = [0, NO_FLOOR];
-  for (const skip of restore.skips) {
-    if (skip.since <= (series?.restoredIndex ?? 0)) break;
-    distance += skip.distance;
-    highest = Math.max(highest, skip.lost.find((lost) => lost.prefix === definition.prefix)?.counter ?? NO_FLOOR);
-  }
-  if (distance === 0 && highest === NO_FLOOR) return undefined;
-  return skipPast(definition, nextCounter(definition, series?.current, floor), Math.max(highest, listed), distance);
-}
-
-/** Plans the slots that the next draw skips: a restore's safety distance, the rest of an unfinished import, or both. */
-export function skipBeforeDraw(
-  state: Pick<SequenceState, "restore" | "listEnd">,
-  definition: Definition,
-  place: Pick<Series, "period" | "scopeKey">,
-  series: Series | undefined,
-  floor: number,
-): PendingSkip | undefined {
-  const end = openEnd(state, definition.prefix, place, series);
-  // An end between two steps also takes the slot after it, or it would lie between two consecutive numbers.
-  const listed = end === NO_FLOOR ? end : end + definition.step - 1;
-  const restored = pendingSkip(state, definition, series, floor, listed);
-  if (restored !== undefined || listed === NO_FLOOR) return restored;
-  const { slots, range } = skipPast(definition, nextCounter(definition, series?.current, floor), listed, 0);
-  return range && { slots, range: { ...range, isListed: true } };
-}
-
-/** The slots from `first` up to `highest`, and the distance after them. */
-function skipPast(definition: Definition, first: number | undefined, highest: number, distance: number): PendingSkip {
-  if (first === undefined) return { slots: distance, range: undefined };
-  const { step } = definition;
-  const slots = Math.max(0, Math.floor((highest - first) / step) + 1) + distance;
-  const fitting = Math.min(slots, roomFrom(definition, first));
-  return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
-}
-
-/** How a journal record stores a DrawSkip. */
-interface RecordedSkip {
-  readonly skipped?: NumberRange | undefined;
-  readonly isSkipListed?: boolean | undefined;
-}
-
-export function skippedRange(skip: DrawSkip | undefined): NumberRange | undefined {
-  return skip && { first: skip.first, last: skip.last };
-}
-
-export function skipOf({ skipped, isSkipListed }: RecordedSkip): DrawSkip | undefined {
-  return skipped && isSkipListed ? { ...skipped, isListed: true } : skipped;
-}
-
-export function skipReason({ skipped, isSkipListed }: RecordedSkip): string | undefined {
-  return skipped && (isSkipListed ? IMPORT_REASON : RESTORE_REASON);
 }
 
 const NO_SKIP = { since: 0, distance: 0, lost: [] };

@@ -270,7 +270,7 @@ export function profiledResetRefusal(
   const profile = rules.profiles ? profileOf(definition) : undefined;
   if (profile === undefined || reset.mayBeIssued === true || reset.isNewSeries) return undefined;
   if (reset.newEpoch) return refused("CONFLICT", "force", "profileRepeats", { profile: definition.profile });
-  const hasBegun = series?.segment !== undefined;
+  const hasBegun = series?.run !== undefined;
   if (!profile.isConsecutive || !hasBegun || reset.skipped === undefined) return undefined;
   return refused("CONFLICT", "newValue", "profileSkips", {
     profile: definition.profile,

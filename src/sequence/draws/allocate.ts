@@ -1,6 +1,5 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
-import { markRestored, type PendingSkip, skipBeforeDraw } from "../commands/restore.js";
 import { closedRefusal } from "../definition/closed-periods.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
@@ -36,6 +35,7 @@ import {
   seriesFloor,
   validityRefusal,
 } from "./select-series.js";
+import { markRestored, type PendingSkip, skipBeforeDraw } from "./skips.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -199,9 +199,9 @@ function takeFresh(
   if (fresh === undefined) return;
   const { step } = allocation.sequence.definition;
   // An import can land one step after the last run although a reset has skipped slots in between.
-  const startsRun = context.rules.indexesEveryReset && series.current !== series.segment?.last;
+  const startsRun = context.rules.indexesEveryReset && series.current !== series.run?.last;
   const fields = { range: fresh, count, step, time: context.time, startsRun };
-  appendRange(series, fields, (run) => state.sealSegment(series, run));
+  appendRange(series, fields, (run) => state.sealRun(series, run));
   if (initialState !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, initialState);
 }
 

@@ -197,8 +197,8 @@ function unusedRefusal(
 }
 
 /** Whether the counter has jumped since the last import, or since the series began. */
-function wasMoved({ segment, current, takenUntil }: Series, start: number): boolean {
-  return segment === undefined || current > segment.last || segment.first > (takenUntil ?? start);
+function wasMoved({ run, current, takenUntil }: Series, start: number): boolean {
+  return run === undefined || current > run.last || run.first > (takenUntil ?? start);
 }
 
 /**
@@ -226,7 +226,7 @@ export function holeAfter(state: SequenceState, old: ImportRequest, rules: Rules
 
 /** Whether Folio itself drew the numbers at the end of the last run. */
 export function hasDrawn(series: Series): boolean {
-  return series.segment !== undefined && series.segment.last !== series.takenUntil;
+  return series.run !== undefined && series.run.last !== series.takenUntil;
 }
 
 /** Why the new numbers cannot join their series. */
@@ -242,7 +242,7 @@ export function orderRefusal(
   if (unreached !== undefined) {
     if (series !== undefined && hasDrawn(series)) {
       // A list may go beyond a safety distance, as long as nothing was drawn since.
-      if (!rules.fills || series.current === series.segment?.last) return drawnByFolio(old, series);
+      if (!rules.fills || series.current === series.run?.last) return drawnByFolio(old, series);
       fills.push(unreached);
     }
     const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
@@ -359,10 +359,10 @@ function importedForOtherDocument(old: ImportRequest, counter = old.range.first)
   });
 }
 
-function drawnByFolio(old: ImportRequest, { segment }: Series): Refused {
+function drawnByFolio(old: ImportRequest, { run }: Series): Refused {
   return refused("CONFLICT", "first", "importAfterDraw", {
     prefix: old.given.prefix,
-    number: written(old, segment?.last ?? 0),
+    number: written(old, run?.last ?? 0),
   });
 }
 

@@ -79,7 +79,7 @@ function placeOf(
 
 /** Whether the counter stands at a number that Folio drew. No list may go beyond it. */
 function isDrawing(series: Series | undefined): boolean {
-  return series !== undefined && hasDrawn(series) && series.current === series.segment?.last;
+  return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
 }
 
 /** Forgets the end once it is imported. The caller puts the series. */

@@ -5,7 +5,7 @@ import type { SeriesName } from "./records.js";
 /** Lookups over all counters of a series, whichever period they count for. */
 export interface CounterLookups {
   /** Lists all numbers that were drawn or imported, ascending. */
-  runs(series: SeriesName): Promise<readonly Run[]>;
+  runs(series: SeriesName): Promise<readonly RunOrFill[]>;
   /** Lists the skipped numbers in a range between two runs, with the day that they count for. */
   skipped(series: SeriesName, range: SlotRange): Promise<readonly (SlotRange & { readonly day: number })[]>;
   /** Lists the counters that resets and imports moved over, ascending, including those between two steps. */
@@ -14,7 +14,7 @@ export interface CounterLookups {
   readonly shortestJump: number;
 }
 
-interface Run extends SlotRange {
+interface RunOrFill extends SlotRange {
   /** Imported without moving the counter. */
   readonly isFill?: true;
 }
@@ -40,7 +40,7 @@ export async function* countersBetween(
   const runs = await lookups.runs(series);
   const start = indexFrom(runs, bounds.first);
   const steps = largestSteps(runs);
-  let before: Run | undefined;
+  let before: RunOrFill | undefined;
   for (const [offset, run] of runs.slice(start, indexFrom(runs, bounds.last) + 1).entries()) {
     const shortestJump = Math.max(steps[start + offset] ?? 1, lookups.shortestJump);
     for (const hole of without(before && holeBetween(before, run), own)) {
@@ -79,7 +79,7 @@ function unexplainedParts(
  * For each run, the largest step among the fills of its hole and the run that ends the hole. Any of them may have recorded
  * the hole in its own step.
  */
-function largestSteps(runs: readonly Run[]): readonly number[] {
+function largestSteps(runs: readonly RunOrFill[]): readonly number[] {
   const steps: number[] = [];
   let largest = 1;
   for (const [index, { step, isFill }] of runs.entries()) {

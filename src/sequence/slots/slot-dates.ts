@@ -185,6 +185,6 @@ export function recountDay(series: Series, day: number, change: number): void {
  * last one was dated ahead, today is the best bound for them.
  */
 export function limitLastDay(series: Series, counter: number, today: number): void {
-  const isLast = series.recentDays.length === 0 && counter === series.segment?.last;
+  const isLast = series.recentDays.length === 0 && counter === series.run?.last;
   if (isLast && series.lastDay !== undefined) series.lastDay = Math.min(series.lastDay, today);
 }

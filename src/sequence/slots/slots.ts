@@ -1,6 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import { NEWEST_RULES } from "../levels.js";
-import { NO_FLOOR, type Segment, type Series } from "../state/series.js";
+import { NO_FLOOR, type Run, type Series } from "../state/series.js";
 import type { ChangePosition, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange } from "../state/slot-ranges.js";
 import type { MarkedState } from "../state/slot-states.js";
@@ -18,10 +18,10 @@ export const FIRST_DRAW: ChangePosition = { index: 0, ordinal: 0 };
 /** The marks of this many slots of a run share a row. */
 const SLOTS_PER_ROW = 1024;
 
-type Runs = Pick<SequenceState, "sealedSegment"> & { readonly fills: Pick<Fills, "of"> };
+type Runs = Pick<SequenceState, "sealedRun"> & { readonly fills: Pick<Fills, "of"> };
 
 /** The run of this epoch in which the number was drawn or imported; undefined if it is in none. */
-export function runOf(state: Runs, series: Series, counter: number, rules = NEWEST_RULES): Segment | undefined {
+export function runOf(state: Runs, series: Series, counter: number, rules = NEWEST_RULES): Run | undefined {
   const run = runFrom(state, series, counter);
   if (hasSlot(run, counter)) return run;
   if (!series.hasFills || !rules.offStepChecks) return undefined;
@@ -30,12 +30,12 @@ export function runOf(state: Runs, series: Series, counter: number, rules = NEWE
   return hasSlot(hidden, counter) ? hidden : undefined;
 }
 
-export function hasSlot(run: Segment | undefined, counter: number): boolean {
+export function hasSlot(run: Run | undefined, counter: number): boolean {
   return run !== undefined && counter >= run.first && (counter - run.first) % run.step === 0;
 }
 
 /** The first run that ends at the counter or later, fills included. */
-export function runFrom(state: Runs, series: Series, counter: number): Segment | undefined {
+export function runFrom(state: Runs, series: Series, counter: number): Run | undefined {
   const run = countedRunFrom(state, series, counter);
   if (!series.hasFills) return run;
   const fill = fillFrom(state, series, counter);
@@ -43,7 +43,7 @@ export function runFrom(state: Runs, series: Series, counter: number): Segment |
 }
 
 /** The first fill that ends at the counter or later. */
-export function fillFrom(state: Runs, series: Series, counter: number): Segment | undefined {
+export function fillFrom(state: Runs, series: Series, counter: number): Run | undefined {
   const fills = state.fills.of(series);
   return fills[indexFrom(fills, counter)];
 }
@@ -53,18 +53,18 @@ export function isImportedSlot(state: Runs, series: Series, counter: number): bo
   return counter <= (series.takenUntil ?? NO_FLOOR) || hasSlot(fillFrom(state, series, counter), counter);
 }
 
-function countedRunFrom(state: Runs, series: Series, counter: number): Segment | undefined {
-  const { segment } = series;
-  if (segment === undefined || counter > segment.last) return undefined;
-  if (counter >= segment.first) return segment;
+function countedRunFrom(state: Runs, series: Series, counter: number): Run | undefined {
+  const { run } = series;
+  if (run === undefined || counter > run.last) return undefined;
+  if (counter >= run.first) return run;
   let low = 0;
-  let high = series.sealedSegments;
+  let high = series.sealedRuns;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (state.sealedSegment(series, middle).last < counter) low = middle + 1;
+    if (state.sealedRun(series, middle).last < counter) low = middle + 1;
     else high = middle;
   }
-  return low === series.sealedSegments ? segment : state.sealedSegment(series, low);
+  return low === series.sealedRuns ? run : state.sealedRun(series, low);
 }
 
 /** @param steadyTime decides whether a reservation has expired */
@@ -134,13 +134,13 @@ export function markSlots(state: SequenceState, series: Series, mark: SlotMark):
 export function marksOfShortRun(
   state: Pick<SequenceState, "slotMarks">,
   series: Series,
-  { first, last, step }: Segment,
+  { first, last, step }: Run,
 ): readonly SlotMark[] | undefined {
   return (last - first) / step < SLOTS_PER_ROW ? state.slotMarks(series, first) : undefined;
 }
 
 /** The first slot of the row that holds the counter's mark. */
-function rowOf({ first, step }: Segment, counter: number): number {
+function rowOf({ first, step }: Run, counter: number): number {
   const index = (counter - first) / step;
   return first + (index - (index % SLOTS_PER_ROW)) * step;
 }

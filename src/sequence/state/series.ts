@@ -32,9 +32,9 @@ export interface Series {
   /** A reset below this would hand out numbers again. NO_FLOOR while there are none; at most `current`. */
   guard: number;
   /** The run of numbers drawn last in this epoch; undefined before the epoch's first. */
-  segment: Segment | undefined;
-  /** How many earlier runs of this epoch have their own rows (SequenceState.sealSegment). */
-  sealedSegments: number;
+  run: Run | undefined;
+  /** How many earlier runs of this epoch have their own rows (SequenceState.sealRun). */
+  sealedRuns: number;
   /** Numbers drawn, over all epochs. */
   issued: number;
   /** Entry time of the last draw, ms. */
@@ -91,7 +91,7 @@ export interface DayCount {
 export const NO_DAYS: readonly DayCount[] = [];
 
 /** Numbers drawn without a hole: first, first + step, …, last. */
-export interface Segment {
+export interface Run {
   readonly first: number;
   last: number;
   readonly step: number;
@@ -123,8 +123,8 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     lastVersion: 0,
     current: 0,
     guard: NO_FLOOR,
-    segment: undefined,
-    sealedSegments: 0,
+    run: undefined,
+    sealedRuns: 0,
     issued: 0,
     lastGenerated: undefined,
     lastDay: undefined,
@@ -181,19 +181,19 @@ export function appendRange(
     readonly time: number;
     readonly startsRun?: boolean;
   },
-  seal: (segment: Segment) => void,
+  seal: (run: Run) => void,
 ): void {
   const { range, step } = draw;
-  const { segment } = series;
+  const { run } = series;
   invariant(range.first > series.guard, "a new number must be higher than all earlier numbers in its epoch");
-  if (segment !== undefined && segment.step === step && range.first === segment.last + step && !draw.startsRun) {
-    segment.last = range.last;
+  if (run !== undefined && run.step === step && range.first === run.last + step && !draw.startsRun) {
+    run.last = range.last;
   } else {
-    if (segment !== undefined) {
-      seal(segment);
-      series.sealedSegments++;
+    if (run !== undefined) {
+      seal(run);
+      series.sealedRuns++;
     }
-    series.segment = { first: range.first, last: range.last, step };
+    series.run = { first: range.first, last: range.last, step };
   }
   series.current = range.last;
   series.guard = range.last;
@@ -230,7 +230,7 @@ function skippedSlots(
   { newValue, rules }: { readonly newValue: number; readonly rules: Rules },
 ): NumberRange | undefined {
   const guard = series?.guard ?? NO_FLOOR;
-  let drawn = series?.segment?.last ?? (series !== undefined && series.epoch > 0 ? guard : undefined);
+  let drawn = series?.run?.last ?? (series !== undefined && series.epoch > 0 ? guard : undefined);
   let { start } = slots;
   if (series !== undefined && rules.gapsIgnoreStart) {
     // A series that exists continues from its counter, even below `start`.
@@ -244,20 +244,15 @@ function skippedSlots(
 }
 
 /** @param seal stores the last run of the epoch that ends */
-export function moveCounter(
-  series: Series,
-  newValue: number,
-  newEpoch: boolean,
-  seal: (segment: Segment) => void,
-): void {
+export function moveCounter(series: Series, newValue: number, newEpoch: boolean, seal: (run: Run) => void): void {
   series.current = newValue;
   if (!newEpoch) return;
-  if (series.segment !== undefined) seal(series.segment);
+  if (series.run !== undefined) seal(series.run);
   series.epoch++;
   series.keptEpochs = 0;
   series.guard = newValue;
-  series.segment = undefined;
-  series.sealedSegments = 0;
+  series.run = undefined;
+  series.sealedRuns = 0;
   series.pooled = 0;
   series.gaps = 0;
   series.takenUntil = undefined;

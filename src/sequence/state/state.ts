@@ -4,7 +4,7 @@ import type { KeyRing } from "./api-keys.js";
 import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
-import type { ListEnd, NumberRange, Segment, Series } from "./series.js";
+import type { ListEnd, NumberRange, Run, Series } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
@@ -105,10 +105,10 @@ export interface SequenceState {
   putLeftOut(series: Series, range: NumberRange, documentRef: string): void;
   /** An epoch of the series whose numbers are still valid: the current one, or one that a new series ended. */
   validEpoch(series: Series, epoch: number): Series | undefined;
-  /** Stores a finished run of the series' epoch, as number `series.sealedSegments`. */
-  sealSegment(series: Series, segment: Segment): void;
+  /** Stores a finished run of the series' epoch, as number `series.sealedRuns`. */
+  sealRun(series: Series, run: Run): void;
   /** A finished run by its number. Their counters ascend. */
-  sealedSegment(series: Series, ordinal: number): Segment;
+  sealedRun(series: Series, ordinal: number): Run;
   readonly fills: Fills;
   readonly dates: SlotDates;
 
@@ -156,8 +156,8 @@ export interface SequenceState {
 /** The runs that imports added between the runs of a series' epoch. */
 export interface Fills {
   /** The fills, ascending. Put them after changing them. */
-  of(series: Series): Segment[];
-  put(series: Series, runs: Segment[]): void;
+  of(series: Series): Run[];
+  put(series: Series, runs: Run[]): void;
   /** Records that the entry filled slots, starting at `first`. */
   index(series: Series, first: number, index: number): void;
   /** Whether an entry of this epoch drew or skipped slots starting at `first`. */

@@ -11,8 +11,8 @@ import {
   newSeries,
   nextCounter,
   planReset,
+  type Run,
   roomFrom,
-  type Segment,
   type Series,
 } from "../../../src/sequence/state/series.js";
 import { holds } from "../holds.js";
@@ -78,10 +78,10 @@ t.test("before the first draw, a series' current counter is one step below its s
 });
 
 /** One series and every run that it sealed, as a state keeps them. */
-class Run {
+class StoredSeries {
   readonly slots = { start: 1, step: 1, maximum: 10_000 };
   readonly series: Series = newSeries("P", "", "");
-  sealed: Segment[] = [];
+  sealed: Run[] = [];
   #exists = false;
 
   draw(count: number): number[] {
@@ -89,7 +89,7 @@ class Run {
     if (first === undefined) return [];
     const { step } = this.slots;
     const range = { first, last: first + (count - 1) * step };
-    appendRange(this.series, { range, count, step, time: 0 }, (segment) => this.sealed.push(segment));
+    appendRange(this.series, { range, count, step, time: 0 }, (run) => this.sealed.push(run));
     this.#exists = true;
     return Array.from({ length: count }, (_, index) => first + index * step);
   }
@@ -102,21 +102,21 @@ class Run {
       rules: NEWEST_RULES,
     });
     if ("kind" in plan) return plan;
-    moveCounter(this.series, newValue, plan.newEpoch, (segment) => this.sealed.push(segment));
+    moveCounter(this.series, newValue, plan.newEpoch, (run) => this.sealed.push(run));
     if (plan.newEpoch) this.sealed = [];
     this.#exists = true;
     return plan;
   }
 }
 
-function stateIn({ series, sealed }: Run, counter: number): string {
+function stateIn({ series, sealed }: StoredSeries, counter: number): string {
   if (counter > series.current) return "unreached";
-  const sealedSegment = (_: Series, ordinal: number) => sealed[ordinal] as Segment;
-  return runOf({ sealedSegment, fills: { of: () => [] } }, series, counter) === undefined ? "skipped" : "issued";
+  const sealedRun = (_: Series, ordinal: number) => sealed[ordinal] as Run;
+  return runOf({ sealedRun, fills: { of: () => [] } }, series, counter) === undefined ? "skipped" : "issued";
 }
 
 t.test("a forward reset skips the numbers in between and reports them", (t) => {
-  const run = new Run();
+  const run = new StoredSeries();
   run.draw(3);
   t.same(run.reset(10, false), { oldValue: 3, newEpoch: false, skipped: { first: 4, last: 10 } });
   t.same(run.draw(1), [11]);
@@ -128,7 +128,7 @@ t.test("a forward reset skips the numbers in between and reports them", (t) => {
 });
 
 t.test("a reset to the current value skips no numbers and doesn't split the issued range", (t) => {
-  const run = new Run();
+  const run = new StoredSeries();
   run.draw(3);
   t.same(run.reset(3, false), { oldValue: 3, newEpoch: false, skipped: undefined });
   t.same(run.draw(1), [4]);
@@ -137,7 +137,7 @@ t.test("a reset to the current value skips no numbers and doesn't split the issu
 });
 
 t.test("a reset that jumped too far ahead can be undone if no number has been drawn since", (t) => {
-  const run = new Run();
+  const run = new StoredSeries();
   run.draw(3);
   run.reset(1000, false);
   t.match(run.reset(5, false), { oldValue: 1000, newEpoch: false, skipped: { first: 4, last: 5 } });
@@ -147,7 +147,7 @@ t.test("a reset that jumped too far ahead can be undone if no number has been dr
 });
 
 t.test("resetting a counter below an issued number requires force, and starts a new numbering epoch", (t) => {
-  const run = new Run();
+  const run = new StoredSeries();
   run.draw(10);
   t.match(run.reset(9, false), { code: "CONFLICT" });
   t.match(run.reset(4, true), { oldValue: 10, newEpoch: true, skipped: undefined });
@@ -158,7 +158,7 @@ t.test("resetting a counter below an issued number requires force, and starts a 
 });
 
 t.test("a forced reset doesn't start a new epoch if force wasn't needed", (t) => {
-  const run = new Run();
+  const run = new StoredSeries();
   run.draw(2);
   t.match(run.reset(2, true), { newEpoch: false });
   t.equal(run.series.epoch, 0);
@@ -166,12 +166,12 @@ t.test("a forced reset doesn't start a new epoch if force wasn't needed", (t) =>
 });
 
 t.test("after a sequence's step changes, the next number is the last issued number plus the new step", (t) => {
-  const run = new Run();
+  const run = new StoredSeries();
   run.draw(2);
   run.slots.step = 10;
   t.same(run.draw(2), [12, 22]);
   t.same(run.sealed, [{ first: 1, last: 2, step: 1 }]);
-  t.same(run.series.segment, { first: 12, last: 22, step: 10 });
+  t.same(run.series.run, { first: 12, last: 22, step: 10 });
   t.end();
 });
 
@@ -200,7 +200,7 @@ t.test("every counter value in an epoch has exactly one state: issued, skipped o
   holds(
     t,
     fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
-      const run = new Run();
+      const run = new StoredSeries();
       let issued = new Set<number>();
       for (const operation of operations) {
         if ("step" in operation) run.slots.step = operation.step;

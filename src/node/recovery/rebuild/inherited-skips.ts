@@ -1,9 +1,9 @@
-import { totalDistance } from "../../../sequence/commands/restore.js";
+import { totalDistance } from "../../../sequence/draws/skips.js";
 import type { SequenceTables } from "../../../sequence/machine/tables/tables.js";
 import { NO_FLOOR } from "../../../sequence/state/series.js";
 import type { LostCounter, RestoreSkip } from "../../../sequence/state/state.js";
-import { type Reach, type Skipping, seriesId } from "./issued.js";
-import type { SeriesName } from "./known-series.js";
+import { counterId, type Reach, type Skipping } from "./issued.js";
+import type { CounterName } from "./known-series.js";
 
 // The lost or replaced cluster may itself come from a restore. The new cluster inherits its pending skips.
 
@@ -37,9 +37,9 @@ export function inheritFromReplaced(
 }
 
 /** The lost counter and the distance that the series still had to skip in the archived or replaced data. */
-export function inheritedBy(inherited: readonly Inherited[], series: SeriesName) {
+export function inheritedBy(inherited: readonly Inherited[], series: CounterName) {
   const pending = inherited.map(({ skips, restoredIndexes, covered }) => {
-    const restoredIndex = restoredIndexes.get(seriesId(series)) ?? 0;
+    const restoredIndex = restoredIndexes.get(counterId(series)) ?? 0;
     return { skips: skips.filter(({ since }) => since > restoredIndex), covered };
   });
   const { distance, lost } = combine(pending);

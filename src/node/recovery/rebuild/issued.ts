@@ -1,9 +1,9 @@
 import { eachRow, type JournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
 import { markAt, readHeader } from "../../../raft/offline.js";
 import type { Command } from "../../../sequence/command.js";
-import { isSkipping } from "../../../sequence/commands/restore.js";
 import type { NumberFormat } from "../../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
+import { isSkipping } from "../../../sequence/draws/skips.js";
 import { decodeCommand } from "../../../sequence/machine/codec/commands.js";
 import { ALL_SERIES } from "../../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../../sequence/machine/codec/rows.js";
@@ -11,12 +11,12 @@ import { SequenceMachine } from "../../../sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../../sequence/state/series-identity.js";
 import type { HistoryEnd, Restore } from "../../../sequence/state/state.js";
 import { type History, hasApplied } from "../archive/histories.js";
-import type { SeriesName } from "./known-series.js";
+import type { CounterName } from "./known-series.js";
 
 // What a state says about the numbers that were issued, for a restore that must not repeat them.
 
 /** The highest position that one series has reached. */
-export interface Reach extends SeriesName {
+export interface Reach extends CounterName {
   /** The highest counter that was or may have been issued. */
   readonly highest: number;
   /** How many slots that is from the sequence's start. */
@@ -71,7 +71,7 @@ export interface ReplacedData {
 export interface Skipping extends Pick<Restore, "skips"> {
   /** Every restore creates a cluster, so this identifies the newest one. */
   readonly clusterId: string | undefined;
-  /** The entry in which each series last skipped, by `seriesId`. It still has the newer skips ahead of it. */
+  /** The entry in which each series last skipped, by `counterId`. It still has the newer skips ahead of it. */
   readonly restoredIndexes: ReadonlyMap<string, number>;
 }
 
@@ -82,12 +82,12 @@ export async function readSkipping(state: StateStore): Promise<Skipping | undefi
   const restoredIndexes = new Map<string, number>();
   for await (const row of eachRow(state, ALL_SERIES)) {
     const series = seriesOfRow(row);
-    restoredIndexes.set(seriesId(series), series.restoredIndex);
+    restoredIndexes.set(counterId(series), series.restoredIndex);
   }
   return { clusterId: readHeader(state).configuration?.clusterId, skips: restore.skips, restoredIndexes };
 }
 
-export function seriesId({ prefix, period, scopeKey }: SeriesName): string {
+export function counterId({ prefix, period, scopeKey }: CounterName): string {
   return `${prefix}/${period}/${scopeKey}`;
 }
 
@@ -101,15 +101,15 @@ export async function readReaches(
 ): Promise<readonly Reach[]> {
   const machine = new SequenceMachine(state);
   const reaches = new Map<string, Reach>();
-  const note = (name: SeriesName, counter: number, isDraw: boolean, format?: NumberFormat) => {
+  const note = (name: CounterName, counter: number, isDraw: boolean, format?: NumberFormat) => {
     const { prefix, period, scopeKey } = name;
     const { start = 1, step = 1 } = machine.tables.sequence(prefix)?.definition ?? {};
-    const before = reaches.get(seriesId(name));
+    const before = reaches.get(counterId(name));
     const highest = Math.max(counter, before?.highest ?? counter);
     const slots = Math.max(1, Math.ceil((highest - start) / step) + 1);
     const formats = addFormat(before?.formats ?? [], format, counter);
     const hasDrawn = isDraw || before?.hasDrawn === true;
-    reaches.set(seriesId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
+    reaches.set(counterId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
   };
   for await (const row of eachRow(state, ALL_SERIES)) {
     const series = seriesOfRow(row);
@@ -146,8 +146,8 @@ function addFormat(formats: readonly FormatReach[], format: NumberFormat | undef
 export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
   const merged = new Map<string, Reach>();
   for (const reach of reaches) {
-    const other = merged.get(seriesId(reach)) ?? reach;
-    merged.set(seriesId(reach), {
+    const other = merged.get(counterId(reach)) ?? reach;
+    merged.set(counterId(reach), {
       ...reach,
       highest: Math.max(reach.highest, other.highest),
       slots: Math.max(reach.slots, other.slots),
@@ -170,8 +170,8 @@ export function byPrefix(all: readonly Reach[]): ReadonlyMap<string, readonly Re
 
 /** The series that are ahead of the restored state, or have drawn since. */
 export function beyond(reaches: readonly Reach[], restored: readonly Reach[]): readonly Reach[] {
-  const highest = new Map(restored.map((reach) => [seriesId(reach), reach.highest]));
-  return reaches.filter((reach) => reach.hasDrawn || reach.highest > (highest.get(seriesId(reach)) ?? -1));
+  const highest = new Map(restored.map((reach) => [counterId(reach), reach.highest]));
+  return reaches.filter((reach) => reach.hasDrawn || reach.highest > (highest.get(counterId(reach)) ?? -1));
 }
 
 function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> {
@@ -209,7 +209,7 @@ function usedFormat(use: Use): NumberFormat | undefined {
   return use.kind === "confirmed" ? use.written?.definition : use.definition;
 }
 
-function seriesOf(use: Use): SeriesName {
+function seriesOf(use: Use): CounterName {
   const scopeKey = "definition" in use ? scopeKeyOf(use.definition.scope, use.scope) : (use.scopeKey ?? "");
   return { prefix: use.prefix, period: use.period, scopeKey };
 }

@@ -9,7 +9,7 @@ import { decodeDefinition, seriesOfRow } from "../../../sequence/machine/codec/r
 import { scopeValuesOf } from "../../../sequence/state/series-identity.js";
 
 /** Identifies one counter of a sequence, as its row key does. */
-export interface SeriesName {
+export interface CounterName {
   readonly prefix: string;
   /** "" when it never resets, else 2026, 2026-11 or 2026-11-20. */
   readonly period: string;
@@ -18,7 +18,7 @@ export interface SeriesName {
 }
 
 /** A series that may have been drawn from since the surviving state. */
-export interface CandidateSeries extends SeriesName {
+export interface CandidateSeries extends CounterName {
   /** true: it has a row. false: its period started later, so it may exist in the lost data. */
   readonly isKnown: boolean;
   /** false if it belongs to another reset rule or scope than the current definition's. */
@@ -53,7 +53,7 @@ export async function candidateSeries(
   state: StateStore,
   definition: Definition,
   window: Window,
-  others: readonly SeriesName[] = [],
+  others: readonly CounterName[] = [],
 ): Promise<readonly CandidateSeries[]> {
   const { prefix, scope } = definition;
   const candidates: CandidateSeries[] = [];

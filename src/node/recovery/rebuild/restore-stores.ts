@@ -5,6 +5,7 @@ import { allMachines, mountMachines } from "../../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
 import {
+  counterId,
   type LaterHistory,
   mergeReaches,
   type Reach,
@@ -12,7 +13,6 @@ import {
   type RestorePoint,
   readReaches,
   recentRate,
-  seriesId,
 } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { type Proposal, propose } from "./proposal.js";
@@ -196,12 +196,12 @@ function findShortfall(
   known: readonly Reach[],
 ): Shortfall | undefined {
   const { tables } = mountMachines(state).sequence;
-  const highest = new Map(known.map((reach) => [seriesId(reach), reach.highest]));
+  const highest = new Map(known.map((reach) => [counterId(reach), reach.highest]));
   let worst: Shortfall | undefined;
   for (const { folder, reaches } of replaced) {
     for (const reach of reaches) {
       const definition = tables.sequence(reach.prefix)?.definition;
-      const from = highest.get(seriesId(reach)) ?? (definition && definition.start - definition.step);
+      const from = highest.get(counterId(reach)) ?? (definition && definition.start - definition.step);
       const slots = from === undefined ? reach.slots : Math.ceil((reach.highest - from) / (definition?.step ?? 1));
       if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
     }

@@ -1,12 +1,12 @@
 import { invariant } from "../../../lib/assert.js";
 import type { StateStore } from "../../../raft/machine.js";
 import type { Provenance, Reset } from "../../../sequence/command.js";
-import { skipBeforeDraw } from "../../../sequence/commands/restore.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../../sequence/definition/period.js";
 import { localDate } from "../../../sequence/definition/time-zone.js";
 import { openEnd } from "../../../sequence/draws/list-ends.js";
+import { skipBeforeDraw } from "../../../sequence/draws/skips.js";
 import type { SequenceTables } from "../../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../../sequence/result.js";
 import { floorFor } from "../../../sequence/state/ledger.js";
@@ -21,19 +21,19 @@ import {
   inheritFromArchive,
   inheritFromReplaced,
 } from "./inherited-skips.js";
-import { byPrefix, mergeReaches, type Reach, type ReplacedData, type Skipping, seriesId } from "./issued.js";
+import { byPrefix, counterId, mergeReaches, type Reach, type ReplacedData, type Skipping } from "./issued.js";
 import {
   type CandidateSeries,
+  type CounterName,
   candidateSeries,
   definitionsOf,
   reaches,
-  type SeriesName,
   type Window,
 } from "./known-series.js";
 import type { OfflineNode } from "./offline-node.js";
 
 /** The outcome of skipping one series. */
-export interface SkippedSeries extends SeriesName {
+export interface SkippedSeries extends CounterName {
   /** true: it had a row. false: its period started later, so it may exist in the lost data. */
   readonly isKnown: boolean;
   readonly outcome: /** Journalled as skipped: no document will ever carry these. `isLast`: the series has no number left. */
@@ -97,7 +97,7 @@ export async function skipAhead(
   ];
   const passed = replaced.flatMap(({ issued }) => issued);
   const { report, advanced } = await resetKnownSeries(node, state, { ...options, inherited, passed });
-  const lostOf = (reach: Reach) => lostCounter(tables, reach, advanced.has(seriesId(reach)));
+  const lostOf = (reach: Reach) => lostCounter(tables, reach, advanced.has(counterId(reach)));
   const earlier = inheritedByNewSeries(tables, inherited);
   const lost = highestPerSequence([
     ...known.map(lostOf),
@@ -128,7 +128,7 @@ function lostCounter(tables: SequenceTables, reach: Reach, wasReset: boolean): L
   return { prefix, counter: Math.max(isCovered ? NO_FLOOR : highest, ...others.map((other) => other.highest)) };
 }
 
-/** @returns the report, and the series that were reset, by `seriesId` */
+/** @returns the report, and the series that were reset, by `counterId` */
 async function resetKnownSeries(node: OfflineNode, state: StateStore, options: ResetOptions) {
   const { distance, known = [], passed } = options;
   const report: SkippedSeries[] = [];
@@ -158,12 +158,12 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
 }
 
 /** Looks up the counter that a series must pass because of these numbers; NO_FLOOR if there is none. */
-function highestIn(definition: Definition, own: readonly Reach[]): (series: SeriesName) => number {
-  const highest = new Map(mergeReaches(own).map((reach) => [seriesId(reach), reach.highest]));
+function highestIn(definition: Definition, own: readonly Reach[]): (series: CounterName) => number {
+  const highest = new Map(mergeReaches(own).map((reach) => [counterId(reach), reach.highest]));
   // Series of a later reset rule or scope may have produced the same texts as any series here.
   const foreign = own.filter(({ period, scopeKey }) => !reaches(definition, period, scopeKey));
   const floor = foreign.reduce((max, reach) => Math.max(max, reach.highest), NO_FLOOR);
-  return (series) => Math.max(floor, highest.get(seriesId(series)) ?? NO_FLOOR);
+  return (series) => Math.max(floor, highest.get(counterId(series)) ?? NO_FLOOR);
 }
 
 /** The counters and the inherited distance that one series' reset must skip. */
@@ -235,7 +235,7 @@ async function applyResets(
     plans.map(({ reset }) => reset),
     time,
   );
-  for (const result of results) if (result.kind === "reset") advanced.add(seriesId({ scopeKey: "", ...result }));
+  for (const result of results) if (result.kind === "reset") advanced.add(counterId({ scopeKey: "", ...result }));
   return plans.flatMap(({ done }, index) => (done === undefined ? [] : [withResult(done, results[index])]));
 }
 

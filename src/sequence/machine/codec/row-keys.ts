@@ -159,8 +159,8 @@ export function recentFormatKey(offset: number): string {
   return `m1/y/${offset}`;
 }
 
-export function segmentKey(series: Series): string {
-  return `m1/g/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(series.sealedSegments)}`;
+export function runKey(series: Series): string {
+  return `m1/g/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(series.sealedRuns)}`;
 }
 
 /** The finished runs of all epochs of a series, oldest first. */

@@ -108,7 +108,8 @@ export function decodeClosings(bytes: Uint8Array | undefined): readonly Closing[
 }
 
 export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array {
-  return StoredSeries.encode(series as Series & { recentDays: DayCount[] }, writer).finish();
+  const stored = { ...series, segment: series.run, sealedSegments: series.sealedRuns };
+  return StoredSeries.encode(stored as typeof stored & { recentDays: DayCount[] }, writer).finish();
 }
 
 export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">, bytes: Uint8Array): Series {
@@ -124,8 +125,8 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     lastVersion: stored.lastVersion,
     current: stored.current,
     guard: stored.guard,
-    segment: stored.segment,
-    sealedSegments: stored.sealedSegments,
+    run: stored.segment,
+    sealedRuns: stored.sealedSegments,
     issued: stored.issued,
     lastGenerated: stored.lastGenerated,
     lastDay: stored.lastDay,

@@ -1,9 +1,9 @@
-import { StoredFills, Segment as StoredSegment } from "../../../generated/folio/sequence/v1/sequence.js";
+import { StoredFills, Segment as StoredRun } from "../../../generated/folio/sequence/v1/sequence.js";
 import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { mayShareTexts } from "../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../format/parse.js";
 import type { RepeatedNumber } from "../../query.js";
-import type { NumberRange, Series } from "../../state/series.js";
+import type { Run, Series } from "../../state/series.js";
 import { sizeOf } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
 import {
@@ -63,7 +63,7 @@ export class RepeatedNumberSearch {
 
   async of(series: Series, steadyTime: number): Promise<RepeatedNumbers> {
     if (series.hasEnded) return NONE;
-    const { prefix, segment } = series;
+    const { prefix, run } = series;
     if (!hasRestarted(series) && this.#machine.tables.formerSequence(prefix) === undefined) return NONE;
     if (this.#last?.prefix !== prefix) this.#last = { prefix, suspects: await this.#findSuspects(prefix, steadyTime) };
     const { suspects } = this.#last;
@@ -71,7 +71,7 @@ export class RepeatedNumberSearch {
     const sameSlot = firstCounters(drawnAgain(runs));
     const otherSlot = suspects?.counters.get(seriesKey(series)) ?? [];
     // A series that is repeating numbers now may not have reached the sample yet.
-    const newest = otherSlot.length > 0 && segment !== undefined ? [segment.last] : [];
+    const newest = otherSlot.length > 0 && run !== undefined ? [run.last] : [];
     const numbers: RepeatedNumber[] = [];
     for (const counter of [...new Set([...sameSlot.counters, ...otherSlot, ...newest])].sort((a, b) => a - b)) {
       if (series.epoch === 0 && counter > series.current) break;
@@ -214,19 +214,15 @@ function spreadCounters(runs: readonly Run[], most: number): Selection {
   return { counters, isPartial: total > most };
 }
 
-interface Run extends NumberRange {
-  readonly step: number;
-}
-
 /**
  * Lists the runs and fills of all epochs of a series, by their first counter. The caller has written the caches back.
  * @param current the series as it is now, whose open run has no row yet
  */
 export async function allRuns(state: StateStore, place: SeriesRef, pause: Pause, current: Series | undefined) {
   const runs: (Run & { readonly epoch: number; readonly isFill?: true })[] = [];
-  const open = current?.segment && { ...current.segment, epoch: current.epoch };
+  const open = current?.run && { ...current.run, epoch: current.epoch };
   for await (const { key, value } of eachRow(state, { ...runsRange(place), limit: ROWS_PER_SCAN }, pause)) {
-    runs.push({ ...StoredSegment.decode(value), epoch: epochOfRow(key) });
+    runs.push({ ...StoredRun.decode(value), epoch: epochOfRow(key) });
   }
   for await (const { key, value } of eachRow(state, { ...fillsRange(place), limit: 1 }, pause)) {
     for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key), isFill: true });

@@ -3,7 +3,7 @@ import type { AuditRecord } from "../../audit-trail.js";
 import { declaresUnused } from "../../definition-checks/profiles.js";
 import type { Found, FoundNumber, Gap, GapPosition, Query, SeriesCount } from "../../query.js";
 import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/slots.js";
-import type { NumberRange, Segment, Series } from "../../state/series.js";
+import type { NumberRange, Run, Series } from "../../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
 import type { SlotState } from "../../state/slot-states.js";
 import { sortKey } from "../../tenants.js";
@@ -37,7 +37,7 @@ interface Walk {
   readonly from: number;
   readonly steadyTime: number;
   readonly withSkipped: boolean;
-  readonly fills: readonly Segment[];
+  readonly fills: readonly Run[];
 }
 
 /**
@@ -214,7 +214,7 @@ export class GapScan {
       // The series of a deleted sequence still have rows, but the tables hide them.
       const series = tables.series(prefix, period, scopeKey);
       if (series === undefined) continue;
-      const newest = { ...series, segment: series.segment && { ...series.segment } };
+      const newest = { ...series, run: series.run && { ...series.run } };
       const from = after?.period === period && after.scopeKey === scopeKey ? (after.epoch ?? 0) : 0;
       for (let epoch = Math.max(from, newest.epoch - newest.keptEpochs); epoch < newest.epoch; epoch++) {
         const ended = tables.validEpoch(newest, epoch);
@@ -230,7 +230,7 @@ export class GapScan {
     const walk = { series, from, steadyTime, withSkipped, fills: [...this.#machine.tables.fills.of(series)] };
     const begin = this.#runBefore(series, from);
     let before = this.#runAt(series, begin - 1);
-    for (let ordinal = begin; ordinal <= series.sealedSegments; ordinal++) {
+    for (let ordinal = begin; ordinal <= series.sealedRuns; ordinal++) {
       const run = this.#run(series, ordinal);
       if (run === undefined) break;
       if (ordinal % RUNS_PER_SLICE === 0) await this.#pause();
@@ -244,7 +244,7 @@ export class GapScan {
   }
 
   /** The slots between two runs: those that imports filled, and those that are still skipped. */
-  async *#between(walk: Walk, before: Segment | undefined, next: Segment): AsyncGenerator<Stretch> {
+  async *#between(walk: Walk, before: Run | undefined, next: Run): AsyncGenerator<Stretch> {
     const { series, from, withSkipped, fills } = walk;
     const skipped: Stretch[] = [];
     if (withSkipped) for await (const stretch of this.#skipped(series, next, before, from)) skipped.push(stretch);
@@ -266,7 +266,7 @@ export class GapScan {
     yield* partsWithin(skipped, { ...bounds, first: gapFrom });
   }
 
-  async *#inFill({ series, steadyTime }: Walk, fill: Segment, bounds: NumberRange): AsyncGenerator<Stretch> {
+  async *#inFill({ series, steadyTime }: Walk, fill: Run, bounds: NumberRange): AsyncGenerator<Stretch> {
     if (bounds.first > bounds.last) return;
     for await (const stretch of this.#inRun(series, fill, bounds.first, steadyTime)) {
       if (stretch.first > bounds.last) return;
@@ -278,12 +278,7 @@ export class GapScan {
    * Splits a fill into the ranges that were imported, if skipped slots lie between its steps. As in a report, those within
    * one range are no longer gaps, and those between two ranges still are. The last range may reach into the next run.
    */
-  async *#importsOf(
-    series: Series,
-    fill: Segment,
-    skipped: readonly Stretch[],
-    from: number,
-  ): AsyncGenerator<NumberRange> {
+  async *#importsOf(series: Series, fill: Run, skipped: readonly Stretch[], from: number): AsyncGenerator<NumberRange> {
     const { first, last, step } = fill;
     const isOffStep = (slots: Stretch) =>
       (slots.first - first) % step !== 0 || (slots.last > slots.first && slots.step % step !== 0);
@@ -299,13 +294,13 @@ export class GapScan {
   }
 
   /** Yields the skipped slots between two runs, from a counter on. */
-  async *#skipped(series: Series, next: Segment, before: Segment | undefined, from: number): AsyncGenerator<Stretch> {
+  async *#skipped(series: Series, next: Run, before: Run | undefined, from: number): AsyncGenerator<Stretch> {
     const hole = { first: before === undefined ? 0 : before.last + 1, last: next.first - 1 };
     // A draw comes one step after the counter. Slots in between may have been skipped, but a reset went back over them.
     const isImported = next.first <= (series.takenUntil ?? -1);
     const reached = isImported ? hole.last : next.first - next.step;
     // But an import below the first run records the whole hole up to that run.
-    const isBelowRuns = before === undefined && series.hasFills && series.segment !== undefined;
+    const isBelowRuns = before === undefined && series.hasFills && series.run !== undefined;
     const last = isBelowRuns ? hole.last : reached;
     if (Math.max(from, hole.first) > last) return;
     const passed = await this.#lives.skippedIn(series, { ...hole, last });
@@ -323,7 +318,7 @@ export class GapScan {
   /** The last run that begins at the counter or before it; the first one if there is none. */
   #runBefore(series: Series, counter: number): number {
     let low = 0;
-    let high = series.sealedSegments;
+    let high = series.sealedRuns;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if ((this.#run(series, middle)?.first ?? Number.POSITIVE_INFINITY) <= counter) low = middle;
@@ -332,16 +327,16 @@ export class GapScan {
     return low;
   }
 
-  #run(series: Series, ordinal: number): Segment | undefined {
-    return ordinal === series.sealedSegments ? series.segment : this.#machine.tables.sealedSegment(series, ordinal);
+  #run(series: Series, ordinal: number): Run | undefined {
+    return ordinal === series.sealedRuns ? series.run : this.#machine.tables.sealedRun(series, ordinal);
   }
 
-  #runAt(series: Series, ordinal: number): Segment | undefined {
+  #runAt(series: Series, ordinal: number): Run | undefined {
     return ordinal < 0 ? undefined : this.#run(series, ordinal);
   }
 
   /** An imaginary run that ends right before the series' first slot. */
-  #start(series: Series): Segment | undefined {
+  #start(series: Series): Run | undefined {
     const definition = this.#machine.tables.sequence(series.prefix)?.definition;
     // A later epoch begins after its forced reset. Lower slots belong to the previous epoch.
     if (definition === undefined || series.epoch > 0) return undefined;
@@ -349,7 +344,7 @@ export class GapScan {
     return { first: start - step, last: start - step, step };
   }
 
-  async *#inRun(series: Series, run: Segment, from: number, steadyTime: number): AsyncGenerator<Stretch> {
+  async *#inRun(series: Series, run: Run, from: number, steadyTime: number): AsyncGenerator<Stretch> {
     const { step } = run;
     let next = from <= run.first ? run.first : run.first + Math.ceil((from - run.first) / step) * step;
     for await (const mark of this.#marksFrom(series, run, next)) {
@@ -363,7 +358,7 @@ export class GapScan {
     if (next <= run.last) yield { first: next, last: run.last, step, state: "issued", mark: undefined };
   }
 
-  async *#marksFrom(series: Series, run: Segment, counter: number): AsyncGenerator<SlotMark> {
+  async *#marksFrom(series: Series, run: Run, counter: number): AsyncGenerator<SlotMark> {
     const few = marksOfShortRun(this.#machine.tables, series, run);
     if (few !== undefined) {
       // The marks are copied, because apply changes them in place.
@@ -396,7 +391,7 @@ export function counterAfter(after: GapPosition | undefined, { period, scopeKey,
 }
 
 /** Slots between two runs; undefined if there are none. */
-function skippedBefore({ first, step }: Segment, before: Segment | undefined): SlotRange | undefined {
+function skippedBefore({ first, step }: Run, before: Run | undefined): SlotRange | undefined {
   if (before === undefined || before.last + step >= first) return undefined;
   const [from, to] = [before.last + step, first - step];
   return { first: from, last: to - ((to - from) % step), step };

@@ -6,7 +6,6 @@ import {
   type StateRow,
   type StateStore,
 } from "../../../raft/machine.js";
-import { skipBeforeDraw } from "../../commands/restore.js";
 import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
 import { isHardClosed } from "../../definition/closed-periods.js";
 import { periodOf } from "../../definition/period.js";
@@ -14,6 +13,7 @@ import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
 import { dateRefusal, scopeRefusal, seriesFloor, validityRefusal } from "../../draws/select-series.js";
+import { skipBeforeDraw } from "../../draws/skips.js";
 import type { NumberRenderers } from "../../format/render.js";
 import type { Rules } from "../../levels.js";
 import { rulesAt } from "../../levels.js";

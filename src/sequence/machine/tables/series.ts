@@ -7,7 +7,7 @@ import {
 import type { WireWriter } from "../../../lib/protobuf-writer.js";
 import { type StateStore, storedUnderKey, Table } from "../../../raft/machine.js";
 import type { Sequence } from "../../state/ledger.js";
-import type { Segment, Series } from "../../state/series.js";
+import type { Run, Series } from "../../state/series.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
 import type { Fills } from "../../state/state.js";
 import {
@@ -162,13 +162,13 @@ export class DateTable implements SlotDates {
 /** Fills stay decoded in memory and become rows in `writeBack`: an import changes the same row thousands of times. */
 export class FillTable implements Fills {
   readonly #state: Pick<StateStore, "get" | "put">;
-  readonly #runs: Table<Segment[]>;
+  readonly #runs: Table<Run[]>;
   readonly #writer: WireWriter;
 
   constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
     this.#writer = writer;
     this.#state = state;
-    this.#runs = storedUnderKey<Segment[]>(
+    this.#runs = storedUnderKey<Run[]>(
       state,
       SERIES_KEPT,
       (bytes) => StoredFills.decode(bytes).runs,
@@ -176,11 +176,11 @@ export class FillTable implements Fills {
     );
   }
 
-  of(series: Series): Segment[] {
+  of(series: Series): Run[] {
     return (series.hasFills ? this.#runs.get(fillsKey(series)) : undefined) ?? [];
   }
 
-  put(series: Series, runs: Segment[]): void {
+  put(series: Series, runs: Run[]): void {
     this.#runs.put(fillsKey(series), runs);
   }
 

@@ -7,7 +7,7 @@ import {
   StoredMemo,
   StoredPrefix,
   StoredRestore,
-  Segment as StoredSegment,
+  Segment as StoredRun,
   StoredSettings,
   StoredSlotIndex,
 } from "../../../generated/folio/sequence/v1/sequence.js";
@@ -29,7 +29,7 @@ import {
 } from "../../state/idempotency-record.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
-import { type ListEnd, type NumberRange, newSeries, type Segment, type Series } from "../../state/series.js";
+import { type ListEnd, type NumberRange, newSeries, type Run, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
@@ -60,9 +60,9 @@ import {
   recentFormatKey,
   reservationKey,
   resetKey,
+  runKey,
   SETTINGS_KEY,
   type SeriesRef,
-  segmentKey,
   slotKey,
   suspensionKey,
   versionKey,
@@ -343,7 +343,7 @@ export class SequenceTables implements SequenceState {
 
   newSeries(prefix: string, period: string, scopeKey: string): Series {
     const former = this.storedSeries(prefix, period, scopeKey);
-    if (former?.segment !== undefined) this.sealSegment(former, former.segment);
+    if (former?.run !== undefined) this.sealRun(former, former.run);
     const series = newSeries(prefix, period, scopeKey, former === undefined ? 0 : former.epoch + 1);
     series.listEnd = this.listEnd(series);
     if (this.storedListEnd(series) !== undefined) this.#state.delete(listEndKey(series));
@@ -389,14 +389,14 @@ export class SequenceTables implements SequenceState {
     return { ...decodeSeries(series, bytes), hasEnded: true };
   }
 
-  sealSegment(series: Series, segment: Segment): void {
-    this.#state.put(segmentKey(series), StoredSegment.encode(segment).finish());
+  sealRun(series: Series, run: Run): void {
+    this.#state.put(runKey(series), StoredRun.encode(run).finish());
   }
 
-  sealedSegment(series: Series, ordinal: number): Segment {
-    const bytes = this.#state.get(segmentKey({ ...series, sealedSegments: ordinal }));
+  sealedRun(series: Series, ordinal: number): Run {
+    const bytes = this.#state.get(runKey({ ...series, sealedRuns: ordinal }));
     invariant(bytes !== undefined, () => `run ${ordinal} of ${series.prefix} stays readable`);
-    return StoredSegment.decode(bytes);
+    return StoredRun.decode(bytes);
   }
 
   slotMarks(series: Series, first: number): SlotMark[] {
@@ -508,7 +508,7 @@ export class SequenceTables implements SequenceState {
   }
 
   indexReset(series: Series, { index, ordinal }: ChangePosition): void {
-    this.#state.put(resetKey(series, (series.segment?.last ?? -1) + 1, index, ordinal), new Uint8Array(0));
+    this.#state.put(resetKey(series, (series.run?.last ?? -1) + 1, index, ordinal), new Uint8Array(0));
   }
 
   #loadSequence(prefix: string): StoredSequence | undefined {
