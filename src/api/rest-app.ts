@@ -20,6 +20,9 @@ import { addServerHooks, createRestServer } from "./rest/server.js";
 import type { RestApp, RestOptions } from "./rest/types.js";
 import { rejectUnknownQueries, rejectUnsupportedHeaders } from "./rest/validator.js";
 
+/** The routes of docs/reference/older-services.md, as OpenAPI writes them. */
+const OLDER_PATHS = /^\/(api\/v1\/(sequence|config|next)|health)\//;
+
 /**
  * Builds the REST server. Call `listenAt` on it to listen, and `close` to stop it once the requests that have arrived
  * are done.
@@ -32,7 +35,7 @@ export async function buildRestApp(options: RestOptions): Promise<RestApp> {
   await collectSchemas(app, options);
 
   healthRoutes(app, options);
-  await app.register(documentation);
+  await app.register(documentation, { olderPaths: OLDER_PATHS });
   await app.register(consolePages, { backend: options.backend, scheme: urlScheme(options) });
   await app.register(versionOne, { prefix: "/api/v1", server: options });
   rejectUnknownRoutes(app, methodsByUrl);

@@ -4,9 +4,12 @@ import swaggerUi from "@fastify/swagger-ui";
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyRequest } from "fastify";
 import { mayActAs, type Role } from "../auth/roles.js";
+import { problemDocument } from "../rest/error-handler.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
+import { invalidField, keyLimitProblem, noSequence, Problem, toProblem } from "../schema/problem.js";
 import { problemResponses } from "../schema/responses.js";
 import { withFieldPurposes } from "./describe.js";
+import { pageOptions } from "./page.js";
 
 const INTRODUCTION =
   "Sequential document numbers from a replicated log. Draw with POST; send a document_ref or an Idempotency-Key to make a draw " +
@@ -20,17 +23,6 @@ const TAGS = [
   { name: "administration", description: "Operations that require an operator or administrator key" },
   { name: "health", description: "For monitoring. /health and /metrics need a key if MONITORING_KEYS is set" },
 ];
-
-/** Everything comes from this node. No upgrade-insecure-requests: nodes speak plain HTTP. */
-const PAGE_POLICY = {
-  "default-src": "'self'",
-  "base-uri": "'self'",
-  "frame-ancestors": "'self'",
-  "img-src": "'self' data:",
-  "object-src": "'none'",
-  "script-src": "'self'",
-  "style-src": "'self' 'unsafe-inline'",
-};
 
 /** Both keys use the same header. Two schemes let Swagger UI show which routes need which key. */
 const KEY_HEADER = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
@@ -73,7 +65,7 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
  * Serves /openapi.json and /swagger, and redirects / there. Only these pages are for browsers, so only they get
  * helmet's headers.
  */
-export const documentation: FastifyPluginAsyncTypebox = async (app) => {
+export const documentation: FastifyPluginAsyncTypebox<{ olderPaths?: RegExp }> = async (app, { olderPaths }) => {
   await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
   // Relative, so that the redirect also works under a proxy's path prefix.
   app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
@@ -81,7 +73,7 @@ export const documentation: FastifyPluginAsyncTypebox = async (app) => {
     ...app.swagger(),
     servers: serversOf(request),
   }));
-  await app.register(swaggerUi, { routePrefix: "/swagger", staticCSP: PAGE_POLICY, uiConfig: { validatorUrl: null } });
+  await app.register(swaggerUi, pageOptions(olderPaths));
 };
 
 /** An absolute URL, because the document is also saved and used elsewhere. */
@@ -97,32 +89,61 @@ type Json = Readonly<Record<string, unknown>>;
 /** Other languages' regular expressions have no \uXXXX. The field's description states the same rule. */
 const JAVASCRIPT_ONLY = /\\u/;
 
-const PROBLEMS: Readonly<Record<string, readonly [name: string, description: string]>> = {
-  400: ["BadRequest", "A field is invalid; see `errors` for details. Nothing changed."],
-  401: ["Unauthenticated", "The key is missing or unknown."],
-  403: ["Forbidden", "The key doesn't have permission for this request."],
-  404: ["NotFound", "The resource doesn't exist."],
-  409: ["Conflict", "The request conflicts with the current state. Nothing changed."],
-  412: ["PreconditionFailed", "The expected version doesn't match the current version. Nothing changed."],
+const PROBLEMS: Readonly<Record<string, readonly [name: string, description: string, example: Problem]>> = {
+  400: [
+    "BadRequest",
+    "A field is invalid; see `errors` for details. Nothing changed.",
+    invalidField("drawn_before", "later than drawn_since"),
+  ],
+  401: ["Unauthenticated", "The key is missing or unknown.", new Problem("UNAUTHENTICATED", "the API key is unknown")],
+  403: [
+    "Forbidden",
+    "The key doesn't have permission for this request.",
+    new Problem("FORBIDDEN", "this request requires the operator role"),
+  ],
+  404: ["NotFound", "The resource doesn't exist.", noSequence("INV", { kind: "absent" })],
+  409: [
+    "Conflict",
+    "The request conflicts with the current state. Nothing changed.",
+    new Problem("CONFLICT", "the sequence INV is deactivated"),
+  ],
+  412: [
+    "PreconditionFailed",
+    "The expected version doesn't match the current version. Nothing changed.",
+    new Problem("PRECONDITION_FAILED", "the current version is 3, not 2"),
+  ],
   422: [
     "IdempotencyMismatch",
     "The document reference or idempotency key was already used with a different request. Nothing changed.",
+    new Problem("IDEMPOTENCY_MISMATCH", "this idempotency key was already used with a different request"),
   ],
-  429: ["RateLimitExceeded", "Nothing changed. Retry after Retry-After seconds."],
-  503: ["NotExecuted", "Nothing changed. Retry on any node."],
+  429: [
+    "RateLimitExceeded",
+    "Nothing changed. Retry after Retry-After seconds.",
+    keyLimitProblem({ principal: "erp", callsPerMinute: 600 }, 1000),
+  ],
+  503: [
+    "NotExecuted",
+    "Nothing changed. Retry on any node.",
+    new Problem("NOT_EXECUTED", "the request timed out before any leader accepted it"),
+  ],
   504: [
     "OutcomeUnknown",
     "The request may or may not have been executed. Retry a draw with the same document_ref or Idempotency-Key.",
+    new Problem("OUTCOME_UNKNOWN", "the request timed out after it was sent to the leader"),
   ],
-  default: ["OtherError", "Any other error."],
+  default: ["OtherError", "Any other error.", toProblem(undefined)],
 };
 const WRITE_ONLY_STATUSES: ReadonlySet<string> = new Set(["409", "412", "422"]);
 const PROBLEM_TYPE = "application/problem+json";
 
 function portable<Document extends { readonly components?: object }>(document: Document): Document {
   const problem = problemResponses["4xx"].content[PROBLEM_TYPE].schema;
-  const content = { [PROBLEM_TYPE]: { schema: { $ref: "#/components/schemas/Problem" } } };
-  const responses = Object.values(PROBLEMS).map(([name, description]) => [name, { description, content }]);
+  const schema = { $ref: "#/components/schemas/Problem" };
+  const responses = Object.values(PROBLEMS).map(([name, description, sample]) => {
+    const example: unknown = JSON.parse(problemDocument(sample, "2681296c8f62-10"));
+    return [name, { description, content: { [PROBLEM_TYPE]: { schema, example } } }];
+  });
   const components = {
     ...document.components,
     schemas: { Problem: problem },

@@ -10,12 +10,15 @@ interface Body {
 
 interface Operation {
   readonly summary?: string;
+  readonly tags?: readonly string[];
   readonly operationId?: string;
   readonly requestBody?: Body;
   readonly responses?: Readonly<Record<string, Body>>;
 }
 
 interface Document {
+  readonly tags: readonly { readonly name: string }[];
+  readonly components: { readonly responses: Readonly<Record<string, Body>> };
   readonly servers: readonly { readonly url: string }[];
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 }
@@ -144,4 +147,37 @@ t.test("Swagger UI is served with browser security headers, but draw responses o
   }
   const { headers } = await call(app, { url: "/api/v1/next/SG" });
   t.notOk("content-security-policy" in headers);
+});
+
+t.test("only the page's copy of the document moves the older services' routes to a last group", async (t) => {
+  const { app } = await startTestServer(t);
+  const read = async (url: string) => (await call(app, { url })).body as unknown as Document;
+  const tagged = ({ paths }: Document, tag: string) =>
+    Object.keys(paths).filter((path) => Object.values(paths[path] ?? {}).some(({ tags }) => tags?.includes(tag)));
+  const shown = await read("/swagger/json?page");
+  t.equal(shown.tags.at(-1)?.name, "older services");
+  t.same(
+    tagged(shown, "older services")
+      .filter((path) => !path.startsWith("/api/v1/sequence/"))
+      .sort(),
+    ["/api/v1/config/{prefix}", "/api/v1/next/{prefix}", "/health/live", "/health/ready"],
+  );
+  t.equal(tagged(shown, "numbers")[0], "/api/v1/next");
+  t.notMatch(tagged(shown, "numbers").join(), "/sequence/");
+  for (const url of ["/openapi.json", "/swagger/json"]) {
+    t.same(tagged(await read(url), "older services"), [], url);
+    t.match(tagged(await read(url), "numbers").join(), "/api/v1/sequence/next", url);
+  }
+});
+
+t.test("each error's example has the status of its response", async (t) => {
+  const { paths, components } = await documentAt(t, "folio.internal:8080");
+  const errors = Object.entries(paths["/api/v1/next"]?.["post"]?.responses ?? {}).filter(
+    ([status]) => status !== "200",
+  );
+  t.ok(errors.length > 10);
+  for (const [status, response] of errors) {
+    const { content } = components.responses[String(Object(response).$ref).split("/").at(-1) ?? ""] ?? {};
+    t.has(content?.["application/problem+json"]?.example, { status: Number(status) || 500 }, status);
+  }
 });

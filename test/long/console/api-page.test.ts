@@ -1,0 +1,20 @@
+import t from "tap";
+import { startTestServer } from "../../api/harness/rest.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+
+t.test("the API's page has Folio's name, and shows today's API first", { skip: noBrowser }, async (t) => {
+  const { app } = await startTestServer(t);
+  const server = await app.listen({ host: "127.0.0.1", port: 0 });
+  const page = await (await openBrowser(t)).newPage();
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  await page.goto(`${server}/swagger/`);
+  const groups = page.locator(".opblock-tag-section");
+  await groups.last().getByText("New programs should use the calls above").waitFor();
+  await groups.last().getByText("Reset the counter to its first number").waitFor();
+  t.equal(await page.title(), "Folio API");
+  t.equal(await page.locator("img").count(), 0, "there is no other logo");
+  t.notMatch(await groups.first().textContent(), "for a site");
+  await page.getByText("Draw the next number", { exact: true }).click();
+  t.match(await page.locator('tr[data-code="401"] .example').textContent(), '"status": 401');
+});
