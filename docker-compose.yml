@@ -51,13 +51,18 @@ x-not-for-nodes: &not-for-nodes
   FOLIO_GRAFANA_PASSWORD: ""
   FOLIO_KEEP_BACKUPS: ""
 
+x-common: &common
+  <<: *not-for-nodes
+  # Advice then names cluster/compose.sh.
+  FOLIO_COMPOSE: "true"
+
 # BACKUP_TO can also be s3://bucket/path. An empty value turns the archive off.
 x-archive: &archive
   BACKUP_TO: ${BACKUP_TO-/archive}
 
 # HOST and the ports are fixed, because .env may also be used for a node outside of a container.
 x-settings: &settings
-  <<: [*not-for-nodes, *archive]
+  <<: [*common, *archive]
   HOST: 0.0.0.0
   PORT: "8080"
   GRPC_PORT: "9090"
@@ -277,7 +282,7 @@ services:
     healthcheck: { disable: true }
     env_file: *env-file
     environment:
-      <<: [*not-for-nodes, *archive]
+      <<: [*common, *archive]
     volumes:
       - archive:/archive
       - backups:/backups:ro

@@ -2,6 +2,7 @@ import { Command, CommanderError } from "commander";
 import { CommandFailure } from "../admin/errors.js";
 import { exitCode, exitCodeOf } from "../admin/exit-code.js";
 import { FolioError } from "../client/error.js";
+import { adviceHere } from "../lib/advice.js";
 import { escapeInvisible } from "../lib/escape-invisible.js";
 import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
 import { overview } from "./help.js";
@@ -58,5 +59,5 @@ function formatError(error: FolioError): string {
 }
 
 function oneLine(text: string): string {
-  return escapeInvisible(text.replace(/\s+/g, " "));
+  return escapeInvisible(adviceHere(text).replace(/\s+/g, " "));
 }

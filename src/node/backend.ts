@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
 import type { Consistency } from "../lib/administration.js";
+import { adviceHere } from "../lib/advice.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { WireWriter } from "../lib/protobuf-writer.js";
 import { caughtUp, type MemberReport, type Replica, STOPPING } from "../raft/host.js";
@@ -237,9 +238,9 @@ export class NodeBackend implements Backend {
       nodes: view.members.map((member) => memberView(member, lastIndex)),
       healthy: view.healthy,
       ready: view.ready && !this.#isSeeding,
-      reason: view.ready && this.#isSeeding ? SEEDING : view.reason,
+      reason: view.ready && this.#isSeeding ? SEEDING : adviceHere(view.reason),
       timeAheadMs: view.timeAheadMs,
-      warning: view.warning,
+      warning: adviceHere(view.warning),
       timeZone: this.#clusterFacts.timeZone,
       lastBackup: this.#clusterFacts.lastBackup,
       archive: this.#archive?.(),

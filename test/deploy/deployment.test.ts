@@ -33,7 +33,7 @@ function startedBy(file: Compose, profile: string | undefined): [string, Compose
 const FOR_COMPOSE = ["COMPOSE_PROFILES", "FOLIO_BACKUP_KEY", "FOLIO_GRAFANA_PASSWORD", "FOLIO_KEEP_BACKUPS"];
 
 function unreadVariables(node: ComposeNode): readonly string[] {
-  const known = [...variableNames, ...FOR_COMPOSE, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_SERVER"];
+  const known = [...variableNames, ...FOR_COMPOSE, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_COMPOSE", "FOLIO_SERVER"];
   return Object.keys(environmentOf(node)).filter((variable) => !known.includes(variable));
 }
 

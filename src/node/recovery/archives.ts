@@ -1,3 +1,4 @@
+import { adviceHere } from "../../lib/advice.js";
 import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
@@ -27,7 +28,12 @@ export async function describeArchive(ports: RecoveryPorts, location: string | u
     const histories = await explained(archive, describeHistories(archive, catalog.clusters));
     const advice =
       histories.length === 0 ? await explained(archive, adviceIfEmpty(archive)) : adviceFor(archive, histories);
-    return { location: target.name, histories, backup_file: catalog.backupFile ?? null, advice };
+    return {
+      location: target.name,
+      histories,
+      backup_file: catalog.backupFile ?? null,
+      advice: advice.map(adviceHere),
+    };
   } finally {
     target.close();
   }
