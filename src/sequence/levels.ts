@@ -128,6 +128,9 @@ const SINCE = {
   explainsNumbers: 11,
   /** Adding a tenant can refuse to create a deleted sequence again. */
   keepsDeleted: 11,
+
+  /** A document id that is a UUID is the same in either letter case (retries/documents.ts). */
+  uuidsIgnoreCase: 12,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -1,3 +1,4 @@
+import { foldedDocument } from "../../sequence/state/normalize.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { Line } from "../spreadsheet/rows.js";
 import type { PlacedNumber } from "./match-numbers.js";
@@ -92,10 +93,11 @@ function mergeRows(first: PlacedNumber, rows: readonly PlacedNumber[]): { number
   // If a number has both a cancelled row and a valid one, it stays in use.
   const valid = rows.some(({ isVoid }) => !isVoid) ? rows.filter(({ isVoid }) => !isVoid) : rows;
   const distinct = (texts: readonly string[]) => [...new Set(texts)].filter((text) => text !== "");
-  const [documentRef = "", otherDocument] = distinct(valid.map((row) => row.documentRef));
+  const documents = distinct(valid.map((row) => row.documentRef));
+  const [documentRef = ""] = documents;
   // In Folio's own export, a later row corrects the date.
   const documentDate = valid.findLast((row) => row.documentDate !== "")?.documentDate ?? "";
   const number = { ...(valid[0] ?? first), documentRef, documentDate };
-  if (otherDocument !== undefined) return { number, clash: "disputed" };
+  if (distinct(documents.map(foldedDocument)).length > 1) return { number, clash: "disputed" };
   return distinct(valid.map((row) => row.listedDate)).length > 1 ? { number, clash: "dateConflicts" } : { number };
 }

@@ -1,5 +1,6 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import { isSameScope } from "../../sequence/definition/template/template.js";
+import { foldedDocument } from "../../sequence/state/normalize.js";
 import { plainName } from "../number-lists/column-names.js";
 import type { NumberList } from "../number-lists/number-list.js";
 import { abridge, type Line } from "../spreadsheet/rows.js";
@@ -86,9 +87,9 @@ function sharedDocument(numbers: readonly PlacedNumber[]): ScatteredDocument | u
     // A row with a range counts by its first number.
     if (documentRef === "" || number.line === line) continue;
     line = number.line;
-    const first = firsts.get(documentRef) ?? number;
+    const first = firsts.get(foldedDocument(documentRef)) ?? number;
     if (first.fullNumber !== fullNumber) return { documentRef, fullNumbers: [first.fullNumber, fullNumber] };
-    firsts.set(documentRef, first);
+    firsts.set(foldedDocument(documentRef), first);
   }
   return undefined;
 }
@@ -102,7 +103,7 @@ function toRuns({ numbers }: SeriesList, step: number): readonly ImportRun[] {
     const isNext =
       before !== undefined &&
       before.counter + step === counter &&
-      before.documentRef === documentRef &&
+      foldedDocument(before.documentRef) === foldedDocument(documentRef) &&
       before.documentDate === documentDate &&
       before.place.date === place.date &&
       isSameScope(before.place.scope, place.scope);
@@ -114,16 +115,15 @@ function toRuns({ numbers }: SeriesList, step: number): readonly ImportRun[] {
 }
 
 function scattered(runs: readonly ImportRun[]): readonly ScatteredDocument[] {
-  const byDocument = new Map<string, string[]>();
+  const byDocument = new Map<string, { readonly documentRef: string; readonly fullNumbers: string[] }>();
   for (const { documentRef, fullNumber } of runs) {
     if (documentRef === "") continue;
-    const fullNumbers = byDocument.get(documentRef);
-    if (fullNumbers === undefined) byDocument.set(documentRef, [fullNumber]);
-    else fullNumbers.push(fullNumber);
+    const id = foldedDocument(documentRef);
+    const known = byDocument.get(id);
+    if (known === undefined) byDocument.set(id, { documentRef, fullNumbers: [fullNumber] });
+    else known.fullNumbers.push(fullNumber);
   }
-  return [...byDocument]
-    .filter(([, fullNumbers]) => fullNumbers.length > 1)
-    .map(([documentRef, fullNumbers]) => ({ documentRef, fullNumbers }));
+  return [...byDocument.values()].filter(({ fullNumbers }) => fullNumbers.length > 1);
 }
 
 function similarScopes(series: readonly SeriesList[]): readonly (readonly string[])[] {

@@ -2,6 +2,7 @@ import { type Days, dayText } from "../../sequence/definition/closed-periods.js"
 import type { Definition } from "../../sequence/definition/definition.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
+import { foldedDocument } from "../../sequence/state/normalize.js";
 import type { DateReading } from "../number-lists/date-column.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
@@ -100,7 +101,8 @@ interface Use {
 interface Listed {
   readonly fullNumber: string;
   readonly lines: Line[];
-  readonly documents: Set<string>;
+  /** As listed, by the form in which they are compared. */
+  readonly documents: Map<string, string>;
   readonly dates: Set<string>;
   readonly reason: string;
   isIssued: boolean;
@@ -292,7 +294,7 @@ export class Reconciliation {
     const isFirst = listed.inUse === undefined;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
-    const isSame = !isCompared || listed.documents.has(normalizeText(documentRef));
+    const isSame = !isCompared || listed.documents.has(foldedDocument(normalizeText(documentRef)));
     this.#isImportable &&= isSame && (isCompared || isImported === true);
     if (isCompared) this.#documents[isSame ? "agreeing" : "differing"] += 1;
     if (isSame) listed.other = undefined;
@@ -382,7 +384,7 @@ export class Reconciliation {
       if (this.#listed.length === ROWS_MAX) {
         throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
       }
-      const empty = { lines: [], documents: new Set<string>(), dates: new Set<string>() };
+      const empty = { lines: [], documents: new Map<string, string>(), dates: new Set<string>() };
       // A row of Folio's own export names its record, so it is one number even without a text.
       const expected = texts.length > 1 && exported === undefined ? new Set<string>() : undefined;
       listed = { fullNumber, ...empty, expected, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
@@ -391,7 +393,8 @@ export class Reconciliation {
     }
     listed.lines.push(line);
     listed.isVoid &&= isVoid;
-    if (documentRef !== "") listed.documents.add(normalizeText(documentRef));
+    const document = normalizeText(documentRef);
+    if (documentRef !== "") listed.documents.set(foldedDocument(document), document);
     // A cancellation has its own date, and so has each event in Folio's export.
     const isDocumentDate = !isVoid && exported === undefined;
     this.#addDate(listed, date, isDocumentDate);
@@ -511,7 +514,7 @@ function toFinding(kind: Finding["kind"], listed: Listed): Finding {
     lastFullNumber: fullNumber,
     count: 1,
     lines,
-    listedDocuments: [...documents],
+    listedDocuments: [...documents.values()],
     listedDates: [...dates],
     date: kind === "date" ? (dating?.date ?? "") : "",
     documentRef: kind === "document" ? (other?.documentRef ?? "") : "",

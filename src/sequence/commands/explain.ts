@@ -3,10 +3,12 @@ import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { dayText } from "../definition/closed-periods.js";
 import { periodOf } from "../definition/period.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { dateOf } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
+import { currentRecord } from "../retries/documents.js";
 import { parseFingerprint } from "../retries/earlier-draw.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import { type ChangePosition, markOf } from "../slots/slots.js";
@@ -69,9 +71,9 @@ function applyExplain(state: SequenceState, command: Explain, context: CommandCo
 
 /** A document's latest draw, even if its numbers were voided since; undefined if it never had one. */
 function latestDraw(state: SequenceState, { prefix, documentRef }: Explain, rules: Rules) {
-  return (
-    state.documentDraw(prefix, normalizedDocument({ documentRef }, rules)) ?? state.documentDraw(prefix, documentRef)
-  );
+  const normalized = normalizedDocument({ documentRef }, rules);
+  const own = state.documentDraw(prefix, normalized) ?? state.documentDraw(prefix, documentRef);
+  return currentRecord(state, { prefix, documentRef: normalized, scope: EMPTY_SCOPE }, own, rules);
 }
 
 function documentDay(state: SequenceState, prefix: string, record: IdempotencyRecord): number | undefined {

@@ -28,7 +28,14 @@ import { dateSkipped, frozenGapRefusal, skippedDays } from "../slots/slot-dates.
 import { type Drawn, drawRefusal } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import { recordDraw, recordFormat } from "../state/ledger.js";
-import { type NormalForms, normalForms, normalizedDocument, normalizedScope } from "../state/normalize.js";
+import {
+  type NormalForms,
+  normalForms,
+  normalizedDocument,
+  normalizedScope,
+  otherCases,
+  storedCase,
+} from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { NO_DAYS, type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
@@ -107,7 +114,8 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   if ("kind" in place) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
   const documentRef = normalizedDocument(given, context.rules);
-  const wasLeftOut = found !== undefined && documentRef !== "" && state.wasLeftOut(found, range, documentRef);
+  const spellings = documentRef === "" ? [] : [documentRef, ...otherCases(documentRef, context.rules)];
+  const wasLeftOut = found !== undefined && spellings.some((text) => state.wasLeftOut(found, range, text));
   const listed = { given, sequence, place, scope, documentRef, range, found, wasLeftOut };
   const drawnNumber = drawnMeanwhile(state, listed, context.rules);
   const old = withoutDrawnDocument(listed, drawnNumber);
@@ -206,11 +214,12 @@ function importNumbers(
   series.lastDay = lastDay;
   series.recentDays = NO_DAYS;
   advanceToEnd(series, range);
-  if (old.drawnNumber !== undefined) state.putLeftOut(series, range, normalizedDocument(given, context.rules));
+  const stored = storedCase(normalizedDocument(given, context.rules), context.rules);
+  if (old.drawnNumber !== undefined) state.putLeftOut(series, range, stored);
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
   state.putSeries(series);
   if (documentRef !== "") {
-    state.putDocumentDraw(prefix, documentRef, {
+    state.putDocumentDraw(prefix, stored, {
       fingerprint: documentFingerprint({ count, scope, documentDate }),
       expiresAt: undefined,
       place: { index, ordinal, time },

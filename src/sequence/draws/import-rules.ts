@@ -9,6 +9,7 @@ import { localDate } from "../definition/time-zone.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
+import { currentRecord, documentRecords, numberedIn } from "../retries/documents.js";
 import type { DocumentAndScope } from "../retries/earlier-draw.js";
 import { replay, toEarlierDraw } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
@@ -92,8 +93,9 @@ function drewBeforeItsRow(state: SequenceState, old: ImportRequest, rules: Rules
   const { prefix, step } = sequence.definition;
   const listEnd = found === undefined ? state.listEnd({ prefix, ...old.place }) : found.listEnd;
   if (listEnd === undefined || range.last > listEnd.counter) return false;
-  const record = state.documentDraw(prefix, documentRef);
-  if (record === undefined || (record.confirmedIndex ?? record.place.index) < listEnd.since) return false;
+  const own = state.documentDraw(prefix, documentRef);
+  const record = currentRecord(state, { prefix, documentRef, scope: EMPTY_SCOPE }, own, rules);
+  if (record === undefined || numberedIn(record) < listEnd.since) return false;
   // A number that the series has already may be another document's.
   return found === undefined || splitIntoParts(state, found, { ...range, step }, rules).known.length === 0;
 }
@@ -159,11 +161,12 @@ function matchVoidNumber(
 ): "yes" | "no" | "unknown" {
   if (!rules.strictImports) return "unknown";
   const { prefix } = series;
-  const record = state.documentDraw(prefix, old.documentRef);
-  if (record === undefined) return "no";
-  const drawn = replay(state, { prefix, count: 1 }, toEarlierDraw(record));
-  if (record.epoch === series.epoch && hasNumbers(drawn, old.place, old.range)) return "yes";
-  return (record.confirmedIndex ?? record.place.index) >= voided.index ? "unknown" : "no";
+  const records = documentRecords(state, prefix, old.documentRef, rules);
+  for (const record of records) {
+    const drawn = replay(state, { prefix, count: 1 }, toEarlierDraw(record));
+    if (record.epoch === series.epoch && hasNumbers(drawn, old.place, old.range)) return "yes";
+  }
+  return records.some((record) => numberedIn(record) >= voided.index) ? "unknown" : "no";
 }
 
 /** After a restore, a full list also has the numbers that Folio drew before it. Otherwise two systems issued the same number. */

@@ -7,9 +7,11 @@ import { isSamePosition } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
 import type { IdempotencyRecord, KeyedCall, KeyScope } from "../state/idempotency-record.js";
 import { countKey, forgetExpired, isLive, messageIdOf, unquoteKey } from "../state/idempotency-record.js";
+import { isSameDocument } from "../state/normalize.js";
 import { isAbandoned } from "../state/reservation.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
+import { documentRecords } from "./documents.js";
 import type { EarlierDraw } from "./earlier-draw.js";
 import { isForgotten, keyFingerprint, parseFingerprint, toEarlierDraw } from "./earlier-draw.js";
 
@@ -26,7 +28,7 @@ export function findDrawByKey(
   for (const principal of draw.earlierPrincipals ?? []) {
     const earlier = findCallByKey(state, toKeyedCall(draw, { principal }), context, document);
     // Callers may have shared a name, such as "anonymous": a different request was another caller's.
-    if (earlier !== undefined && isSameRequest(earlier.record, draw, given)) return earlier;
+    if (earlier !== undefined && isSameRequest(earlier.record, draw, given, context.rules)) return earlier;
   }
   return undefined;
 }
@@ -67,7 +69,7 @@ function resolveKey(
   { steadyTime, rules }: CommandContext,
 ): EarlierDraw | undefined {
   if (record.call === "release") return toEarlierDraw(record);
-  const origin = findOrigin(state, call.prefix, record, document?.record);
+  const origin = findOrigin(state, call.prefix, record, document?.record, rules);
   if (origin === undefined) return undefined;
   const heldAt = record.call === "reserve" ? steadyTime : undefined;
   const earlier = { record, request: parseFingerprint(origin.fingerprint), heldAt };
@@ -92,18 +94,27 @@ function findOrigin(
   prefix: string,
   keyed: IdempotencyRecord,
   current: IdempotencyRecord | undefined,
+  rules: Rules,
 ): IdempotencyRecord | undefined {
   if (current !== undefined && isSamePosition(current.place, keyed.place)) return current;
   const { documentRef } = parseFingerprint(keyed.fingerprint);
   if (documentRef === "") return keyed;
-  const document = state.documentDraw(prefix, documentRef);
-  return document !== undefined && isSamePosition(document.place, keyed.place) ? document : undefined;
+  return documentRecords(state, prefix, documentRef, rules).find(({ place }) => isSamePosition(place, keyed.place));
 }
 
 /** @param given the draw before normalization, which is how the oldest keys store it */
-export function isSameRequest({ call, fingerprint }: IdempotencyRecord, draw: Draw, given: Draw): boolean {
+export function isSameRequest(
+  { call, fingerprint }: IdempotencyRecord,
+  draw: Draw,
+  given: Draw,
+  rules: Rules,
+): boolean {
   if (call !== undefined && call !== toKeyedCall(draw).operation) return false;
-  return fingerprint === keyFingerprint(draw) || (given !== draw && fingerprint === keyFingerprint(given));
+  if (fingerprint === keyFingerprint(draw) || (given !== draw && fingerprint === keyFingerprint(given))) return true;
+  const { documentRef } = parseFingerprint(fingerprint);
+  return (
+    isSameDocument(documentRef, draw.documentRef, rules) && fingerprint === keyFingerprint({ ...draw, documentRef })
+  );
 }
 
 export function toKeyedCall(draw: Draw, provenance: KeyedCall["provenance"] = draw.provenance): KeyedCall {

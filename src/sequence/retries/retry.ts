@@ -6,8 +6,9 @@ import type { Rules } from "../levels.js";
 import type { Refused } from "../refusal.js";
 import { refused } from "../refusal.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
-import { normalForms, normalizedDocument } from "../state/normalize.js";
+import { normalForms, normalizedDocument, storedCase } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
+import { currentRecord } from "./documents.js";
 import type { DocumentAndScope, EarlierDraw } from "./earlier-draw.js";
 import {
   documentFingerprint,
@@ -76,7 +77,8 @@ export function rememberDraw(
     rememberUnderKey(state, toKeyedCall(draw), toIdempotencyRecord(keyFingerprint(draw), drawn, context), context);
   }
   if (documentRef === "") return;
-  state.putDocumentDraw(prefix, documentRef, toIdempotencyRecord(documentFingerprint(draw), drawn, context));
+  const record = toIdempotencyRecord(documentFingerprint(draw), drawn, context);
+  state.putDocumentDraw(prefix, storedCase(documentRef, context.rules), record);
 }
 
 function findByKey(
@@ -99,7 +101,7 @@ function replayByKey(
   earlier: EarlierDraw,
   rules: Rules,
 ): Drawn | Refused {
-  const mismatch = isSameRequest(earlier.record, draw, given) ? undefined : keyMismatch();
+  const mismatch = isSameRequest(earlier.record, draw, given, rules) ? undefined : keyMismatch();
   // The key may stand for a release, which has no drawn numbers to check.
   if (mismatch !== undefined && rules.keyPerCall) return mismatch;
   return partlyEndedRefusal(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
@@ -133,7 +135,8 @@ function findDocumentDraw(
   rules: Rules,
 ): EarlierDraw | undefined {
   const { prefix, documentRef } = draw;
-  const record = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given, rules);
+  const own = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given, rules);
+  const record = currentRecord(state, draw, own, rules);
   if (record === undefined) return undefined;
   const earlier = toEarlierDraw(record);
   return isForgotten(state, draw, earlier, rules) ? undefined : earlier;

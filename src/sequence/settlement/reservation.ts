@@ -11,7 +11,7 @@ import { invalid, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
 import { type ChangePosition, isSamePosition, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
-import { type NormalForms, normalizedDocument } from "../state/normalize.js";
+import { isSameDocument, type NormalForms, normalizedDocument, storedCase } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type Reservation, type ReservedNumbers, reservedNumbers } from "../state/reservation.js";
 import type { NumberRange } from "../state/series.js";
@@ -133,7 +133,7 @@ function replaySettlement(
       id,
     });
   }
-  if (to === "confirmed" && settled.documentRef !== holder.documentRef) {
+  if (to === "confirmed" && !isSameDocument(settled.documentRef, holder.documentRef, rules)) {
     const { documentRef } = settled;
     if (documentRef === "") return refused("CONFLICT", "documentRef", "confirmedForNoDocument", { id });
     return refused("CONFLICT", "documentRef", "confirmedForDocument", { id, documentRef });
@@ -345,7 +345,7 @@ export function documentHolder(
     },
     recordNumbers: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
       if (documentRef === "") return;
-      state.putDocumentDraw(prefix, documentRef, {
+      state.putDocumentDraw(prefix, storedCase(documentRef, rules), {
         fingerprint: documentFingerprint({ count, scope, documentDate }),
         expiresAt: undefined,
         place: { ...place, time },

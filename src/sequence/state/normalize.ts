@@ -67,6 +67,37 @@ export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef"
   return withPlainBlanks(draw.composed?.documentRef ?? draw.documentRef);
 }
 
+const UUID = /^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/;
+const NO_SPELLINGS: readonly string[] = [];
+
+export function isUuid(text: string): boolean {
+  return UUID.test(text);
+}
+
+/** The form in which normalized document ids are compared. Programs and databases write a UUID in different letter cases. */
+export function foldedDocument(documentRef: string): string {
+  return isUuid(documentRef) ? documentRef.toLowerCase() : documentRef;
+}
+
+export function isSameDocument(one: string, other: string, rules: Rules): boolean {
+  return one === other || (rules.uuidsIgnoreCase && foldedDocument(one) === foldedDocument(other));
+}
+
+/** The spellings that a lookup tries after the exact one: a UUID in lower case, then in capitals. */
+export function otherCases(documentRef: string, rules: Rules): readonly string[] {
+  if (!rules.uuidsIgnoreCase || !isUuid(documentRef)) return NO_SPELLINGS;
+  const lower = documentRef.toLowerCase();
+  const upper = documentRef.toUpperCase();
+  if (documentRef === lower) return lower === upper ? NO_SPELLINGS : [upper];
+  return documentRef === upper ? [lower] : [lower, upper];
+}
+
+/** The spelling in the keys of a document's rows: as sent, unless a UUID mixes both cases, which no other lookup would try. */
+export function storedCase(documentRef: string, rules: Rules): string {
+  const isMixed = rules.uuidsIgnoreCase && /[A-F]/.test(documentRef) && /[a-f]/.test(documentRef);
+  return isMixed ? foldedDocument(documentRef) : documentRef;
+}
+
 function mapped(texts: Texts, change: (text: string) => string): Texts {
   const { site, partition, documentType, documentRef } = texts;
   return {

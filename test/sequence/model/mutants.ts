@@ -316,6 +316,20 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "return isKept ?",
     "return false ?",
   ),
+  mutant(
+    "uuid-case",
+    "a UUID in capitals draws a second number",
+    "levels",
+    "uuidsIgnoreCase: 12",
+    "uuidsIgnoreCase: 99",
+  ),
+  mutant(
+    "hidden-uuid",
+    "a UUID's void number hides the one that it has in the other letter case",
+    "retries/documents",
+    "current !== undefined && hasNumbers(current)",
+    "current !== undefined",
+  ),
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",

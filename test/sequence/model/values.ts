@@ -12,6 +12,8 @@ const laneKey = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${t
 /** A single leading digit counts years from the scene's. */
 const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04", "1-04-06", "0-01-05"] as const;
 
+const UUID = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
+
 export const FIELDS = {
   prefix: rarely(0, 1, 1, 3),
   /** How a call through REST names a number. */
@@ -29,7 +31,7 @@ export const FIELDS = {
     { weight: 40, arbitrary: pick("", "", ...DATES) },
     { weight: 1, arbitrary: pick("1-02-30", "3-01-01", "1026-12-31") },
   ),
-  document: pick("", "", "", "x", "x", "y", "y", "z", "w", "x "),
+  document: pick("", "", "", "", "x", "x", "y", "z", "X", "x ", UUID, UUID.toUpperCase(), UUID.replace("b", "B")),
   key: pick("", "", "", "", "k", "k", "l", "m", '"k"', laneKey(1), laneKey(2), laneKey(2, "nonce-two"), laneKey(3)),
 };
 export type Fields = {

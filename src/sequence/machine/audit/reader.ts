@@ -4,7 +4,7 @@ import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
 import { type AuditFilter, type AuditRecord, type EventRecord, LATEST, type Query } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
-import { normalForms, normalizedDocument } from "../../state/normalize.js";
+import { foldedDocument, normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 import { selects } from "../../tenants.js";
 import { CLUSTER } from "../../text.js";
@@ -197,7 +197,7 @@ function startOf(after: string, newestFirst: boolean, newest: number): Start | u
 /** Compiles a filter into a test for records. */
 function recordTest(filter: AuditFilter): (record: AuditRecord) => boolean {
   const { kinds, from = 0, to = Number.POSITIVE_INFINITY, clientId, generatedBy, correlationId } = filter;
-  const document = filter.documentRef === undefined ? undefined : equalText(filter.documentRef);
+  const document = filter.documentRef === undefined ? undefined : equalDocument(filter.documentRef);
   const site = filter.site === undefined ? undefined : equalText(filter.site);
   return (record) =>
     record.time >= from &&
@@ -206,7 +206,7 @@ function recordTest(filter: AuditFilter): (record: AuditRecord) => boolean {
     (clientId === undefined || record.clientId === clientId) &&
     (generatedBy === undefined || record.generatedBy === generatedBy) &&
     (correlationId === undefined || record.correlationId === correlationId) &&
-    (document === undefined || (record.documentRef !== undefined && equalText(record.documentRef) === document)) &&
+    (document === undefined || (record.documentRef !== undefined && equalDocument(record.documentRef) === document)) &&
     (site === undefined || siteOf(record) === site);
 }
 
@@ -215,6 +215,10 @@ function siteOf({ site, scopeKey = "" }: AuditRecord): string | undefined {
   if (site !== undefined) return equalText(site);
   const chosen = scopeValuesOf("site", scopeKey);
   return chosen === undefined ? undefined : equalText(chosen.site);
+}
+
+function equalDocument(documentRef: string): string {
+  return foldedDocument(equalText(documentRef));
 }
 
 /** Normalizes a document or site, so that spellings that look equal compare equal. */

@@ -4,7 +4,7 @@ import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
 import type { AuditFilter } from "../../query.js";
-import { normalForms, normalizedDocument } from "../../state/normalize.js";
+import { normalForms, normalizedDocument, otherCases } from "../../state/normalize.js";
 import { isOneSequence, selects } from "../../tenants.js";
 import {
   auditIndexOf,
@@ -49,7 +49,11 @@ export class DocumentEntries {
     if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
     const forms = normalForms(EMPTY_SCOPE, documentRef);
     const equal = normalizedDocument({ documentRef, ...forms }, NEWEST_RULES);
-    const spellings = [equal, ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef)];
+    const spellings = [
+      equal,
+      ...otherCases(equal, NEWEST_RULES),
+      ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef),
+    ];
     const entries = new Set<number>();
     for await (const item of eachPrefix(this.#state, this.#tables, prefix, pause)) {
       const found = spellings.flatMap((text) => this.#tables.documentDraw(item, text) ?? []);

@@ -3,6 +3,7 @@ import type { Command, CommandResult, Reserve, ScopeValues } from "../../../../s
 import type { NoteRestore } from "../../../../src/sequence/commands/restore.js";
 import type { DefinitionSettings } from "../../../../src/sequence/definition/definition.js";
 import { ALL_DAYS, DAY_MS, type Days, dateAt, includes, type PeriodRule, pad, periodName } from "./calendar.js";
+import { keptSpelling, spellings } from "./documents.js";
 import { localName, tenantPart } from "./formats.js";
 
 export type Settings = DefinitionSettings;
@@ -219,6 +220,7 @@ export interface Ticket {
 export interface KeyUse {
   /** The fields that a retry must repeat. */
   readonly request: string;
+  readonly documentRef: string;
   readonly expiresAt: number;
   /** Older levels have other rules, so the cluster may or may not know the key. */
   readonly isUncertain: boolean;
@@ -253,7 +255,7 @@ export class Books {
   /** The entry in which each of these grants was made. */
   readonly grantedIn = new WeakMap<Grant, number>();
   /** Each document's latest draw. Unlike `documents`, it outlasts releases, resets and deletions. */
-  readonly documentDraws = new Map<string, string | undefined>();
+  readonly documentDraws = new Map<string, { readonly drawId: string | undefined; readonly entry: number }>();
   readonly explanations: { readonly holding: Holding; readonly id: string }[] = [];
   /** Every use of each key, oldest first, by caller, prefix and key. */
   readonly keys = new Map<string, KeyUse[]>();
@@ -374,16 +376,29 @@ export class Books {
 
   /** The document's numbers, unless it has lost all of them. */
   document(prefix: string, documentRef: string): Grant | undefined {
-    const grant = this.documents.get(`${prefix} ${documentRef.trim()}`);
-    return this.held(grant).length > 0 ? grant : undefined;
+    return this.grantsOf(prefix, documentRef).find((grant) => this.held(grant).length > 0);
+  }
+
+  /** The latest numbers of each spelling of the document. */
+  grantsOf(prefix: string, documentRef: string): readonly Grant[] {
+    return spellings(documentRef, this.level).flatMap((id) => this.documents.get(`${prefix} ${id}`) ?? []);
+  }
+
+  /** The draw of the document's numbers, or else its latest one. */
+  documentDraw(prefix: string, documentRef: string): string | undefined {
+    const draws = spellings(documentRef, this.level).flatMap((id) => this.documentDraws.get(`${prefix} ${id}`) ?? []);
+    const [latest] = draws.toSorted((a, b) => b.entry - a.entry);
+    return this.document(prefix, documentRef)?.holdings[0]?.drawId ?? latest?.drawId;
   }
 
   giveToDocument(prefix: string, documentRef: string, grant: Grant): void {
     if (documentRef === "") return;
     insist(this.document(prefix, documentRef) === undefined, `the document ${documentRef} got a second number`);
-    this.documents.set(`${prefix} ${documentRef.trim()}`, grant);
-    this.grantedIn.set(grant, entryIndex(this.calls.at(-1) as Call));
-    this.documentDraws.set(`${prefix} ${documentRef.trim()}`, grant.holdings[0]?.drawId);
+    const name = `${prefix} ${keptSpelling(documentRef, this.level)}`;
+    const entry = entryIndex(this.calls.at(-1) as Call);
+    this.documents.set(name, grant);
+    this.grantedIn.set(grant, entry);
+    this.documentDraws.set(name, { drawId: grant.holdings[0]?.drawId, entry });
   }
 
   /**

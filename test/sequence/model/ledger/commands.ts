@@ -125,9 +125,7 @@ function sequenceReasons(
 function judgeExplain(books: Books, call: CallOf<"explain">): void {
   const { prefix, documentRef, number } = call.command;
   if (!books.wasAccepted(call, sequenceReasons(books, call.command)) || call.level < 11) return;
-  const drawId = number
-    ? `${number.index}-${number.ordinal}`
-    : books.documentDraws.get(`${prefix} ${documentRef.trim()}`);
+  const drawId = number ? `${number.index}-${number.ordinal}` : books.documentDraw(prefix, documentRef);
   const isMeant = ({ drawId: id, counter }: Holding) => id === drawId && counter === (number?.counter ?? counter);
   const holdings = books.holdings(prefix).filter(isMeant);
   for (const holding of holdings) books.explanations.push({ holding, id: call.id });

@@ -11,6 +11,7 @@ import {
   type Reasons,
   type Ticket,
 } from "./books.js";
+import { isSameDocument, spellings } from "./documents.js";
 import { forbidsGaps } from "./formats.js";
 import { admit, issueNext, malformedReasons, scopeText, textsOf } from "./numbers.js";
 
@@ -26,11 +27,12 @@ export class Key {
   readonly #name: string;
   readonly #lane: { readonly name: string; readonly turn: number } | undefined;
   readonly #request: string;
+  readonly #documentRef: string;
   /** Lanes were ordinary keys below level 6, and are treated as both for a while. */
   readonly #mayPredateLanes: boolean;
   readonly isGiven: boolean;
 
-  /** @param request the fields that a retry must repeat */
+  /** @param request the fields that a retry must repeat, apart from its document */
   constructor(books: Books, command: Draw | Reserve | Release, request: readonly unknown[]) {
     const key = (command.idempotencyKey ?? "").replace(/^"(.*)"$/, "$1");
     const { principal } = command.provenance;
@@ -41,6 +43,7 @@ export class Key {
       LANE_KEY.test(key) && (books.level < LANE_LEVEL || books.steadyTime < books.lanelessKeysEnd);
     this.#lane = lane === undefined ? undefined : { name: `${principal} ${lane}`, turn: Number(turn) };
     this.#request = JSON.stringify([command.kind, ...request]);
+    this.#documentRef = command.kind === "draw" ? command.documentRef : "";
     this.isGiven = key !== "";
   }
 
@@ -67,11 +70,15 @@ export class Key {
 
   /** Every use that a replay could refer to. */
   get candidates(): readonly KeyUse[] {
-    return (this.#books.keys.get(this.#name) ?? []).filter(({ request }) => request === this.#request);
+    return (this.#books.keys.get(this.#name) ?? []).filter((use) => this.#repeats(use));
+  }
+
+  #repeats({ request, documentRef }: KeyUse): boolean {
+    return request === this.#request && isSameDocument(documentRef, this.#documentRef, this.#books.level);
   }
 
   get isMismatch(): boolean {
-    return this.use !== undefined && this.use.request !== this.#request;
+    return this.use !== undefined && !this.#repeats(this.use);
   }
 
   get #isStaleTurn(): boolean {
@@ -134,7 +141,7 @@ export class Key {
     const isUncertain = (books.level < MANUAL_LEVEL && !this.isLane) || mayBeSkipped;
     // A lane outlives the keys from before lanes.
     const expiresAt = Math.max(books.steadyTime + books.cluster.retentionMs, this.isLane ? books.lanelessKeysEnd : 0);
-    const use = { request: this.#request, expiresAt, isUncertain, ...outcome };
+    const use = { request: this.#request, documentRef: this.#documentRef, expiresAt, isUncertain, ...outcome };
     books.keys.set(this.#name, [...(books.keys.get(this.#name) ?? []), use]);
     books.countedKeys.add(use);
     if (books.level < LANE_LEVEL) books.lanelessKeysEnd = Math.max(books.lanelessKeysEnd, hourOf(expiresAt) + HOUR_MS);
@@ -181,7 +188,7 @@ export function judgeDraw(books: Books, call: Call<Draw>): void {
   const { command } = call;
   const { prefix, count, batch, contiguous, documentDate } = command;
   const [scope, documentRef] = [scopeText(command.scope), command.documentRef.trim()];
-  const key = new Key(books, command, [batch && [count, contiguous], scope, documentDate, documentRef]);
+  const key = new Key(books, command, [batch && [count, contiguous], scope, documentDate]);
   const document = books.document(prefix, documentRef);
   const { use } = key;
   const earlier = use === undefined ? document : use.grant;
@@ -205,7 +212,9 @@ export function judgeDraw(books: Books, call: Call<Draw>): void {
   if (!books.wasAccepted(call, must, key.isUncertain ? key.doubts : {})) return;
   insist(isReplay(call), "drew again, although its key or document has a number");
   const keyed = key.isUncertain ? key.candidates.map(({ grant }) => grant) : [earlier];
-  const grant = checkReplay(books, call, documentRef === "" ? keyed : [document]) ?? document;
+  // Each spelling of a UUID may have its own numbers from an older level, and then the key decides.
+  const isKeyed = documentRef === "" || (use !== undefined && spellings(documentRef, call.level).length > 1);
+  const grant = checkReplay(books, call, isKeyed ? keyed : [document]) ?? document;
   if (use === undefined && documentRef !== "" && !key.isLane) key.store({ grant }, true);
 }
 

@@ -1,4 +1,5 @@
 /** Imports (docs/taking-over.md). */
+
 import { isDeepStrictEqual } from "node:util";
 import type { Import } from "../../../../src/sequence/command.js";
 import {
@@ -17,6 +18,7 @@ import {
   type Series,
 } from "./books.js";
 import { datesOf } from "./calendar.js";
+import { keptSpelling, spellings } from "./documents.js";
 import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers } from "./formats.js";
 import {
   countersBetween,
@@ -37,7 +39,9 @@ import {
 export function planImport(books: Books, given: Import) {
   const target = findTarget(books, given);
   const drawn = drawnMeanwhile(books, given, target);
-  const wasLeftOut = target.series !== undefined && target.sequence.leftOut.has(entryName(target.series, given));
+  const wasLeftOut = spellings(given.documentRef, books.level).some(
+    (documentRef) => target.series && target.sequence.leftOut.has(entryName(target.series, { ...given, documentRef })),
+  );
   const command = drawn === undefined && !wasLeftOut ? given : { ...given, documentRef: "" };
   const { prefix, documentDate, behind } = command;
   const { sequence, series } = target;
@@ -168,7 +172,8 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
-  if (drawn !== undefined) target.sequence.leftOut.add(entryName(series, call.command));
+  const documentRef = keptSpelling(call.command.documentRef, call.level);
+  if (drawn !== undefined) target.sequence.leftOut.add(entryName(series, { ...call.command, documentRef }));
   for (const counter of counters) series.imported.add(counter);
   const { step } = target.sequence.settings;
   const isBesideGap = (counter: number) =>
@@ -215,7 +220,7 @@ function holeBeside(target: Target, { first, count }: Import): number[] {
 /** Why the list contradicts what the ledger knows about numbers and documents. */
 function holderReasons(books: Books, { prefix, documentRef, count }: Import, known: readonly Holding[]): Reasons {
   const document = books.document(prefix, documentRef);
-  const last = books.documents.get(`${prefix} ${documentRef.trim()}`);
+  const last = document ?? books.grantsOf(prefix, documentRef)[0];
   const isOwn = (holding: Holding) =>
     last?.holdings.some(({ series, counter }) => series === holding.series && counter === holding.counter) === true;
   // A document that lost a void number may have drawn again since.

@@ -18,6 +18,7 @@ import {
   type Ticket,
 } from "./books.js";
 import { daysBetween, daysOfPeriod, fiscalStart, includes, isDate } from "./calendar.js";
+import { isSameDocument } from "./documents.js";
 import { Key } from "./draws.js";
 import { admit, dateReasons, forgetDate, issueNext, rememberDate, scopeText, textsOf } from "./numbers.js";
 
@@ -257,7 +258,8 @@ function judgeTicketAgain(books: Books, call: Settling, settled: NonNullable<Tic
   const { to, document, holdings } = settled;
   const isVoid = ({ state, series }: Holding) => state === "void" && isValid(series);
   const must: Reasons = {
-    "CONFLICT: it was settled differently": to !== OUTCOMES[call.command.kind] || document !== documentOf(call),
+    "CONFLICT: it was settled differently":
+      to !== OUTCOMES[call.command.kind] || !isSameDocument(document, documentOf(call), call.level),
     "CONFLICT: a number is void": to === "confirmed" && holdings.some(isVoid),
   };
   if (!books.wasAccepted(call, must)) return;

@@ -1,0 +1,46 @@
+import type { Rules } from "../levels.js";
+import type { IdempotencyRecord } from "../state/idempotency-record.js";
+import { otherCases } from "../state/normalize.js";
+import type { SequenceState } from "../state/state.js";
+import { type DocumentAndScope, isForgotten, toEarlierDraw } from "./earlier-draw.js";
+
+/**
+ * A document's record. A UUID can have one in each letter case: before `uuidsIgnoreCase` each spelling drew its own numbers,
+ * and a document that has lost its numbers may draw again in another spelling.
+ */
+
+/** The document's records, that of its exact spelling first. */
+export function documentRecords(
+  state: SequenceState,
+  prefix: string,
+  documentRef: string,
+  rules: Rules,
+): readonly IdempotencyRecord[] {
+  return [documentRef, ...otherCases(documentRef, rules)].flatMap((text) => state.documentDraw(prefix, text) ?? []);
+}
+
+/**
+ * The record that stands for the document: the first that still has numbers, or else the latest.
+ * @param own the record of the exact spelling
+ */
+export function currentRecord(
+  state: SequenceState,
+  draw: DocumentAndScope,
+  own: IdempotencyRecord | undefined,
+  rules: Rules,
+): IdempotencyRecord | undefined {
+  let current = own;
+  for (const text of otherCases(draw.documentRef, rules)) {
+    const other = state.documentDraw(draw.prefix, text);
+    if (other === undefined) continue;
+    const hasNumbers = (record: IdempotencyRecord) => !isForgotten(state, draw, toEarlierDraw(record), rules);
+    if (current !== undefined && hasNumbers(current)) break;
+    if (current === undefined || hasNumbers(other) || numberedIn(other) > numberedIn(current)) current = other;
+  }
+  return current;
+}
+
+/** The entry in which the document got the record's numbers. */
+export function numberedIn({ confirmedIndex, place }: IdempotencyRecord): number {
+  return confirmedIndex ?? place.index;
+}
