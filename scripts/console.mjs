@@ -12,12 +12,13 @@ rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
+    findings: join(root, "src/console/cluster/findings.ts"),
     lists: join(root, "src/console/import/lists.ts"),
     plot: join(root, "src/console/components/plot.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),
   },
   // The page loads them on demand.
-  external: ["./lists.js", "./plot.js"],
+  external: ["./findings.js", "./lists.js", "./plot.js"],
   absWorkingDir: root,
   outdir,
   tsconfig: join(root, "src/console/tsconfig.json"),

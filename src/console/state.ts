@@ -65,7 +65,7 @@ export function useLoaded<Value>(
     const controller = new AbortController();
     const { signal } = controller;
     const loadOnce = async (): Promise<void> => {
-      if (document.hidden) return;
+      if (document.hidden && everyMs !== undefined) return;
       try {
         const value = await latest.current(signal);
         if (!signal.aborted) setState({ subject, value });

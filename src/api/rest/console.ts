@@ -7,9 +7,11 @@ import { memberOrigins, type Scheme } from "./hooks/cors.js";
 /** The build output of src/console. */
 const FILES = [
   { path: "", file: "index.html", type: "text/html; charset=utf-8" },
-  { path: "console.js", file: "console.js", type: "text/javascript; charset=utf-8" },
-  { path: "lists.js", file: "lists.js", type: "text/javascript; charset=utf-8" },
-  { path: "plot.js", file: "plot.js", type: "text/javascript; charset=utf-8" },
+  ...["console.js", "findings.js", "lists.js", "plot.js"].map((file) => ({
+    path: file,
+    file,
+    type: "text/javascript; charset=utf-8",
+  })),
   { path: "console.css", file: "console.css", type: "text/css; charset=utf-8" },
 ] as const;
 

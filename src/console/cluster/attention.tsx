@@ -3,14 +3,15 @@ import { Failure } from "../components/feedback.js";
 import { sentence } from "../format.js";
 import { Typos, useTypos } from "../sequences/typos.js";
 import { useLoaded, useShared } from "../state.js";
-import { type Attention, loadFindings } from "./findings.js";
+import type { Attention } from "./findings.js";
+import { loadDoctor } from "./load-doctor.js";
 
 const EVERY_MS = 10_000;
 
 /** Problems and their remedies, the same as in `folio doctor`. */
 export function NeedsAttention() {
   const { connection } = useShared();
-  const { value, error } = useLoaded(() => loadFindings(connection), "findings", EVERY_MS);
+  const { value, error } = useLoaded(async () => (await loadDoctor()).loadFindings(connection), "findings", EVERY_MS);
   const typos = useTypos();
   return (
     <section class="card">

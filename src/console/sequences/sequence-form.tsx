@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import type { Body, Definition, Planned } from "../../admin/responses.js";
-import { PROFILE_NAMES } from "../../sequence/definition/definition.js";
+import { PROFILE_NAMES, type ProfileName } from "../../sequence/definition/definition.js";
 import { localName, withTenant } from "../../sequence/tenants.js";
 import { CallFailure } from "../api/connection.js";
 import { ChoiceField, Field } from "../components/field.js";
@@ -60,10 +60,27 @@ const GAP_POLICIES: readonly (readonly [string, string])[] = [
 ];
 
 const CHOICES = [
-  ["reset_rule", "Restarts", RULES],
   ["scope", "Counters", SCOPES],
   ["gap_policy", "A released number", GAP_POLICIES],
 ] as const;
+
+const PROFILES: Readonly<Record<ProfileName, string>> = {
+  free: "any unique number (Switzerland, Japan, USA and others)",
+  mexico: "a series and a folio",
+  ordered: "ascending numbers (Germany, United Kingdom and others)",
+  italy: "ascending, at most 20 characters",
+  gapless: "no gaps, in date order (Belgium, Poland and others)",
+  france: "no gaps, in date order, at most 35 characters",
+  spain: "no gaps, in date order, at most 60 characters",
+  india: "no gaps, at most 16 characters",
+  portugal: "no gaps, in a registered series",
+  turkey: "no gaps, like GIB2026000000001",
+  peru: "no gaps, like F001-1",
+  argentina: "no gaps, like 00003-00000042",
+  brazil: "no gaps, like 1/250",
+  granted: "ranges from the tax authority (Chile, Colombia)",
+  chained: "no gaps or restarts (Saudi Arabia, VeriFactu)",
+};
 
 /** An unreachable maximum, which means no limit. */
 const MAXIMUM = Number.MAX_SAFE_INTEGER;
@@ -142,7 +159,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           name="prefix"
           value={fields.prefix}
           required
-          placeholder="Letters, digits, . _ -"
+          hint="The sequence's name, such as INV. Use letters, digits, and . _ -"
           onInput={write}
         />
       )}
@@ -154,42 +171,58 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           </button>
         ))}
       </p>
+      <ChoiceField
+        label="Restarts"
+        name="reset_rule"
+        choices={RULES}
+        chosen={fields.reset_rule}
+        onChoice={(rule) => set({ reset_rule: rule })}
+      />
       <Preview fields={fields} />
-      <div class="columns">
-        {CHOICES.map(([name, label, choices]) => (
-          <ChoiceField
-            key={name}
-            label={label}
-            name={name}
-            choices={choices}
-            chosen={fields[name]}
-            onChoice={(value) => set({ [name]: value })}
-          />
-        ))}
-        <Field
-          label="First number"
-          name="start"
-          type="number"
-          min={0}
-          value={fields.start}
-          onInput={write}
-          hint={definition && "For counters that don't exist yet, such as next year's."}
-        />
-        <Field
-          label="Last number"
-          name="maximum"
-          type="number"
-          min={1}
-          value={fields.maximum}
-          onInput={write}
-          placeholder="no limit"
-        />
-        <Field label="Time zone" name="time_zone" value={fields.time_zone} onInput={write} />
-      </div>
-      <FirstNumber fields={fields} isNew={isNew} isOnce={isOnce} onChange={setOnce} />
-      <Field label="Description" name="description" value={fields.description} onInput={write} />
-      <Rules fields={fields} onChange={set} />
+      {/* The browser can only point at an invalid field that is visible. */}
+      <details open={!isNew} onInvalidCapture={(event) => event.currentTarget.setAttribute("open", "")}>
+        <summary>More settings</summary>
+        <div class="fields">
+          <Field label="Description" name="description" value={fields.description} onInput={write} />
+          <Counting fields={fields} isNew={isNew} onChange={set} />
+          <FirstNumber fields={fields} isNew={isNew} isOnce={isOnce} onChange={setOnce} />
+          <Rules fields={fields} onChange={set} />
+        </div>
+      </details>
     </FormDialog>
+  );
+}
+
+interface PartProps {
+  readonly fields: Fields;
+  readonly onChange: (change: Partial<Fields>) => void;
+}
+
+/** The settings that decide which number comes next. */
+function Counting({ fields, isNew, onChange }: PartProps & { readonly isNew: boolean }) {
+  const bound = (name: "start" | "maximum" | "time_zone") => ({
+    name,
+    value: fields[name],
+    onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) =>
+      onChange({ [name]: currentTarget.value }),
+  });
+  const hint = isNew ? undefined : "For counters that don't exist yet, such as next year's.";
+  return (
+    <div class="columns">
+      <Field label="First number" type="number" min={0} hint={hint} {...bound("start")} />
+      <Field label="Last number" type="number" min={1} placeholder="no limit" {...bound("maximum")} />
+      {CHOICES.map(([name, label, choices]) => (
+        <ChoiceField
+          key={name}
+          label={label}
+          name={name}
+          choices={choices}
+          chosen={fields[name]}
+          onChoice={(value) => onChange({ [name]: value })}
+        />
+      ))}
+      <Field label="Time zone" {...bound("time_zone")} />
+    </div>
   );
 }
 
@@ -206,30 +239,31 @@ const FLAGS = [
 ] as const;
 
 /** The settings that restrict draws, and the fiscal year. */
-function Rules({
-  fields,
-  onChange,
-}: {
-  readonly fields: Fields;
-  readonly onChange: (change: Partial<Fields>) => void;
-}) {
+function Rules({ fields, onChange }: PartProps) {
   const values = { ...RULE_DEFAULTS, ...fields };
   const isHidden: Partial<Record<string, boolean>> = {
     per_tenant: fields.prefix.includes(":"),
     tenant_required: !values.per_tenant,
   };
+  const profiles = new Map([
+    ["", "none"],
+    ...PROFILE_NAMES.map((name) => [name, `${name}: ${PROFILES[name]}`] as const),
+  ]);
   // An old sequence's profile can be free text.
-  const profiles = [...new Set(["", ...PROFILE_NAMES, values.profile])].map((name) => [name, name || "none"] as const);
+  if (!profiles.has(values.profile)) profiles.set(values.profile, values.profile);
   return (
     <>
-      <div class="columns">
+      <div class="field">
         <ChoiceField
           label="Profile"
           name="profile"
-          choices={profiles}
+          choices={[...profiles]}
           chosen={values.profile}
           onChoice={(profile) => onChange({ profile })}
         />
+        <p class="hint">A profile enforces a country's rules for invoice numbers. Ask your accountant which applies.</p>
+      </div>
+      <div class="columns">
         <ChoiceField
           label="The fiscal year starts in"
           name="fiscal_year_start"
@@ -280,7 +314,7 @@ function Preview({ fields }: { readonly fields: Fields }) {
       ) : problem !== undefined && problem !== null ? (
         <span class="bad-text">{problem}</span>
       ) : value === undefined ? (
-        <span class="aside">The next numbers appear here.</span>
+        <span class="aside">Enter a prefix to see the next numbers.</span>
       ) : (
         value.next_full_numbers.map((number) => <span key={number}>{number}</span>)
       )}

@@ -1,4 +1,4 @@
-import { loadTypos } from "../cluster/findings.js";
+import { loadDoctor } from "../cluster/load-doctor.js";
 import { pluralize } from "../format.js";
 import { linkTo } from "../router.js";
 import { useAttempt, useLoaded, useShared } from "../state.js";
@@ -9,7 +9,7 @@ const DEACTIVATE_MAX = 100;
 
 export function useTypos() {
   const { connection } = useShared();
-  return useLoaded(() => loadTypos(connection), "typos", EVERY_MS);
+  return useLoaded(async () => (await loadDoctor()).loadTypos(connection), "typos", EVERY_MS);
 }
 
 /** Lists the sequences that a draw created with nearly the same prefix as another. */

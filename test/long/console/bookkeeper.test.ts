@@ -27,6 +27,13 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
       for (const prefix of ["RE", "EVERY"]) {
         await press("New sequence");
         await fill("Prefix", prefix);
+        t.same(
+          await page
+            .locator("dialog :is(input, select):visible")
+            .evaluateAll((all) => all.map((one) => one.getAttribute("name"))),
+          ["prefix", "format_template", "reset_rule"],
+        );
+        await page.getByText("More settings").click();
         await fill("First number", "4712");
         await page.getByLabel(/This year only. Otherwise \d{4} starts at 4712 too/).setChecked(prefix === "RE");
         await press("Create the sequence");

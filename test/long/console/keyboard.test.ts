@@ -47,6 +47,8 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     async (t) => {
       await open(page, "New sequence");
       await write(page, "Prefix", "INV");
+      await reach(page, page.getByText("More settings"));
+      await page.keyboard.press("Enter");
       await write(page, "First number", "4711");
       await page.getByText(`INV${year}-4711`).waitFor();
       await requireAccessible(t, page, "the form of a sequence");

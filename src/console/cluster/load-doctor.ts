@@ -1,0 +1,4 @@
+/** Loads the doctor's checks and the runbook, a separate bundle (`scripts/console.mjs`) that only the Cluster page needs. */
+export function loadDoctor(): Promise<typeof import("./findings.js")> {
+  return import("./findings.js");
+}
