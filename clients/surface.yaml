@@ -47,9 +47,10 @@ records:
     of: GetStatusResponse
     fields: >-
       prefix current_counter next_counter next_full_number period total_generated released reserved last_generated is_active config
-      cluster_healthy served_by leader_id applied_index lag remaining
+      cluster_healthy served_by leader_id applied_index lag remaining refusal refusal_code
+    later: refusal refusal_code
     # Absent in TypeScript and Python where they are empty; Go has the empty value.
-    absent: next_full_number last_generated leader_id
+    absent: next_full_number last_generated leader_id refusal refusal_code
     always: config
   Reservation: { of: ReserveResponse, later: created }
   SettledNumbers: { of: SettledResponse, later: note }

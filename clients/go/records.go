@@ -180,7 +180,7 @@ type SequenceStatus struct {
 	CurrentCounter int64
 	// Absent once the maximum is reached, since 0 is a valid counter.
 	NextCounter *int64
-	// Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site.
+	// Empty if a draw for today would be refused.
 	NextFullNumber string
 	Period         string
 	TotalGenerated int64
@@ -198,8 +198,12 @@ type SequenceStatus struct {
 	AppliedIndex int64
 	// Committed entries that the responding node knows of but has not applied.
 	Lag int64
-	// How many numbers are left up to the maximum; absent if the maximum is out of reach.
+	// How many numbers can still be drawn; absent if there is no practical limit.
 	Remaining *int64
+	// Why a draw for today would be refused; empty if it would succeed. Soft closes depend on the caller, and don't count.
+	Refusal string
+	// The code of that error, such as EXHAUSTED.
+	RefusalCode string
 }
 
 func sequenceStatusOf(message *sequentialid.GetStatusResponse) SequenceStatus {
@@ -221,6 +225,8 @@ func sequenceStatusOf(message *sequentialid.GetStatusResponse) SequenceStatus {
 		AppliedIndex:   message.GetAppliedIndex(),
 		Lag:            message.GetLag(),
 		Remaining:      message.Remaining,
+		Refusal:        message.GetRefusal(),
+		RefusalCode:    message.GetRefusalCode(),
 	}
 }
 

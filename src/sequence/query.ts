@@ -56,7 +56,11 @@ interface Queries {
       currentCounter: number;
       /** undefined when the maximum is reached. */
       nextCounter: number | undefined;
+      /** undefined if a draw for today would be refused. */
       nextFullNumber: string | undefined;
+      refusal: NextRefusal | undefined;
+      /** How many numbers single draws can still get; undefined if there is no limit. */
+      remaining: number | undefined;
       /** Numbers drawn from all series of the sequence. */
       totalGenerated: number;
       /** ms; undefined before the first draw. */
@@ -70,7 +74,7 @@ interface Queries {
   /** The next `count` numbers as they would be drawn now. */
   preview: Kind<
     { prefix: string; scope: ScopeValues; count: number },
-    { fullNumbers: readonly string[]; period: string },
+    { fullNumbers: readonly string[]; period: string; refusal: NextRefusal | undefined },
     Absent
   >;
 
@@ -359,6 +363,9 @@ interface Queries {
     }
   >;
 }
+
+/** What a draw for today would be refused with, whoever sends it. */
+export type NextRefusal = Pick<Refused, "code" | "detail">;
 
 /** There is no such sequence. */
 export interface Absent {

@@ -23,10 +23,11 @@ export interface FormattedRange {
 export type FormattableNumbers = Pick<Drawn, "definition" | "date" | "scope" | "ranges">;
 
 /** How many numbers are left, if they are running low; otherwise undefined. */
-function remainingCount({ definition, ranges, reused }: Drawn): number | undefined {
+export function remainingCount(drawn: Drawn): number | undefined {
+  const { definition, ranges, reused } = drawn;
   const last = ranges.at(-1)?.last;
   // A reused number doesn't show where the counter is.
-  return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last);
+  return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last, drawn);
 }
 
 export function remainingField(drawn: Drawn): { readonly remaining?: number } {

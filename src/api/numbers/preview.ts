@@ -7,6 +7,7 @@ import { requestScope } from "../schema/caller.js";
 import { prefixField, previewCountField } from "../schema/fields.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
+import { refusalFields, refusalProperties } from "./status.js";
 
 const COUNT_DEFAULT = 10;
 
@@ -21,20 +22,27 @@ export const PREVIEW_NUMBERS = defineEndpoint({
     prefix: Type.String(),
     period: Type.String(),
     count: Type.Integer({
-      description: "May contain fewer numbers than requested if the sequence is close to its maximum",
+      description: "Less than requested if the numbers run out, and 0 if a draw would be refused",
     }),
     full_numbers: Type.Array(Type.String()),
+    ...refusalProperties,
   }),
   example: {
-    response: { prefix: "INV", period: "2026", count: 2, full_numbers: ["INV2026-0003", "INV2026-0004"] },
+    response: {
+      prefix: "INV",
+      period: "2026",
+      count: 2,
+      full_numbers: ["INV2026-0003", "INV2026-0004"],
+      ...refusalFields(undefined),
+    },
   },
   handler: async ({ prefix, count = COUNT_DEFAULT, ...scope }, { backend }) => {
     const query = { kind: "preview", prefix, scope: requestScope(scope), count } as const;
     const { answer } = await backend.query(query, "linearizable");
     await checkTenant(backend, prefix);
     if (answer.kind === "absent") throw noSequence(prefix, answer);
-    const { fullNumbers, period } = answer;
-    return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers] };
+    const { fullNumbers, period, refusal } = answer;
+    return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers], ...refusalFields(refusal) };
   },
 });
 

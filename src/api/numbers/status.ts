@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { instantText } from "../../lib/time.js";
-import { numbersLeft } from "../../sequence/draws/remaining.js";
+import type { NextRefusal } from "../../sequence/query.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";
@@ -15,6 +15,19 @@ const replicatedLog = {
   deprecated: true,
   description: "An alias of cluster_healthy: Folio has no separate queue, database or audit service",
 };
+
+export const refusalProperties = {
+  refusal: Type.Union([Type.String(), Type.Null()], {
+    description:
+      "Why a draw for today would be refused, in the words of its error; null if it would succeed. " +
+      "Soft closes and document_required depend on the request, and don't count",
+  }),
+  refusal_code: Type.Union([Type.String(), Type.Null()], { description: "The code of that error, such as EXHAUSTED" }),
+};
+
+export function refusalFields(refusal: NextRefusal | undefined) {
+  return { refusal: refusal?.detail ?? null, refusal_code: refusal?.code ?? null };
+}
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
 const routeRequest = { ...request, or_shared: Type.Optional(flagField) };
@@ -33,12 +46,15 @@ export const GET_STATUS = defineEndpoint({
     }),
     next_counter: nullableInteger,
     next_full_number: nullableText,
+    ...refusalProperties,
     period: Type.String(),
     total_generated: Type.Integer(),
     released: Type.Integer(),
     reserved: Type.Integer(),
     remaining: Type.Union([Type.Integer(), Type.Null()], {
-      description: "How many numbers are left before the maximum is reached; null if there is no practical limit",
+      description:
+        "How many numbers can still be drawn, given the maximum, the profile's format, released numbers " +
+        "and what the next draw skips; null if there is no practical limit",
     }),
     is_active: Type.Boolean(),
     last_generated: nullable(instant),
@@ -68,11 +84,12 @@ export const GET_STATUS = defineEndpoint({
       current_counter: status.currentCounter,
       next_counter: status.nextCounter ?? null,
       next_full_number: status.nextFullNumber ?? null,
+      ...refusalFields(status.refusal),
       period: status.period,
       total_generated: status.totalGenerated,
       released: status.released,
       reserved: status.reserved,
-      remaining: numbersLeft(status) ?? null,
+      remaining: status.remaining ?? null,
       is_active: definition.isActive,
       last_generated: status.lastGenerated === undefined ? null : instantText(status.lastGenerated),
       version: definition.version,
@@ -96,8 +113,7 @@ export const GET_STATUS_RPC = defineEndpoint({
   request,
   handler: async (fields, { backend }) => {
     const { status, reading: result } = await readStatus(backend, fields);
-    const { definition } = status;
-    const remaining = numbersLeft(status);
+    const { definition, remaining, refusal } = status;
     return {
       prefix: definition.prefix,
       currentCounter: BigInt(status.currentCounter),
@@ -107,6 +123,8 @@ export const GET_STATUS_RPC = defineEndpoint({
       config: toConfigInfo(definition),
       nextCounter: status.nextCounter === undefined ? undefined : BigInt(status.nextCounter),
       nextFullNumber: status.nextFullNumber ?? "",
+      refusal: refusal?.detail ?? "",
+      refusalCode: refusal?.code ?? "",
       period: status.period,
       clusterHealthy: result.clusterHealthy,
       servedBy: BigInt(result.servedBy),

@@ -109,6 +109,8 @@ export const statusExample = {
   current_counter: 2,
   next_counter: 3,
   next_full_number: "INV2026-0003",
+  refusal: null,
+  refusal_code: null,
   period: "2026",
   total_generated: 2,
   released: 0,

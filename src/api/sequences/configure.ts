@@ -252,12 +252,13 @@ async function startHint(
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "linearizable", options);
   if (answer.kind !== "status" || answer.totalGenerated === 0) return restartHint(definition);
   const { scope, step } = definition;
-  const { nextCounter = 0, nextFullNumber = `number ${nextCounter}` } = answer;
+  const { nextCounter = 0, nextFullNumber = `number ${nextCounter}`, refusal } = answer;
   const isOne = scope === "global";
   if (isOne && nextCounter === start) return "";
-  const continuation = isOne
-    ? `${prefix} continues with ${nextFullNumber}`
-    : "existing counters continue from their current values";
+  // A draw can supply a site or a tenant that this status lacks.
+  const isRefused = refusal !== undefined && refusal.code !== "VALIDATION_ERROR";
+  const outcome = isRefused ? `refuses draws (${refusal.detail})` : `continues with ${nextFullNumber}`;
+  const continuation = isOne ? `${prefix} ${outcome}` : "existing counters continue from their current values";
   const hint = `; start applies from the next series, and ${continuation}`;
   if (isOne && start < nextCounter) return hint;
   const which = isOne ? "" : ` --${scope.replace("_", "-")} NAME`;

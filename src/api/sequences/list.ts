@@ -3,6 +3,7 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
+import { refusalFields, refusalProperties } from "../numbers/status.js";
 import { definitionExample } from "../schema/examples.js";
 import {
   flagField,
@@ -19,7 +20,7 @@ const listed = Type.Object({
   ...definitionResponse.properties,
   status: Type.Optional(
     Type.Object(
-      { next_full_number: nullableText, total_generated: Type.Integer() },
+      { next_full_number: nullableText, ...refusalProperties, total_generated: Type.Integer() },
       { description: "A subset of the GET /status/:prefix response; only present when with_status=true" },
     ),
   ),
@@ -63,6 +64,8 @@ async function shortStatus(backend: Backend, prefix: string) {
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (answer.kind === "absent") return {};
-  const { nextFullNumber, totalGenerated } = answer;
-  return { status: { next_full_number: nextFullNumber ?? null, total_generated: totalGenerated } };
+  const { nextFullNumber, refusal, totalGenerated } = answer;
+  return {
+    status: { next_full_number: nextFullNumber ?? null, ...refusalFields(refusal), total_generated: totalGenerated },
+  };
 }

@@ -23,6 +23,7 @@ export const CSV_COLUMNS = {
     ...["prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released"],
     ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
     ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
+    ...["refusal", "refusal_code"],
   ],
   definition: [
     ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],

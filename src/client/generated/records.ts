@@ -125,7 +125,7 @@ export interface SequenceStatus {
   readonly currentCounter: number;
   /** Absent once the maximum is reached, since 0 is a valid counter. */
   readonly nextCounter: number | undefined;
-  /** Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site. */
+  /** Empty if a draw for today would be refused. */
   readonly nextFullNumber: string | undefined;
   readonly period: string;
   readonly totalGenerated: number;
@@ -143,8 +143,12 @@ export interface SequenceStatus {
   readonly appliedIndex: number;
   /** Committed entries that the responding node knows of but has not applied. */
   readonly lag: number;
-  /** How many numbers are left up to the maximum; absent if the maximum is out of reach. */
+  /** How many numbers can still be drawn; absent if there is no practical limit. */
   readonly remaining: number | undefined;
+  /** Why a draw for today would be refused; empty if it would succeed. Soft closes depend on the caller, and don't count. */
+  readonly refusal: string | undefined;
+  /** The code of that error, such as EXHAUSTED. */
+  readonly refusalCode: string | undefined;
 }
 
 export function sequenceStatusOf(message: wire.GetStatusResponse): SequenceStatus {
@@ -155,6 +159,8 @@ export function sequenceStatusOf(message: wire.GetStatusResponse): SequenceStatu
     lastGenerated: fields.lastGenerated || undefined,
     config: sequenceConfigOf(present(fields.config, "config")),
     leaderId: fields.leaderId || undefined,
+    refusal: fields.refusal || undefined,
+    refusalCode: fields.refusalCode || undefined,
   };
 }
 

@@ -443,7 +443,7 @@ export interface GetStatusResponse {
   nextCounter?:
     | bigint
     | undefined;
-  /** Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site. */
+  /** Empty if a draw for today would be refused. */
   nextFullNumber: string;
   period: string;
   clusterHealthy: boolean;
@@ -456,8 +456,14 @@ export interface GetStatusResponse {
   /** How many numbers of the series are released, and how many are reserved. */
   released: bigint;
   reserved: bigint;
-  /** How many numbers are left up to the maximum; absent if the maximum is out of reach. */
-  remaining?: bigint | undefined;
+  /** How many numbers can still be drawn; absent if there is no practical limit. */
+  remaining?:
+    | bigint
+    | undefined;
+  /** Why a draw for today would be refused; empty if it would succeed. Soft closes depend on the caller, and don't count. */
+  refusal: string;
+  /** The code of that error, such as EXHAUSTED. */
+  refusalCode: string;
 }
 
 export interface ConfigInfo {
@@ -5294,6 +5300,8 @@ function createBaseGetStatusResponse(): GetStatusResponse {
     released: 0n,
     reserved: 0n,
     remaining: undefined,
+    refusal: "",
+    refusalCode: "",
   };
 }
 
@@ -5379,6 +5387,12 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
         throw new globalThis.Error("value provided for field message.remaining of type int64 too large");
       }
       writer.uint32(240).int64(message.remaining);
+    }
+    if (message.refusal !== "") {
+      writer.uint32(250).string(message.refusal);
+    }
+    if (message.refusalCode !== "") {
+      writer.uint32(258).string(message.refusalCode);
     }
     return writer;
   },
@@ -5532,6 +5546,22 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
             message.remaining = reader.int64() as bigint;
             continue;
           }
+          case 31: {
+            if (tag !== 250) {
+              break;
+            }
+
+            message.refusal = reader.string();
+            continue;
+          }
+          case 32: {
+            if (tag !== 258) {
+              break;
+            }
+
+            message.refusalCode = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5578,6 +5608,8 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
+    message.refusal = object.refusal ?? "";
+    message.refusalCode = object.refusalCode ?? "";
     return message;
   },
 };

@@ -229,7 +229,7 @@ function fullNumbersAtEnds(
   const last = ranges.at(-1);
   invariant(date !== undefined && first !== undefined && last !== undefined, "a draw must have a date and numbers");
   const render = history.renderers.renderer(definition, date, scope);
-  const remaining = drawn.reused.length === 0 ? fewLeft(definition, last.last) : undefined;
+  const remaining = drawn.reused.length === 0 ? fewLeft(definition, last.last, { date, scope }) : undefined;
   const step = recordedStep(definition);
   const firstFullNumber = render(first.first);
   const lastFullNumber = last.last === first.first ? firstFullNumber : render(last.last);

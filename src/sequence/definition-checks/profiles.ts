@@ -6,7 +6,7 @@ import { templateOf } from "../definition/definition-template.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { NumberRenderers } from "../format/render.js";
-import type { Rules } from "../levels.js";
+import { NEWEST_RULES, type Rules } from "../levels.js";
 import type { MessageId } from "../messages.js";
 import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
 import type { NumberRange, Series } from "../state/series.js";
@@ -220,6 +220,27 @@ export function profiledDrawRefusal(
   const reason =
     lookRefusal(definition, profile, date, scope, first) ?? lookRefusal(definition, profile, date, scope, last);
   return reason === undefined ? undefined : refusedWith("CONFLICT", "prefix", reason);
+}
+
+/**
+ * The highest counter up to which draws after `last` pass the profile and the maximum; `last` if the next one doesn't.
+ * It asks the draw's own check, wherever the counter gains a digit.
+ */
+export function lastAllowedCounter(
+  definition: Definition,
+  last: number,
+  appearance: { readonly date: CivilDate; readonly scope: ScopeValues },
+): number {
+  const { maximum, step, profile } = definition;
+  if (profile === "" || last > maximum - step) return maximum;
+  const first = last + step;
+  const reaches = (end: number) =>
+    profiledDrawRefusal(definition, { first, last: end }, appearance, NEWEST_RULES) === undefined;
+  if (reaches(maximum)) return maximum;
+  if (!reaches(first)) return last;
+  let wider = 10 ** String(first).length;
+  while (wider < maximum && reaches(wider)) wider *= 10;
+  return Math.min(maximum, wider - 1);
 }
 
 function lookRefusal(

@@ -77,7 +77,18 @@ export function planAllocation(
 ): Allocation | Refused {
   const known = state.sequence(wanted.prefix);
   const sequence = sequenceToDrawFrom(state, wanted.prefix, known, context);
-  if ("kind" in sequence) return sequence;
+  return "kind" in sequence ? sequence : planInSequence(state, sequence, known === undefined, wanted, given, context);
+}
+
+/** Plans a draw from a sequence that accepts draws. */
+export function planInSequence(
+  state: SequenceState,
+  sequence: Sequence,
+  created: boolean,
+  wanted: NormalizedRequest,
+  given: RawRequest,
+  context: CommandContext,
+): Allocation | Refused {
   const { definition, template } = sequence;
   const place = resolveDrawTarget(definition, template, wanted, context.time);
   if ("kind" in place) return place;
@@ -106,7 +117,7 @@ export function planAllocation(
   // Completed in place below: spreading it into another object would take as long as everything above.
   const allocation: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
     sequence,
-    created: known === undefined,
+    created,
     place,
     found,
     floor,
@@ -266,7 +277,11 @@ function toDrawn(allocation: Allocation, series: Series, wanted: NormalizedReque
 }
 
 /** The reused numbers followed by the fresh ones, joined where they meet. */
-function rangesOf(reuse: Reuse | undefined, fresh: NumberRange | undefined, step: number): readonly NumberRange[] {
+export function rangesOf(
+  reuse: Reuse | undefined,
+  fresh: NumberRange | undefined,
+  step: number,
+): readonly NumberRange[] {
   if (reuse === undefined) return fresh === undefined ? [] : [fresh];
   const ranges = reuse.ranges.map(({ first, last }) => ({ first, last }));
   const before = ranges.at(-1);

@@ -1,41 +1,57 @@
+import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import { profiledMaximum } from "../definition-checks/profiles.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { lastAllowedCounter, profiledMaximum } from "../definition-checks/profiles.js";
 
 /** Once less than this share of its numbers is left, a sequence warns. */
-const WARNING_SHARE = 0.1;
+export const WARNING_SHARE = 0.1;
 
 /** How much of its range a counter has used. */
 export interface RangeUse {
   /** Numbers that can still be drawn. */
   readonly left: number;
+  readonly all: number;
   /** The share of all numbers that is used, 0 to 1. */
   readonly usedShare: number;
   readonly isEnding: boolean;
+  /** The profile's rules end the range before the maximum does. */
+  readonly isLimitedByProfile: boolean;
+}
+
+/** What a number's text depends on, besides its counter. */
+export interface Appearance {
+  readonly date: CivilDate;
+  readonly scope: ScopeValues;
 }
 
 /**
- * How much of the range is used once `last` was drawn.
- * @returns undefined if the sequence has no maximum
+ * How many numbers are left after `last`, and of how many. Every status, warning and metric gets its figures here.
+ * @param appearance undefined if it is unknown: then only the profile's fixed maximum counts, and not its length
+ * @param countReusable how many released numbers are drawn first; only called if there is a limit
+ * @returns undefined if the counter has no limit
  */
-export function rangeUse(definition: Definition, last: number): RangeUse | undefined {
-  const end = Math.min(definition.maximum, profiledMaximum(definition));
+export function rangeUse(
+  definition: Definition,
+  last: number,
+  appearance?: Appearance,
+  countReusable?: () => number,
+): RangeUse | undefined {
+  const { start, step, maximum } = definition;
+  const end =
+    appearance === undefined
+      ? Math.min(maximum, profiledMaximum(definition))
+      : lastAllowedCounter(definition, last, appearance);
   if (end === Number.MAX_SAFE_INTEGER) return undefined;
-  const { start, step } = definition;
-  const left = Math.max(0, Math.floor((end - last) / step));
-  const all = Math.floor((end - start) / step) + 1;
-  return { left, usedShare: Math.min(1, Math.max(0, 1 - left / all)), isEnding: left < all * WARNING_SHARE };
+  const left = Math.max(0, Math.floor((end - last) / step)) + (countReusable?.() ?? 0);
+  const all = Math.max(1, Math.floor((end - start) / step) + 1);
+  const usedShare = Math.max(0, (all - left) / all);
+  return { left, all, usedShare, isEnding: left < all * WARNING_SHARE, isLimitedByProfile: end < maximum };
 }
 
-/** How many numbers are left for the counter that a status shows. */
-export function numbersLeft(status: {
-  readonly definition: Definition;
-  readonly currentCounter: number;
-}): number | undefined {
-  return rangeUse(status.definition, status.currentCounter)?.left;
-}
-
-/** How many numbers are left, if few enough to warn; otherwise undefined. */
-export function fewLeft(definition: Definition, last: number): number | undefined {
-  const use = rangeUse(definition, last);
+/** How many numbers are left after a draw up to `last`, if few enough to warn; otherwise undefined. */
+export function fewLeft(definition: Definition, last: number, appearance: Appearance): number | undefined {
+  // Every draw asks. A format only runs out where the counter gains a digit, so most draws needn't try it.
+  const mayOutgrow = definition.profile !== "" && last + 1 >= (1 - WARNING_SHARE) * 10 ** String(last).length;
+  const use = rangeUse(definition, last, mayOutgrow ? appearance : undefined);
   return use?.isEnding === true ? use.left : undefined;
 }

@@ -72,12 +72,17 @@ function firstFree(pool: Pool, steadyTime: number, limits: ReuseLimits): number 
   return place;
 }
 
-function* freePieces(
-  state: SequenceState,
-  series: Series,
+/** How many numbers draws would take from the pool. */
+export function countFree(state: SequenceState, series: Series, at: Pick<Wanted, "steadyTime" | "limits">): number {
+  let count = 0;
+  if (series.pooled > 0) for (const range of freeRanges(state.pool(series), at)) count += countSlots(range);
+  return count;
+}
+
+function* freeRanges(
   pool: Pool,
-  { steadyTime, limits }: Wanted,
-): Generator<SlotRange & ChangePosition, void, undefined> {
+  { steadyTime, limits }: Pick<Wanted, "steadyTime" | "limits">,
+): Generator<SlotRange, void, undefined> {
   const { ranges } = pool;
   const { floor } = limits;
   for (let place = firstFree(pool, steadyTime, limits); place < ranges.length; place++) {
@@ -86,9 +91,20 @@ function* freePieces(
     if (limits.rules.offStepChecks && isTorn(range)) continue;
     const { step, last } = range;
     const passed = range.first > floor ? 0 : Math.floor((floor - range.first) / step) + 1;
-    for (const stretch of stretchesOf(state, series, { first: range.first + passed * step, last, step })) {
+    yield { first: range.first + passed * step, last, step };
+  }
+}
+
+function* freePieces(
+  state: SequenceState,
+  series: Series,
+  pool: Pool,
+  wanted: Wanted,
+): Generator<SlotRange & ChangePosition, void, undefined> {
+  for (const range of freeRanges(pool, wanted)) {
+    for (const stretch of stretchesOf(state, series, range)) {
       const { index = 0, ordinal = 0 } = stretch.mark?.change ?? {};
-      yield { first: stretch.first, last: stretch.last, step, index, ordinal };
+      yield { first: stretch.first, last: stretch.last, step: range.step, index, ordinal };
     }
   }
 }

@@ -47,6 +47,8 @@ export const statusAnswer: Found<"status"> = {
   currentCounter: 12,
   nextCounter: 13,
   nextFullNumber: "SG000013",
+  refusal: undefined,
+  remaining: undefined,
   totalGenerated: 12,
   lastGenerated: Date.UTC(2026, 0, 1),
   released: 0,

@@ -16,6 +16,8 @@ t.test("status is linearizable by default, and names the node that served it", a
     currentCounter: 41,
     nextCounter: 42,
     nextFullNumber: "SG000042",
+    refusal: undefined,
+    remaining: undefined,
     totalGenerated: 41,
     lastGenerated: Date.UTC(2026, 10, 20),
     released: 1,
@@ -28,6 +30,8 @@ t.test("status is linearizable by default, and names the node that served it", a
     current_counter: 41,
     next_counter: 42,
     next_full_number: "SG000042",
+    refusal: null,
+    refusal_code: null,
     period: "2026",
     total_generated: 41,
     released: 1,
@@ -65,6 +69,8 @@ t.test(
       currentCounter: 0,
       nextCounter: undefined,
       nextFullNumber: undefined,
+      refusal: { code: "EXHAUSTED", detail: "no numbers are left" },
+      remaining: 0,
       totalGenerated: 0,
       lastGenerated: undefined,
       released: 0,
@@ -87,9 +93,21 @@ t.test("an unknown prefix returns 404 on the status, config, preview and audit r
 
 t.test("a preview doesn't consume a number", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({ kind: "preview", fullNumbers: ["SG000001", "SG000002"], period: "" });
+  backend.answer = async () => ({
+    kind: "preview",
+    fullNumbers: ["SG000001", "SG000002"],
+    period: "",
+    refusal: undefined,
+  });
   const { body } = await call(app, { url: "/api/v1/preview/SG?count=2&document_type=credit" });
-  t.same(body, { prefix: "SG", period: "", count: 2, full_numbers: ["SG000001", "SG000002"] });
+  t.same(body, {
+    prefix: "SG",
+    period: "",
+    count: 2,
+    full_numbers: ["SG000001", "SG000002"],
+    refusal: null,
+    refusal_code: null,
+  });
   t.match(backend.queries, [
     { query: { kind: "preview", count: 2, scope: { documentType: "credit" } } },
     { query: { kind: "definition", prefix: "SG" } },

@@ -11,9 +11,10 @@ import { type Command, type CommandResult, levelOf } from "../../../src/sequence
 import type { QueryKind } from "../../../src/sequence/query.js";
 import { configure, NOBODY, World } from "../world.js";
 import { type CommandStep, type Life, type Scene, type Step, toCommand } from "./generator.js";
-import { Books, Discrepancy, insist, MANUAL_LEVEL } from "./ledger/books.js";
+import { Books, Discrepancy, insist, MANUAL_LEVEL, type Sequence } from "./ledger/books.js";
 import { judge, restoreBooks } from "./ledger/commands.js";
 import { judgeReconciliation } from "./ledger/lists.js";
+import { judgePreview, judgeStatus } from "./ledger/predictions.js";
 import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { Folio } from "./ledger/reader.js";
 import { describe, numbersIn } from "./observe.js";
@@ -40,6 +41,7 @@ export class LifeRun {
   readonly #transcript: (() => string)[] = [];
   #entry: Command[] = [];
   #usesRest = false;
+  #predictedCalls = 0;
   #backup: { readonly world: World; readonly callCount: number } | undefined;
 
   constructor(rest: RestDriver) {
@@ -77,6 +79,7 @@ export class LifeRun {
     const isRecent = world.level >= TENANTS_LEVEL;
     if ("fields" in step) return this.#command(step, this.#usesRest && isNewest);
     this.#applyEntry();
+    await this.#predict();
     if (step.does === "read") return isRecent ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
     if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isRecent && this.#backup))) return;
     this.#transcript.push(() => Object.values(step).join(" ").trim());
@@ -88,11 +91,35 @@ export class LifeRun {
     if (step.does === "restore") await this.#restore(step.archiveDistance);
     if (step.does === "wait") await this.#idle();
     Object.assign(this.books, { time: world.time, steadyTime: world.steadyTime, level: world.level });
+    await this.#predict(this.books.living);
+  }
+
+  /**
+   * The status and the preview must foretell the draw that would follow.
+   * @param sequences default: those that the calls since the last check may have changed
+   */
+  async #predict(sequences?: readonly Sequence[]): Promise<void> {
+    const { books } = this;
+    const commands = books.calls.slice(this.#predictedCalls).map(({ command }) => command);
+    this.#predictedCalls = books.calls.length;
+    if (this.world.level < TENANTS_LEVEL) return;
+    const mayChange = (command: Command, prefix: string) =>
+      !("prefix" in command) || command.prefix === "" || prefix.endsWith(command.prefix);
+    this.#transcript.push(() => "read status and preview");
+    for (const sequence of sequences ??
+      books.living.filter(({ prefix }) => commands.some((one) => mayChange(one, prefix)))) {
+      await judgeStatus(books, this.#folio(), sequence);
+      await judgePreview(books, this.#folio(), sequence);
+    }
+    this.#transcript.pop();
   }
 
   async #command(step: CommandStep, usesRest: boolean): Promise<void> {
     const isJoined = step.isJoined && !usesRest;
-    if (!isJoined) this.#applyEntry();
+    if (!isJoined) {
+      this.#applyEntry();
+      await this.#predict();
+    }
     const tenants = this.world.level >= TENANTS_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
     const prefixes = ["A", "B", "A1", ...tenants] as const;
     const scene: Scene = { books: this.books, sent: this.#sent, prefixes, year: YEAR, usesRest };

@@ -185,7 +185,7 @@ class SequenceStatus:
     current_counter: int
     #: Absent once the maximum is reached, since 0 is a valid counter.
     next_counter: Optional[int]
-    #: Empty once the maximum is reached, or if the template needs a value that the request didn't give, such as a site.
+    #: Empty if a draw for today would be refused.
     next_full_number: Optional[str]
     period: str
     total_generated: int
@@ -203,8 +203,13 @@ class SequenceStatus:
     applied_index: int
     #: Committed entries that the responding node knows of but has not applied.
     lag: int
-    #: How many numbers are left up to the maximum; absent if the maximum is out of reach.
+    #: How many numbers can still be drawn; absent if there is no practical limit.
     remaining: Optional[int]
+    #: Why a draw for today would be refused; empty if it would succeed. Soft closes depend on the caller, and don't
+    #: count.
+    refusal: Optional[str] = ""
+    #: The code of that error, such as EXHAUSTED.
+    refusal_code: Optional[str] = ""
 
 
 def sequence_status_of(message: wire.GetStatusResponse) -> SequenceStatus:
@@ -226,6 +231,8 @@ def sequence_status_of(message: wire.GetStatusResponse) -> SequenceStatus:
         applied_index=message.applied_index,
         lag=message.lag,
         remaining=message.remaining if message.HasField("remaining") else None,
+        refusal=message.refusal or None,
+        refusal_code=message.refusal_code or None,
     )
 
 

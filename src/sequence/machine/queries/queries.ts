@@ -6,26 +6,23 @@ import {
   type StateRow,
   type StateStore,
 } from "../../../raft/machine.js";
-import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
-import { isHardClosed } from "../../definition/closed-periods.js";
+import type { CommandContext } from "../../apply-context.js";
 import { periodOf } from "../../definition/period.js";
 import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
-import { dateRefusal, scopeRefusal, seriesFloor, validityRefusal } from "../../draws/select-series.js";
-import { skipBeforeDraw } from "../../draws/skips.js";
+import { type Prospect, standingOf, upcomingNumbers } from "../../draws/next-draw.js";
 import type { NumberRenderers } from "../../format/render.js";
 import type { Rules } from "../../levels.js";
 import { rulesAt } from "../../levels.js";
 import type { Absent, ChainHead, Found, FoundNumber, Query, QueryAnswer, QueryKind } from "../../query.js";
 import { numbersOfDocument } from "../../retries/retry.js";
-import { lowestFree, NO_REUSE, poolCounts, type ReuseLimits, reuseLimits } from "../../slots/pool.js";
+import { poolCounts } from "../../slots/pool.js";
 import type { Sequence } from "../../state/ledger.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
-import { currentCounter, nextCounter, roomFrom, type Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
-import { isPattern, localName, selects, tenantOf } from "../../tenants.js";
+import { isPattern, localName, selects } from "../../tenants.js";
 import { chainHead } from "../audit/chain.js";
 import { EventCursors } from "../audit/event-cursors.js";
 import { EventNumbers } from "../audit/event-numbers.js";
@@ -45,19 +42,6 @@ import { SlotHistory } from "./slot-history.js";
 import { listTenants } from "./tenant-list.js";
 import { TextChecks } from "./text-checks.js";
 import { UnconfirmedScan } from "./unconfirmed-scan.js";
-
-/** The current state of a series, for a status or a preview. */
-interface SeriesStatus {
-  readonly sequence: Sequence;
-  readonly date: CivilDate;
-  readonly period: string;
-  readonly scope: ScopeValues;
-  readonly series: Series | undefined;
-  readonly floor: number;
-  readonly limits: ReuseLimits;
-  /** undefined: the maximum is reached. */
-  readonly next: number | undefined;
-}
 
 /** The context of a query: its time, the level's rules, and how it yields. */
 interface Reading {
@@ -127,12 +111,11 @@ export class SequenceQueries {
   }
 
   readonly #handlers: { readonly [Kind in QueryKind]: Handler<Kind> } = {
-    status: this.#ofSequence((sequence, { scope }, { now, rules }) =>
-      this.#status(this.#standing(sequence, scope, now, rules), this.#steadyTime(now)),
-    ),
-    preview: this.#ofSequence((sequence, { kind, scope, count }, { now, rules }) => {
-      const standing = this.#standing(sequence, scope, now, rules);
-      return { kind, fullNumbers: this.#write(standing, count, this.#steadyTime(now)), period: standing.period };
+    status: this.#ofSequence((sequence, { scope }, reading) => this.#status({ sequence, scope }, reading)),
+    preview: this.#ofSequence((sequence, { kind, scope, count }, reading) => {
+      const upcoming = upcomingNumbers(this.#tables, { sequence, scope }, { count }, this.#entry(reading));
+      const period = periodOf(localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
+      return { kind, ...upcoming, period };
     }),
     definition: this.#ofSequence((sequence, { version }) => this.#definition(sequence, version)),
     definitions: (query, { pause }) => this.#definitions(query, pause),
@@ -351,8 +334,13 @@ export class SequenceQueries {
     // Frequently changed state only becomes rows when it is written back.
     this.#tables.writeBack();
     const steadyTime = this.#steadyTime(time);
-    const outcomes = dryRun(this.#state, commands, { time, steadyTime, rules }, (tables, sequence) =>
-      this.#write(this.#standing(sequence, SOME_SCOPE, time, rules, tables), PREVIEWED_NUMBERS, steadyTime, tables),
+    const sample = { count: PREVIEWED_NUMBERS, isSample: true };
+    const outcomes = dryRun(
+      this.#state,
+      commands,
+      { time, steadyTime, rules },
+      (tables, sequence) =>
+        upcomingNumbers(tables, { sequence, scope: SOME_SCOPE }, sample, this.#entry({ now: time, rules })).fullNumbers,
     );
     return { kind: "dryRun", outcomes };
   }
@@ -365,51 +353,28 @@ export class SequenceQueries {
     };
   }
 
-  #standing(sequence: Sequence, asked: ScopeValues, now: number, rules: Rules, tables = this.#tables): SeriesStatus {
-    const { definition } = sequence;
-    const date = localDate(now, definition.zoneTransitions);
-    const period = periodOf(date, definition);
-    const given = { scope: asked, ...normalForms(asked, "") };
-    const scope = normalizedScope(given, rules);
-    const scopeKey = scopeKeyOf(definition.scope, scope);
-    const series = tables.series(definition.prefix, period, scopeKey);
-    const floor = seriesFloor(tables, sequence, { place: { date, period }, scope, found: series }, given, rules);
-    const pending = skipBeforeDraw(tables, definition, { period, scopeKey }, series, floor);
-    const next = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
-    const limits = pending === undefined ? reuseLimits(sequence, date, rules) : NO_REUSE;
-    return { sequence, date, period, scope, series, floor, next, limits };
+  /** The context of a command that would be applied now. */
+  #entry({ now, rules }: Pick<Reading, "now" | "rules">): CommandContext {
+    return { time: now, stamp: now, steadyTime: this.#steadyTime(now), rules, index: 0, ordinal: 0 };
   }
 
-  #status(standing: SeriesStatus, steadyTime: number): Found<"status"> {
-    const { sequence, period, series, floor, next } = standing;
-    const { definition, ledger } = sequence;
+  #status(prospect: Prospect, reading: Reading): Found<"status"> {
+    const context = this.#entry(reading);
+    const { definition, ledger } = prospect.sequence;
+    const { series, use, ...counters } = standingOf(this.#tables, prospect, context);
+    const { fullNumbers, refusal } = upcomingNumbers(this.#tables, prospect, { count: 1 }, context);
     return {
       kind: "status",
       definition,
-      period,
       epoch: series?.epoch ?? 0,
-      currentCounter: currentCounter(definition, series, floor),
-      nextCounter: releasedNumbers(this.#tables, standing, 1, steadyTime)[0] ?? next,
-      nextFullNumber: definition.tenantRequired ? undefined : this.#write(standing, 1, steadyTime)[0],
+      ...counters,
+      nextFullNumber: fullNumbers[0],
+      refusal,
+      remaining: use?.left,
       totalGenerated: ledger.issued,
       lastGenerated: ledger.lastGenerated,
-      ...(series === undefined ? { released: 0, reserved: 0 } : poolCounts(this.#tables, series, steadyTime)),
+      ...(series === undefined ? { released: 0, reserved: 0 } : poolCounts(this.#tables, series, context.steadyTime)),
     };
-  }
-
-  /** Formats up to `count` next numbers, in the order of single draws; none if a draw would be rejected. */
-  #write(standing: SeriesStatus, count: number, steadyTime: number, tables = this.#tables): string[] {
-    const { sequence, date, scope, next } = standing;
-    const { definition, template } = sequence;
-    const refusal = dateRefusal(definition, template, date) ?? scopeRefusal(template, scope);
-    if (refusal !== undefined || rejectsDraws(sequence, date)) return [];
-    if (tables.isSuspended(tenantOf(definition.prefix))) return [];
-    const { step } = definition;
-    const released = releasedNumbers(tables, standing, count, steadyTime);
-    const left = count - released.length;
-    const length = next === undefined ? 0 : Math.min(left, roomFrom(definition, next));
-    const fresh = Array.from({ length }, (_, index) => (next ?? 0) + index * step);
-    return [...released, ...fresh].map(this.#renderers.renderer(definition, date, scope));
   }
 
   async #definitions(
@@ -425,26 +390,4 @@ export class SequenceQueries {
     const next = rows.length > limit ? definitions.at(-1)?.prefix : undefined;
     return { kind: "definitions", definitions, next };
   }
-}
-
-/** Whether no number can be drawn for this date, whatever the format. */
-function rejectsDraws({ definition, closings }: Sequence, date: CivilDate): boolean {
-  const day = daysFromCivil(date);
-  const isClosed = isHardClosed(closings, { first: day, last: day });
-  return !definition.isActive || isClosed || validityRefusal(definition, date) !== undefined;
-}
-
-/** Released numbers, which are drawn before new ones. */
-function releasedNumbers(
-  tables: SequenceTables,
-  { sequence: { definition }, series, limits }: SeriesStatus,
-  count: number,
-  steadyTime: number,
-): readonly number[] {
-  if (series === undefined || definition.gapPolicy !== "reuse") return [];
-  const { step } = definition;
-  const { ranges = [] } = lowestFree(tables, series, { count, step, steadyTime, limits }) ?? {};
-  return ranges.flatMap(({ first, last }) =>
-    Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
-  );
 }

@@ -102,19 +102,15 @@ export function malformedReasons({ count, documentDate }: Pick<Wanted, "count" |
   };
 }
 
-/** Judges a request for new numbers, and returns its series if it was accepted. */
-export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, may: Reasons): Target | undefined {
+/** Why a request for new numbers must be rejected. */
+export function drawReasons(books: Books, command: Pick<Draw, "provenance">, target: Target, wanted: Wanted): Reasons {
   const { prefix } = wanted;
-  const target = findTarget(books, wanted);
   const { sequence, series, date } = target;
   const { settings } = sequence;
   const fresh = nextCounters(books, target, wanted).filter((counter) => !series?.slots.has(counter));
-  const exceedsMaximum = (counters: readonly number[]) => counters.some((counter) => counter > settings.maximum);
-  const isOpen = isReuseOpen(target, wanted);
-  const reasons: Reasons = {
-    ...must,
+  return {
     ...malformedReasons(wanted),
-    ...dateReasons(books, call.command, target, wanted.documentDate),
+    ...dateReasons(books, command, target, wanted.documentDate),
     "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined && !isCreatedByDraw(books, prefix),
     "CONFLICT: the tenant is suspended": books.suspended.has(tenantPart(prefix)),
     "VALIDATION_ERROR: it has no tenant": settings.tenantRequired,
@@ -123,9 +119,19 @@ export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, m
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, date),
     "VALIDATION_ERROR: its date is too far back": isBackdated(books, sequence, date),
     "CONFLICT: it is dated before the last number": settings.chronological && date < latestDate(series),
-    "EXHAUSTED: the maximum is reached": exceedsMaximum(fresh),
+    "EXHAUSTED: the maximum is reached": fresh.some((counter) => counter > settings.maximum),
     "CONFLICT: the profile has no such number": !profileAllowsNumbers(prefix, settings, target, fresh),
   };
+}
+
+/** Judges a request for new numbers, and returns its series if it was accepted. */
+export function admit(books: Books, call: Call, wanted: Wanted, must: Reasons, may: Reasons): Target | undefined {
+  const { prefix } = wanted;
+  const target = findTarget(books, wanted);
+  const { sequence } = target;
+  const exceedsMaximum = (counters: readonly number[]) => counters.some((one) => one > sequence.settings.maximum);
+  const isOpen = isReuseOpen(target, wanted);
+  const reasons: Reasons = { ...must, ...drawReasons(books, call.command, target, wanted) };
   const allowed: Reasons = {
     ...may,
     "EXHAUSTED: an older level may have lost released numbers":

@@ -14,13 +14,12 @@ import {
 } from "./definitions.js";
 import { lacksCentury, lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
 import { planImport } from "./imports.js";
-import { findTarget, firstAbove, isReuseOpen, isValidOn, nextCounters, textsOf } from "./numbers.js";
+import { textsOf } from "./numbers.js";
+import { judgePreview, judgeStatus } from "./predictions.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
 import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
 import { planCorrection } from "./settlements.js";
-
-const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
 
 /** A query without a judge doesn't compile. */
 export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
@@ -113,52 +112,6 @@ async function judgeTenants(books: Books, folio: Folio): Promise<void> {
     .sort()
     .map((tenant) => `${tenant} ${books.suspended.has(tenant)} ${owners.filter((one) => one === tenant).length}`);
   same("tenants", listed, expected);
-}
-
-/** The next numbers of today, as single draws would get them. */
-function upcoming(books: Books, sequence: Sequence, scope: typeof HQ, count: number) {
-  const { prefix, settings } = sequence;
-  const target = findTarget(books, { prefix, scope, documentDate: "" });
-  const wanted = { count, contiguous: false };
-  const counters = nextCounters(books, target, wanted).filter((counter) => counter <= settings.maximum);
-  const isShut =
-    !settings.isActive ||
-    books.suspended.has(tenantPart(prefix)) ||
-    lacksScope(settings, scope) ||
-    sequence.closedDays.get(target.date) === "hard" ||
-    !isValidOn(sequence, target.date);
-  const texts = isShut ? [] : counters.map(numberFormat(prefix, settings, target.date, scope));
-  return { target, counters, texts, isKnown: !isReuseOpen(target, wanted) };
-}
-
-async function judgeStatus(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
-  const { prefix, settings, holdings } = sequence;
-  const status = await read(folio, { kind: "status", prefix, scope: HQ });
-  const { target, counters, texts, isKnown } = upcoming(books, sequence, HQ, 1);
-  const { period, series, guard } = target;
-  const count = (state: string) =>
-    [...(series?.slots.values() ?? [])].filter((candidate) => books.stateOf(candidate) === state);
-  const expected = {
-    period,
-    epoch: series?.epoch ?? 0,
-    totalGenerated: holdings.length,
-    lastGenerated: holdings.at(-1)?.issuedAt,
-    released: count("released").length,
-    reserved: count("reserved").length,
-    ...((series !== undefined || counters.length > 0) && {
-      currentCounter: series?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step,
-    }),
-    ...(isKnown && { nextCounter: counters[0], nextFullNumber: settings.tenantRequired ? undefined : texts[0] }),
-  };
-  for (const [name, value] of Object.entries(expected)) same(`${name} of ${prefix}`, Reflect.get(status, name), value);
-}
-
-async function judgePreview(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
-  for (const scope of [HQ, NO_SCOPE]) {
-    const { fullNumbers, period } = await read(folio, { kind: "preview", prefix: sequence.prefix, scope, count: 3 });
-    const { target, texts, isKnown } = upcoming(books, sequence, scope, 3);
-    if (isKnown) same(`preview of ${sequence.prefix}`, [period, fullNumbers], [target.period, texts]);
-  }
 }
 
 async function judgeClosings(_books: Books, folio: Folio, { prefix, closedDays }: Sequence): Promise<void> {

@@ -624,7 +624,7 @@ class GetStatusRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., consistency: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ...) -> None: ...
 
 class GetStatusResponse(_message.Message):
-    __slots__ = ["applied_index", "cluster_healthy", "config", "current_counter", "is_active", "lag", "last_generated", "leader_id", "next_counter", "next_full_number", "period", "prefix", "released", "remaining", "reserved", "served_by", "total_generated"]
+    __slots__ = ["applied_index", "cluster_healthy", "config", "current_counter", "is_active", "lag", "last_generated", "leader_id", "next_counter", "next_full_number", "period", "prefix", "refusal", "refusal_code", "released", "remaining", "reserved", "served_by", "total_generated"]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_HEALTHY_FIELD_NUMBER: _ClassVar[int]
     CONFIG_FIELD_NUMBER: _ClassVar[int]
@@ -637,6 +637,8 @@ class GetStatusResponse(_message.Message):
     NEXT_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
+    REFUSAL_CODE_FIELD_NUMBER: _ClassVar[int]
+    REFUSAL_FIELD_NUMBER: _ClassVar[int]
     RELEASED_FIELD_NUMBER: _ClassVar[int]
     REMAINING_FIELD_NUMBER: _ClassVar[int]
     RESERVED_FIELD_NUMBER: _ClassVar[int]
@@ -654,12 +656,14 @@ class GetStatusResponse(_message.Message):
     next_full_number: str
     period: str
     prefix: str
+    refusal: str
+    refusal_code: str
     released: int
     remaining: int
     reserved: int
     served_by: int
     total_generated: int
-    def __init__(self, prefix: _Optional[str] = ..., current_counter: _Optional[int] = ..., is_active: bool = ..., last_generated: _Optional[str] = ..., total_generated: _Optional[int] = ..., config: _Optional[_Union[ConfigInfo, _Mapping]] = ..., next_counter: _Optional[int] = ..., next_full_number: _Optional[str] = ..., period: _Optional[str] = ..., cluster_healthy: bool = ..., served_by: _Optional[int] = ..., leader_id: _Optional[int] = ..., applied_index: _Optional[int] = ..., lag: _Optional[int] = ..., released: _Optional[int] = ..., reserved: _Optional[int] = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., current_counter: _Optional[int] = ..., is_active: bool = ..., last_generated: _Optional[str] = ..., total_generated: _Optional[int] = ..., config: _Optional[_Union[ConfigInfo, _Mapping]] = ..., next_counter: _Optional[int] = ..., next_full_number: _Optional[str] = ..., period: _Optional[str] = ..., cluster_healthy: bool = ..., served_by: _Optional[int] = ..., leader_id: _Optional[int] = ..., applied_index: _Optional[int] = ..., lag: _Optional[int] = ..., released: _Optional[int] = ..., reserved: _Optional[int] = ..., remaining: _Optional[int] = ..., refusal: _Optional[str] = ..., refusal_code: _Optional[str] = ...) -> None: ...
 
 class HealthRequest(_message.Message):
     __slots__ = []

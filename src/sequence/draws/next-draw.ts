@@ -1,0 +1,129 @@
+import type { CommandContext } from "../apply-context.js";
+import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
+import { periodOf } from "../definition/period.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import { localDate } from "../definition/time-zone.js";
+import { numberRenderer } from "../format/render.js";
+import type { Refused } from "../refusal.js";
+import { countFree, lowestFree, NO_REUSE, reuseLimits } from "../slots/pool.js";
+import type { Sequence } from "../state/ledger.js";
+import { normalForms, normalizedScope } from "../state/normalize.js";
+import type { Provenance } from "../state/provenance.js";
+import { currentCounter, nextCounter, type Series } from "../state/series.js";
+import { scopeKeyOf } from "../state/series-identity.js";
+import type { SequenceState } from "../state/state.js";
+import { type Allocation, planAllocation, planInSequence, rangesOf } from "./allocate.js";
+import { type RangeUse, rangeUse } from "./remaining.js";
+import { dateRefusal, scopeRefusal, seriesFloor } from "./select-series.js";
+import { skipBeforeDraw } from "./skips.js";
+
+// What a status, a preview and a warning say about the next draw. They plan it as a draw does, and take nothing.
+
+/** The series that a draw would use. */
+export interface Prospect {
+  readonly sequence: Sequence;
+  /** As the caller sent it. */
+  readonly scope: ScopeValues;
+  /** Default: today. */
+  readonly date?: CivilDate | undefined;
+}
+
+/** Where a series' counter stands, whether or not a draw would be accepted. */
+export interface Standing {
+  readonly period: string;
+  readonly series: Series | undefined;
+  readonly currentCounter: number;
+  /** A released number, or the next new one; undefined if the maximum is reached. */
+  readonly nextCounter: number | undefined;
+  /** undefined if the counter has no limit. */
+  readonly use: RangeUse | undefined;
+}
+
+export function standingOf(state: SequenceState, prospect: Prospect, context: CommandContext): Standing {
+  const { sequence } = prospect;
+  const { definition, template } = sequence;
+  const { rules, steadyTime } = context;
+  const { step } = definition;
+  const { date = localDate(context.time, definition.zoneTransitions) } = prospect;
+  const period = periodOf(date, definition);
+  const given = { scope: prospect.scope, ...normalForms(prospect.scope, "") };
+  const scope = normalizedScope(given, rules);
+  const scopeKey = scopeKeyOf(definition.scope, scope);
+  const series = state.series(definition.prefix, period, scopeKey);
+  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found: series }, given, rules);
+  const pending = skipBeforeDraw(state, definition, { period, scopeKey }, series, floor);
+  const fresh = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
+  const limits = pending === undefined ? reuseLimits(sequence, date, rules) : NO_REUSE;
+  const pooled = definition.gapPolicy === "reuse" ? series : undefined;
+  const released = pooled && lowestFree(state, pooled, { count: 1, step, steadyTime, limits });
+  const hasText = (dateRefusal(definition, template, date) ?? scopeRefusal(template, scope)) === undefined;
+  return {
+    period,
+    series,
+    currentCounter: currentCounter(definition, series, floor),
+    nextCounter: released?.ranges[0]?.first ?? fresh,
+    use: rangeUse(
+      definition,
+      fresh === undefined ? definition.maximum : fresh - step,
+      hasText ? { date, scope } : undefined,
+      pooled && (() => countFree(state, pooled, { steadyTime, limits })),
+    ),
+  };
+}
+
+export interface Upcoming {
+  /** In the order of single draws. */
+  readonly fullNumbers: readonly string[];
+  /** Why there are none. */
+  readonly refusal: Refused | undefined;
+}
+
+/** Soft closes depend on the caller, so they don't count. */
+const ADMINISTRATOR: Provenance = {
+  principal: "",
+  clientId: "",
+  generatedBy: "",
+  correlationId: "",
+  requestId: "",
+  isAdministrator: true,
+};
+
+/**
+ * The next numbers, up to `count`.
+ * @param isSample shows what a tenant's copy of the sequence would draw, if the sequence itself requires a tenant
+ */
+export function upcomingNumbers(
+  state: SequenceState,
+  { sequence, scope, date }: Prospect,
+  { count, isSample = false }: { readonly count: number; readonly isSample?: boolean },
+  context: CommandContext,
+): Upcoming {
+  const { prefix, tenantRequired } = sequence.definition;
+  const given = { scope, ...normalForms(scope, ""), provenance: ADMINISTRATOR };
+  const documentDate = date === undefined ? "" : formatCivilDate(date);
+  const request = { prefix, contiguous: false, scope: normalizedScope(given, context.rules), documentDate };
+  const plan = (count: number) =>
+    isSample && tenantRequired && sequence.definition.isActive
+      ? planInSequence(state, sequence, false, { ...request, count }, given, context)
+      : planAllocation(state, { ...request, count }, given, context);
+  const first = plan(1);
+  if ("kind" in first) return { fullNumbers: [], refusal: first };
+  const { reuse, fresh, place } = longestPlan(first, count, plan);
+  const { step } = sequence.definition;
+  const counters = rangesOf(reuse, fresh, step).flatMap((range) =>
+    Array.from({ length: (range.last - range.first) / step + 1 }, (_, index) => range.first + index * step),
+  );
+  const render = numberRenderer(sequence.definition, place.date, request.scope);
+  return { fullNumbers: counters.map(render), refusal: undefined };
+}
+
+/** Bisects for the largest count that a draw accepts. */
+function longestPlan(single: Allocation, most: number, plan: (count: number) => Allocation | Refused): Allocation {
+  let [longest, accepted, refused] = [single, 1, most + 1];
+  for (let count = most; count > accepted; count = Math.floor((accepted + refused) / 2)) {
+    const planned = plan(count);
+    if ("kind" in planned) refused = count;
+    else [longest, accepted] = [planned, count];
+  }
+  return longest;
+}

@@ -1,0 +1,97 @@
+/** A status and a preview get the verdict that the ledger would give the next draws. */
+import type { ScopeValues } from "../../../../src/sequence/command.js";
+import type { NextRefusal } from "../../../../src/sequence/query.js";
+import { type Books, insist, type Sequence, same } from "./books.js";
+import { lacksCentury, lacksScope, NO_SCOPE, numberFormat, profileAllowsNumbers } from "./formats.js";
+import { drawReasons, findTarget, firstAbove, isReuseOpen, nextCounters, type Target } from "./numbers.js";
+import { type Folio, read } from "./reader.js";
+
+export const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
+const NO_LIMIT = Number.MAX_SAFE_INTEGER;
+
+/** Soft closes don't count, so the draws are an administrator's. */
+const ADMINISTRATOR = {
+  provenance: { principal: "", clientId: "", generatedBy: "", correlationId: "", requestId: "", isAdministrator: true },
+};
+
+/** The next numbers of today, as single draws would get them, and why the first would be rejected. */
+function upcoming(books: Books, { prefix, settings }: Sequence, scope: ScopeValues, most: number) {
+  const request = { prefix, scope, documentDate: "", contiguous: false };
+  const target = findTarget(books, request);
+  const reasonsFor = (count: number) =>
+    Object.entries(drawReasons(books, ADMINISTRATOR, target, { ...request, count })).flatMap(([reason, applies]) =>
+      applies ? [reason] : [],
+    );
+  const counters = nextCounters(books, target, { ...request, count: most });
+  const refusedAt = counters.findIndex((_, index) => reasonsFor(index + 1).length > 0);
+  const accepted = refusedAt < 0 ? counters : counters.slice(0, refusedAt);
+  return {
+    target,
+    next: counters.find((counter) => counter <= settings.maximum),
+    texts: accepted.length === 0 ? [] : accepted.map(numberFormat(prefix, settings, target.date, scope)),
+    reasons: refusedAt === 0 ? reasonsFor(1) : [],
+    isKnown: !isReuseOpen(target, request),
+  };
+}
+
+function judgeRefusal(what: string, refusal: NextRefusal | undefined, reasons: readonly string[]): void {
+  insist(
+    refusal === undefined ? reasons.length === 0 : reasons.some((reason) => reason.startsWith(refusal.code)),
+    `${what} names the refusal "${refusal?.detail ?? ""}", expected "${reasons.join('" or "')}"`,
+  );
+}
+
+/** How many single draws would succeed before a limit stops them; undefined if none does. */
+export function countRemaining(books: Books, target: Target): number | undefined {
+  const { prefix, settings } = target.sequence;
+  const { step, maximum } = settings;
+  const count = (target.series?.slots.size ?? 0) + 1;
+  const counters = nextCounters(books, target, { count, contiguous: false });
+  const reused = counters.findIndex((counter) => !target.series?.slots.has(counter));
+  const first = counters[reused] ?? 0;
+  const isAllowed = (last: number) => profileAllowsNumbers(prefix, settings, target, [first, last]);
+  if (maximum === NO_LIMIT && isAllowed(maximum)) return undefined;
+  let [allowed, refused] = [first - 1, maximum + 1];
+  while (refused - allowed > 1) {
+    const middle = allowed + Math.floor((refused - allowed) / 2);
+    if (isAllowed(middle)) allowed = middle;
+    else refused = middle;
+  }
+  return reused + Math.floor((allowed - first) / step) + 1;
+}
+
+export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const { prefix, settings, holdings } = sequence;
+  const status = await read(folio, { kind: "status", prefix, scope: HQ });
+  const { target, next, texts, reasons, isKnown } = upcoming(books, sequence, HQ, 1);
+  const { period, series, guard, date } = target;
+  const count = (state: string) =>
+    [...(series?.slots.values() ?? [])].filter((candidate) => books.stateOf(candidate) === state);
+  const hasText = !lacksScope(settings, HQ) && !lacksCentury(settings, date);
+  const expected = {
+    period,
+    epoch: series?.epoch ?? 0,
+    totalGenerated: holdings.length,
+    lastGenerated: holdings.at(-1)?.issuedAt,
+    released: count("released").length,
+    reserved: count("reserved").length,
+    ...((series !== undefined || next !== undefined) && {
+      currentCounter: series?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step,
+    }),
+    ...(isKnown && { nextCounter: next, nextFullNumber: texts[0] }),
+    ...(isKnown && hasText && { remaining: countRemaining(books, target) }),
+  };
+  for (const [name, value] of Object.entries(expected)) same(`${name} of ${prefix}`, Reflect.get(status, name), value);
+  if (isKnown) judgeRefusal(`the status of ${prefix}`, status.refusal, reasons);
+}
+
+export async function judgePreview(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const { prefix } = sequence;
+  for (const scope of lacksScope(sequence.settings, NO_SCOPE) ? [HQ, NO_SCOPE] : [NO_SCOPE]) {
+    const { fullNumbers, period, refusal } = await read(folio, { kind: "preview", prefix, scope, count: 3 });
+    const { target, texts, reasons, isKnown } = upcoming(books, sequence, scope, 3);
+    if (!isKnown) continue;
+    same(`preview of ${prefix}`, [period, fullNumbers], [target.period, texts]);
+    judgeRefusal(`the preview of ${prefix}`, refusal, reasons);
+  }
+}
