@@ -131,6 +131,10 @@ const SINCE = {
 
   /** A document id that is a UUID is the same in either letter case (retries/documents.ts). */
   uuidsIgnoreCase: 12,
+  /** The checks gs1, qr, ogm and rf. */
+  referenceChecks: 12,
+  /** After a new series, the maximum of a sequence's only counter may be below the numbers of the old one. */
+  maximumPerSeries: 12,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -176,6 +176,8 @@ export const MESSAGES = {
   severalCounters: "it has more than one counter",
   unmatchedBrace: "it has an unmatched brace",
   invalidCheckToken: "{text} must be {CHECK:luhn|damm|mod97}",
+  unknownCheck: "{text} must be {tokens}",
+  checkNeedsRf: "{CHECK:rf} must follow the letters RF and precede the counter, as in RF{CHECK:rf}{SEQ:8}",
   unknownToken: "unknown token {text}; the valid tokens are {tokens}",
   invalidWidth: "{text} must have a width from 1 to {max}",
   tooManyDirectives: "it has more than two %d placeholders (one for the year, one for the counter)",

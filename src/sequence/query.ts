@@ -407,6 +407,8 @@ interface Numbers {
   readonly numbers: readonly FoundNumber[];
   /** With `withReasons`, if there are no numbers: a gap that starts with the number, because it was skipped. */
   readonly skipped?: Gap | undefined;
+  /** If there are no numbers: a sequence whose format the text matches in everything but its check digits. */
+  readonly wrongCheckOf?: string;
 }
 
 /** A search by text stops after this many numbers, since every tenant may have the same text. */

@@ -9,6 +9,7 @@ import {
   placeOfCounter,
   placeReader,
 } from "../../sequence/draws/locate-number.js";
+import { wrongCheckTest } from "../../sequence/format/parse.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import { localName } from "../../sequence/tenants.js";
@@ -180,9 +181,10 @@ function dateFits(definition: Definition, { counter, fullNumber, place }: Found,
 type PlaceOne = (listed: ListedNumber) => Found | string;
 
 function fullNumberPlacer(definition: Definition): PlaceOne {
-  const read = placeReader(definition);
+  const [read, hasWrongCheck] = [placeReader(definition), wrongCheckTest(definition)];
   return ({ text }) => {
     const found = read(text);
+    if (found === undefined && hasWrongCheck(text)) return "its check digits are wrong";
     if (found === undefined)
       return explainDamage(text, (one) => read(one) !== undefined) ?? "does not match the sequence's format";
     if (found.counter > definition.maximum) return `exceeds the maximum of ${definition.maximum}`;

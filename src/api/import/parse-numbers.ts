@@ -5,6 +5,7 @@ import { dayOfPeriod, periodOf } from "../../sequence/definition/period.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
 import type { LastListed } from "../../sequence/draws/list-ends.js";
 import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
+import { wrongCheckTest } from "../../sequence/format/parse.js";
 import { NumberRenderers } from "../../sequence/format/render.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { DAY_EXPECTED } from "../schema/fields.js";
@@ -39,7 +40,11 @@ export function toImportCommands(
       const fullNumber = text.normalize("NFC");
       const found = read(fullNumber);
       if (found === undefined) {
-        throw invalidField(fieldName(index, "first"), `a number in the format of ${definition.prefix}, not "${text}"`);
+        const why = wrongCheckTest(definition)(fullNumber) ? ", whose check digits are wrong" : "";
+        throw invalidField(
+          fieldName(index, "first"),
+          `a number in the format of ${definition.prefix}, not "${text}"${why}`,
+        );
       }
       const documentDate = recordedDate({ definition, renderers }, fullNumber, found, day);
       if (documentDate === undefined) {

@@ -21,6 +21,7 @@ import { invalidField, Problem } from "../schema/problem.js";
 import { instant } from "../schema/responses.js";
 import { batchMessage } from "./draw.js";
 import { batchBody, batchResponse } from "./draw-schemas.js";
+import { wrongCheck } from "./resolve-number.js";
 
 const foundNumber = Type.Object({
   full_number: Type.String(),
@@ -139,6 +140,7 @@ async function findByNumber(
   const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
   if (numbers.length > 0)
     return { full_number: fullNumber, numbers: numbers.map(foundNumberJson), ...(truncated && { truncated }) };
+  if (answer.wrongCheckOf !== undefined) throw wrongCheck(fullNumber, answer.wrongCheckOf);
   if (skipped !== undefined) {
     const why = skipped.changes.at(-1)?.reason;
     const message = `the number ${fullNumber} was never drawn from ${skipped.prefix}: it was skipped${why ? ` (${why})` : ""}`;

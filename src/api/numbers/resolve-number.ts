@@ -70,9 +70,16 @@ const DRAWS_MAX = 2;
 /** The latest draws of the number, oldest first. A text finds only draws with exactly that text. */
 async function findDraws(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "", message_id: messageId = "" } = given;
-  const read = async (query: Query<"number" | "counter">) =>
-    (await queryExisting(backend, query, "linearizable")).numbers;
-  if (fullNumber !== undefined) return read({ kind: "number", prefix, fullNumber, drawsMost: DRAWS_MAX });
+  if (fullNumber !== undefined) {
+    const found = await queryExisting(
+      backend,
+      { kind: "number", prefix, fullNumber, drawsMost: DRAWS_MAX },
+      "linearizable",
+    );
+    if (found.wrongCheckOf !== undefined) throw wrongCheck(fullNumber, found.wrongCheckOf);
+    return found.numbers;
+  }
+  const read = async (query: Query<"counter">) => (await queryExisting(backend, query, "linearizable")).numbers;
   if (counter === undefined) throw invalidField("full_number", "set if counter is omitted");
   const query = { kind: "counter", prefix, counter, period, scope: requestScope(given) } as const;
   const latest = await read({ ...query, drawsMost: DRAWS_MAX });
@@ -100,6 +107,13 @@ function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields):
   const field = fullNumber === undefined ? "counter" : "full_number";
   const message = `${fullNumber ?? `number ${counter} of ${prefix}`} was never drawn`;
   return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that was drawn", message }] });
+}
+
+export function wrongCheck(fullNumber: string, prefix: string): Problem {
+  const message = `${fullNumber} was never drawn from ${prefix}: its check digits are wrong, so look for a typo`;
+  return new Problem("NOT_FOUND", message, {
+    errors: [{ field: "full_number", expected: "a number with valid check digits", message }],
+  });
 }
 
 function conflict({ fullNumber }: FoundNumber, field: string, expected: string, why: string): Problem {

@@ -12,7 +12,7 @@ import type { NumberFormat } from "../definition/definition-template.js";
 import { templateOf } from "../definition/definition-template.js";
 import { isSameFormat, mayOverlap } from "../definition/overlap-index.js";
 import { profileRefusal } from "../definition-checks/profiles.js";
-import { changeForm, datedYearsOf } from "../definition-checks/uniqueness.js";
+import { changeForm, datedYearsOf, type FormChange } from "../definition-checks/uniqueness.js";
 import {
   buildSequence,
   changeDefinition,
@@ -24,8 +24,9 @@ import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
 import { prefixRefusal } from "../state/draw-request.js";
-import type { Sequence } from "../state/ledger.js";
+import type { Ledger, Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
+import { NO_FLOOR } from "../state/series.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { localName } from "../tenants.js";
@@ -163,10 +164,12 @@ function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rul
   const versions = (version: number) => state.definitionVersion(wanted.prefix, version);
   const isOtherRule = rules.datedYears && identityText(wanted) !== identityText(definition);
   const next = isOtherRule ? { ...wanted, datedYears: datedYearsOf(ledger, wanted, versions) } : wanted;
-  if (next.maximum < ledger.highest) {
-    return refused("CONFLICT", "maximum", "maximumBelowIssued", { maximum: next.maximum, highest: ledger.highest });
-  }
   const form = changeForm(ledger, definition, next, versions);
+  const highest =
+    rules.maximumPerSeries && !("kind" in form) ? highestInUse(state, next, ledger, form) : ledger.highest;
+  if (next.maximum < highest) {
+    return refused("CONFLICT", "maximum", "maximumBelowIssued", { maximum: next.maximum, highest });
+  }
   if ("kind" in form) return form;
   ledger.form = form.form;
   ledger.pastForms = form.pastForms;
@@ -174,6 +177,22 @@ function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rul
   sequence.definition = next;
   sequence.template = templateOf(next);
   return undefined;
+}
+
+/**
+ * The highest counter that the maximum must allow. A new series leaves the old one's numbers behind, but only in its
+ * own counter: those of other periods and sites could still reuse a released number.
+ */
+function highestInUse(
+  state: SequenceState,
+  next: Definition,
+  ledger: Ledger,
+  { form, pastForms, floor }: FormChange,
+): number {
+  if (next.resetRule !== "never" || next.scope !== "global") return ledger.highest;
+  const forms = [form, ...pastForms.filter(({ isSuperseded }) => !isSuperseded)];
+  const guard = state.series(next.prefix, "", "")?.guard ?? NO_FLOOR;
+  return Math.min(ledger.highest, Math.max(guard, floor.counter, ...forms.map(({ highest }) => highest)));
 }
 
 function put(state: SequenceState, sequence: Sequence, context: CommandContext): void {

@@ -2,6 +2,7 @@ import { daysFromCivil, parseCivilDate } from "./civil-date.js";
 import type { Definition } from "./definition.js";
 import { templateOf } from "./definition-template.js";
 import { fiscalYear, periodEndDays } from "./period.js";
+import { checksOf } from "./template/template.js";
 import { localDate } from "./time-zone.js";
 
 /** A month is enough time to set a zone, or to get the next range from an authority. */
@@ -36,7 +37,20 @@ export function zoneWarning(definition: Definition, time: number): string {
   return `${prefix} has no time zone set, so its year ${year} ends at midnight UTC: set time_zone to your accounting time zone, or to UTC to silence this warning`;
 }
 
+/** Warns of a check that can't detect a typo in the counter, because it only covers the text before it; otherwise "". */
+function checkWarning(definition: Definition): string {
+  if (!definition.template.includes("{CHECK:")) return "";
+  const { items } = templateOf(definition);
+  const checks = checksOf(items);
+  const counterIndex = items.findIndex(({ kind }) => kind === "counter");
+  if (checks.some((check, index) => check === "rf" || (check !== undefined && index > counterIndex))) return "";
+  const token = `{CHECK:${checks.find((check) => check !== undefined)}}`;
+  return `${token} in the format of ${definition.prefix} only covers the text before it, and not the counter: move it after the counter, or use RF{CHECK:rf} for an ISO 11649 reference`;
+}
+
 /** A warning about the definition for administrators, or "". */
 export function definitionWarning(definition: Definition, time: number): string {
-  return [zoneWarning(definition, time), expiryWarning(definition, time)].filter((text) => text !== "").join("; ");
+  return [zoneWarning(definition, time), expiryWarning(definition, time), checkWarning(definition)]
+    .filter((text) => text !== "")
+    .join("; ");
 }

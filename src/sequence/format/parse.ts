@@ -1,9 +1,10 @@
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { type Stripping, strippingOrder } from "../definition/template/ambiguity.js";
-import { checkDigits } from "../definition/template/check-digits.js";
+import { withChecks } from "../definition/template/check-digits.js";
 import { type DateValues, periodShown, yearOfEra } from "../definition/template/date-tokens.js";
 import {
+  checksOf,
   type DateToken,
   EMPTY_SCOPE,
   endsDigits,
@@ -68,7 +69,25 @@ export function numberReader(
   definition: Definition,
   widths?: CounterWidths,
 ): (fullNumber: string) => ReadNumber | undefined {
+  const read = uncheckedReader(definition, widths);
+  return (fullNumber) => {
+    const number = read(fullNumber);
+    return number?.isCheckRight ? number : undefined;
+  };
+}
+
+/** Creates a test for texts that match the template in everything but their check digits, as most typos do. */
+export function wrongCheckTest(definition: Definition, widths?: CounterWidths): (fullNumber: string) => boolean {
+  const read = uncheckedReader(definition, widths);
+  return (fullNumber) => read(fullNumber)?.isCheckRight === false;
+}
+
+function uncheckedReader(
+  definition: Definition,
+  widths?: CounterWidths,
+): (fullNumber: string) => (ReadNumber & { readonly isCheckRight: boolean }) | undefined {
   const { items, width } = templateOf(definition);
+  const checks = checksOf(items);
   const counterWidths = widths ?? { widthLeast: width, widthMost: width };
   return (fullNumber) => {
     const pieces = splitNumber(items, fullNumber);
@@ -86,6 +105,7 @@ export function numberReader(
       scope,
       counterFrom,
       counterTo: counterFrom + values.counter.length,
+      isCheckRight: withChecks(checks, pieces) === fullNumber,
     };
   };
 }
@@ -98,30 +118,27 @@ interface Values {
 
 /** The values in the pieces; undefined if a piece doesn't match its item or two contradict each other. */
 function valuesOf(items: readonly TemplateItem[], pieces: readonly string[]): Values | undefined {
-  let before = "";
   let counter = "";
   const date: Partial<Record<DateToken, string>> = {};
   const scope: Partial<Record<ScopeField, string>> = {};
   for (const [index, item] of items.entries()) {
     const piece = pieces[index] ?? "";
-    if (!mayWrite(item, piece, before)) return undefined;
+    if (!mayWrite(item, piece)) return undefined;
     if (item.kind === "counter") counter = piece;
     else if (item.kind === "date" && !agrees(date, item.token, piece)) return undefined;
     else if (item.kind === "scope" && !agrees(scope, item.field, piece)) return undefined;
-    before += piece;
   }
   return { counter, date, scope };
 }
 
-function mayWrite(item: TemplateItem, piece: string, before: string): boolean {
+function mayWrite(item: TemplateItem, piece: string): boolean {
   switch (item.kind) {
     case "literal":
       return piece === item.text;
-    case "check":
-      return piece === checkDigits(item.algorithm, before);
     case "scope":
       return piece !== "";
     case "counter":
+    case "check":
       return DIGITS.test(piece);
     case "date":
       return item.token === "G" ? yearOfEra(piece, 1) !== undefined : DIGITS.test(piece);

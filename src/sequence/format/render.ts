@@ -1,9 +1,15 @@
 import { type CivilDate, isSameDay } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
-import { checkDigits } from "../definition/template/check-digits.js";
+import { withChecks } from "../definition/template/check-digits.js";
 import { dateText } from "../definition/template/date-tokens.js";
-import { isSameScope, type ScopeValues, type Template, type TemplateItem } from "../definition/template/template.js";
+import {
+  checksOf,
+  isSameScope,
+  type ScopeValues,
+  type Template,
+  type TemplateItem,
+} from "../definition/template/template.js";
 
 export type RenderNumber = (counter: number) => string;
 
@@ -62,21 +68,17 @@ function renderTemplate(template: Template, definition: Definition, date: CivilD
   return (counter) => before + String(counter).padStart(width, "0") + after;
 }
 
-/** A check digit depends on everything before it, so it is computed for every number. */
+/** Check digits depend on the counter, so it is computed for every number. */
 function renderChecked(
   items: readonly TemplateItem[],
   width: number,
   text: (item: TemplateItem) => string,
 ): RenderNumber {
-  const fixed = items.map((item) => (item.kind === "check" || item.kind === "counter" ? "" : text(item)));
+  const [checks, pieces] = [checksOf(items), items.map(text)];
+  const counterIndex = items.findIndex(({ kind }) => kind === "counter");
   return (counter) => {
-    let number = "";
-    for (const [index, item] of items.entries()) {
-      if (item.kind === "counter") number += String(counter).padStart(width, "0");
-      else if (item.kind === "check") number += checkDigits(item.algorithm, number);
-      else number += fixed[index];
-    }
-    return number;
+    pieces[counterIndex] = String(counter).padStart(width, "0");
+    return withChecks(checks, pieces);
   };
 }
 

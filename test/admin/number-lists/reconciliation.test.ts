@@ -1,4 +1,5 @@
 import t from "tap";
+import { createPlacer } from "../../../src/admin/import/match-numbers.js";
 import { type Issue, Reconciliation } from "../../../src/admin/import/reconcile.js";
 import { readNumberList } from "../../../src/admin/number-lists/number-list.js";
 import { civilFromDays } from "../../../src/sequence/definition/civil-date.js";
@@ -63,6 +64,21 @@ t.test("reconciliation respects check digits and the sequence's step", async (t)
   held.issue(issue(CHECKED, 1, 51));
   t.same(summary(held), [`absent ${text(1)}`, `absent ${text(21)}`, `absent ${text(41)} to ${text(51)}`]);
   t.equal(held.numbersIssued, 6);
+});
+
+t.test("a listed number with wrong check digits is named as such", async (t) => {
+  const typo = issue(CHECKED, 11).firstFullNumber.replace("0011", "0021");
+  const listed = {
+    line: 2,
+    text: typo,
+    last: "",
+    date: "",
+    site: "",
+    partition: "",
+    documentType: "",
+    documentRef: "",
+  };
+  t.equal(createPlacer(CHECKED, false)(listed), "its check digits are wrong");
 });
 
 t.test("reconciling a list that covers only some years and sites doesn't report the others as missing", async (t) => {

@@ -8,7 +8,7 @@ import t, { type Test } from "tap";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { WAIT_MS, within } from "../../cluster/harness/wait.js";
+import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import type { Draft, InvoiceService } from "../../docs/invoice-service.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
@@ -286,5 +286,20 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     t.throws(() => again.take());
     await new TillNumbers("8", join(t.testdir(), "other.json")).refill(1);
     t.equal((await admin.status("TILL", { site: "8" })).currentCounter, 1, "each till has its own counter");
+
+    await again.refill(3);
+    const today = new Date();
+    const firstOf = (months: number) =>
+      new Date(Date.UTC(today.getUTCFullYear(), today.getUTCMonth() + months)).toISOString().slice(0, 10);
+    await admin.correctDate("TILL", firstOf(1), { fullNumber: again.take(), reason: "printed a month later" });
+    for (const fullNumber of [again.take(), again.take()]) {
+      await admin.release({ prefix: "TILL", fullNumber }, { reason: "left over at the month's end" });
+    }
+    const month = firstOf(0).slice(0, 7);
+    await admin.closePeriod("TILL", month, { mode: "hard", reason: "month's end" });
+    const summary = await fetch(`${cluster.rest(1)}/api/v1/summary/TILL?period=${month}`, {
+      headers: { "x-api-key": ADMIN_KEY },
+    });
+    t.match(await summary.json(), { months: [{ scope_key: "site=7", total: 9, cancelled: 2 }, { total: 1 }] });
   });
 });

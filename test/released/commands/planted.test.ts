@@ -84,7 +84,11 @@ function after(file: string, find: string, added: string): Patch {
 const DEFINITION = "sequence/definition/definition";
 const PARSER = "sequence/definition/template/parser";
 const NEW_WORD = after(DEFINITION, '"keep", "reuse"', ', "planted"');
-const NEW_CHECK = after(PARSER, '["luhn", ', '"planted-10", ');
+const NEW_CHECK = after(
+  "sequence/definition/template/check-digits",
+  "const ALGORITHMS = {",
+  '"planted-10": { width: 1 },',
+);
 
 t.test("a new value or token is reported if it needs no new level", async (t) => {
   const contents = await contentsWith([

@@ -24,7 +24,8 @@ function parserWords(): string[] {
 function templateWith(piece: string, counter: string): string[] {
   const alone = readNotation(piece, "A");
   if (!("problem" in alone)) return [piece];
-  return alone.problem.id === "noCounter" ? [counter + piece] : [];
+  if (alone.problem.id !== "noCounter") return [];
+  return ["problem" in readNotation(counter + piece, "A") ? `RF${piece}${counter}` : counter + piece];
 }
 
 /** One template for each token that the parser accepts, with up to two arguments. */

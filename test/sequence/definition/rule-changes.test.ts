@@ -1,6 +1,6 @@
 import t from "tap";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { batch, draw, release, voided, World } from "../world.js";
+import { batch, configure, draw, release, voided, World } from "../world.js";
 
 /** Where numbers are missing, and the reasons that are known. */
 async function gaps(world: World, prefix = "P"): Promise<readonly string[]> {
@@ -135,4 +135,30 @@ t.test("before feature level 4, a fiscal year and a calendar year with the same 
   world.configured("P", { description: "of another level" });
   t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 5 }] });
   t.end();
+});
+
+t.test("a new series can have a maximum below the numbers of the old one", async (t) => {
+  const world = new World();
+  const refusalOf = (change: DefinitionChange) => world.refused(configure("P", change)).detail;
+  world.configured("P", { template: "FE{SEQ}" });
+  world.drawn(batch("P", 12));
+  world.configured("P", { template: "FV{SEQ}" });
+  t.match(refusalOf({ maximum: 10 }), "12", "not before the counter has started again");
+  world.reset("P", 0);
+  world.drawn(batch("P", 3));
+  t.match(refusalOf({ maximum: 2 }), "3");
+  world.configured("P", { maximum: 10 });
+  world.drawn(batch("P", 7));
+  t.equal(world.refused(draw("P")).code, "EXHAUSTED");
+  t.match(refusalOf({ template: "FE{SEQ}" }), "12", "the old format needs its numbers back");
+});
+
+t.test("a new series at one site doesn't allow a maximum below another site's numbers", async (t) => {
+  const world = new World();
+  const at = (site: string) => ({ scope: { site, partition: "", documentType: "" } });
+  world.configured("P", { template: "FE-{SITE}-{SEQ}", scope: "site" });
+  for (const site of ["A", "B"]) world.drawn(batch("P", 12, at(site)));
+  world.configured("P", { template: "FV-{SITE}-{SEQ}" });
+  world.reset("P", 0, at("A"));
+  t.equal(world.refused(configure("P", { maximum: 10 })).code, "CONFLICT");
 });

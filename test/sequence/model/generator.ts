@@ -16,6 +16,7 @@ import {
   FIELDS,
   type Fields,
   FORMATS,
+  LIMITS,
   LOST_CHANGES,
   PROFILED,
   pick,
@@ -236,6 +237,7 @@ const SEQUENCE_STEPS = {
 /** Steps that the cluster's simulator leaves out: they concern the whole cluster, or other sequences' texts. */
 const CLUSTER_STEPS = {
   rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
+  limit: kind(1, { change: pick(...LIMITS), ifAbsent: pick(false), version }, configureOf),
   share: kind(1, { change: pick({ perTenant: true }), ifAbsent: pick(false), version }, configureOf),
   importAgain: kind(1, { back: recent }, ({ back }, fields, scene) => {
     const { prefix, provenance, scope, documentDate } = requestOf(fields, scene);
@@ -419,6 +421,7 @@ const textStep = (prefixes: readonly number[], more: typeof STEPS = {}): fc.Arbi
         draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
         rivalFormat: { ...CLUSTER_STEPS.rivalFormat, weight: 12 },
         startOver: { ...CLUSTER_STEPS.startOver, weight: 7 },
+        limit: { ...CLUSTER_STEPS.limit, weight: 2 },
         share: { ...CLUSTER_STEPS.share, weight: 3 },
         importAgain: { ...CLUSTER_STEPS.importAgain, weight: 5 },
         configure: { ...SEQUENCE_STEPS.configure, weight: 2 },

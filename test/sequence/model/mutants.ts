@@ -182,6 +182,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     patches: [{ file: "src/api/import/import.js", find: "if (found === undefined)", replace: "if (true)" }],
   },
   mutant(
+    "old-maximum",
+    "a new series can't get a smaller maximum",
+    "levels",
+    "maximumPerSeries: 12",
+    "maximumPerSeries: 99",
+  ),
+  mutant(
     "current-formats",
     "a definition is only checked against the current formats of other sequences",
     "machine/queries/overlaps",

@@ -62,6 +62,7 @@ export const RIVAL_FORMATS: readonly DefinitionChange[] = [
   ...[
     ...["RE-{SEQ:4}", "RE-{SEQ:4}", "RE-{SEQ:3}", "RE-0{SEQ:3}", "RE-{SEQ:1}", "RE-1{SEQ:1}", "RE-{YY}{SEQ:2}"],
     ...["OLD-{SEQ:4}", "NEW-{SEQ:4}", "{PREFIX}{SEQ:2}", "{PREFIX}{SEQ:3}", "{PREFIX}-{SEQ}", "RE{YYYY}-{SEQ:4}"],
+    ...["RE-{SEQ:3}{CHECK:gs1}", "RE-{SEQ:3}{CHECK:qr}", "RE-{SEQ:2}{CHECK:ogm}", "RF{CHECK:rf}{PREFIX}{SEQ:2}"],
   ].map((template) => ({ template, resetRule: "never", scope: "global" })),
   { template: "RE{YYYY}-{SEQ:4}", resetRule: "yearly", scope: "global" },
   { template: "RE-{YY}{SEQ:2}", resetRule: "yearly", scope: "global" },
@@ -111,6 +112,8 @@ export const COUNTING = [
   ...each("step", 1, 2, 10, 10),
   ...each("start", 0, 10, 20),
 ];
+/** Maximums below the numbers of a short history, and none. */
+export const LIMITS = each("maximum", 2, 4, Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** Changes that move a sequence's next number, and few enough that the same one recurs after a restore. */
 export const LOST_CHANGES: readonly DefinitionChange[] = [
   { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global", gapPolicy: "reuse" },

@@ -5,7 +5,7 @@ import type { Said } from "../../refusal.js";
 import { phrase } from "../../refusal.js";
 import { localName } from "../../tenants.js";
 import { isPrintable } from "../../text.js";
-import type { CheckAlgorithm } from "./check-digits.js";
+import { CHECKS, isCheck } from "./check-digits.js";
 import type { DateToken, ScopeField, TemplateItem, TemplateProblem } from "./template.js";
 
 /**
@@ -61,7 +61,6 @@ const DATE_TOKENS: ReadonlyMap<string, { readonly token: DateToken; readonly nee
 ]);
 /** A fiscal year by both of its calendar years, such as 26-27, 2026/27 or 2026-2027. */
 const BOTH_YEARS = /^FY:(YY|YYYY)([-/._ ])(YY|YYYY)$/;
-const CHECKS: readonly string[] = ["luhn", "damm", "mod97"] satisfies CheckAlgorithm[];
 const SCOPE_FIELDS: ReadonlyMap<string, ScopeField> = new Map([
   ["SITE", "site"],
   ["PARTITION", "partition"],
@@ -84,7 +83,16 @@ export function readNotation(template: string, prefix: string, rules = NEWEST_RU
   const counters = pieces.filter(isCounter).length;
   if (counters === 0) return problem("noCounter");
   if (counters > 1) return problem("severalCounters");
-  return notation(pieces, hasTokens);
+  const read = notation(pieces, hasTokens);
+  return read.items.some(lacksRf) ? problem("checkNeedsRf") : read;
+}
+
+/** The check of ISO 11649 includes the letters RF, so without them no reference would be valid. */
+function lacksRf(item: TemplateItem, index: number, items: readonly TemplateItem[]): boolean {
+  if (item.kind !== "check" || item.algorithm !== "rf") return false;
+  const before = items[index - 1];
+  const isCounted = items.slice(index).some(({ kind }) => kind === "counter");
+  return before?.kind !== "literal" || !before.text.endsWith("RF") || !isCounted;
 }
 
 /** The rules that introduced the template's tokens. */
@@ -94,6 +102,8 @@ export function templateNeeds(template: string): readonly Rule[] {
 }
 
 function tokenNeeds(name: string): Rule | undefined {
+  const check = name.startsWith("CHECK:") ? name.slice("CHECK:".length) : "";
+  if (isCheck(check)) return CHECKS[check].needs;
   return BOTH_YEARS.test(name) ? "calendars" : DATE_TOKENS.get(name)?.needs;
 }
 
@@ -151,8 +161,12 @@ function otherItem(text: string, prefix: string, rules: Rules): TemplateItem | T
   const argument = colon < 0 ? undefined : text.slice(colon + 1, -1);
   if (name === "SEQ") return counterItem(text, argument);
   if (name === "CHECK") {
-    if (argument === undefined || !isCheck(argument)) return problem("invalidCheckToken", { text });
-    return { kind: "check", algorithm: argument };
+    if (argument !== undefined && isCheck(argument) && supports(rules, CHECKS[argument].needs)) {
+      return { kind: "check", algorithm: argument };
+    }
+    return rules.referenceChecks
+      ? problem("unknownCheck", { text, tokens: checkTokens(rules) })
+      : problem("invalidCheckToken", { text });
   }
   if (argument === undefined && name === "PREFIX") return literal(prefix);
   const field = argument === undefined ? SCOPE_FIELDS.get(name) : undefined;
@@ -162,8 +176,13 @@ function otherItem(text: string, prefix: string, rules: Rules): TemplateItem | T
 function unknownToken(text: string, rules: Rules): TemplateProblem {
   const dates = [...DATE_TOKENS].flatMap(([name, { needs }]) => (supports(rules, needs) ? [`{${name}}`] : []));
   if (rules.calendars) dates.push("{FY:YY-YY} {FY:YYYY-YY} {FY:YYYY-YYYY}");
-  const tokens = `{PREFIX} {SEQ} {SEQ:6} ${dates.join(" ")} {SITE} {PARTITION} {TYPE} {CHECK:luhn|damm|mod97}`;
+  const tokens = `{PREFIX} {SEQ} {SEQ:6} ${dates.join(" ")} {SITE} {PARTITION} {TYPE} ${checkTokens(rules)}`;
   return problem("unknownToken", { text, tokens });
+}
+
+function checkTokens(rules: Rules): string {
+  const names = Object.entries(CHECKS).flatMap(([name, { needs }]) => (supports(rules, needs) ? [name] : []));
+  return `{CHECK:${names.join("|")}}`;
 }
 
 function counterItem(text: string, argument: string | undefined): TemplateItem | TemplateProblem {
@@ -213,10 +232,6 @@ export function mergeLiterals(items: readonly TemplateItem[]): TemplateItem[] {
 
 function literal(text: string): TemplateItem {
   return { kind: "literal", text };
-}
-
-function isCheck(name: string): name is CheckAlgorithm {
-  return CHECKS.includes(name);
 }
 
 function problem<Id extends MessageId>(...said: Said<Id>): TemplateProblem {

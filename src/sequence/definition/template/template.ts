@@ -1,6 +1,6 @@
 import type { Message } from "../../../lib/messages.js";
 import { isDigit } from "../../text.js";
-import { type CheckAlgorithm, checkWidth } from "./check-digits.js";
+import { CHECKS, type CheckAlgorithm } from "./check-digits.js";
 
 /** One part of a parsed template. Both notations (parser.ts) become a list of these, from left to right. */
 export type TemplateItem =
@@ -99,11 +99,16 @@ export function fixedWidth(item: TemplateItem): number | undefined {
     case "date":
       return DATE_WIDTHS[item.token];
     case "check":
-      return checkWidth(item.algorithm);
+      return CHECKS[item.algorithm].width;
     case "counter":
     case "scope":
       return undefined;
   }
+}
+
+/** The algorithm of each item that is a check, for `withChecks`. */
+export function checksOf(items: readonly TemplateItem[]): readonly (CheckAlgorithm | undefined)[] {
+  return items.map((item) => (item.kind === "check" ? item.algorithm : undefined));
 }
 
 /** Whether the item is a number of variable width. */

@@ -1,6 +1,6 @@
 import type { StateStore } from "../../../raft/machine.js";
 import type { Definition } from "../../definition/definition.js";
-import { type NumberSlot, readNumber, slotsOfNumber } from "../../format/parse.js";
+import { type NumberSlot, readNumber, slotsOfNumber, wrongCheckTest } from "../../format/parse.js";
 import { type AuditRecord, FOUND_MAX, type FoundNumber, type Query } from "../../query.js";
 import { compareMessageIds } from "../../report/records.js";
 import type { SlotState } from "../../state/slot-states.js";
@@ -101,6 +101,22 @@ export class NumberSearch {
       await pause();
     }
     return slots;
+  }
+
+  /** A selected sequence that has written such texts, but with other check digits; undefined if any can write this one. */
+  async withOtherCheck({ fullNumber, prefix: pattern }: Query<"number">, pause: Pause): Promise<string | undefined> {
+    const { tables } = this.#machine;
+    const text = fullNumber.normalize("NFC");
+    let found: string | undefined;
+    for (const prefix of (await this.#writers(text, pattern, pause)).slice(0, FOUND_MAX)) {
+      if (this.slotsOf(prefix, text).length > 0) return undefined;
+      const ledger = tables.sequence(prefix)?.ledger;
+      const forms = ledger === undefined ? [] : [ledger.form, ...ledger.pastForms];
+      if (forms.some((form) => wrongCheckTest(tables.definitionVersion(prefix, form.version), form)(text)))
+        found ??= prefix;
+      await pause();
+    }
+    return found;
   }
 
   /** The sequences among the selected ones that may have written the text. */

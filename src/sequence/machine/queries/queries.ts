@@ -187,6 +187,9 @@ export class SequenceQueries {
     const numbers = await (query.kind === "number"
       ? this.#numbers.find(query, steadyTime, pause)
       : survey.withCounter(query, steadyTime));
+    const isMissing = numbers.length === 0 && query.kind === "number";
+    const wrongCheckOf = isMissing ? await this.#numbers.withOtherCheck(query, pause) : undefined;
+    if (wrongCheckOf !== undefined) return { numbers, wrongCheckOf };
     if (query.withReasons !== true) return { numbers };
     if (numbers.length === 0) return { numbers, skipped: await survey.skippedWith(query, steadyTime) };
     const history = new SlotHistory(this.#state, this.#machine, pause);

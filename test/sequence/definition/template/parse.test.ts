@@ -67,7 +67,9 @@ t.test("numbers issued with an earlier template or padding can still be parsed",
 });
 
 const TOKENS = ["{PREFIX}", "-", "/", "7", "a-", "é", "{YYYY}", "{YY}", "{MM}", "{DD}", "{DOY}", "{FY}", "{Q}", "{WW}"];
-const parts = fc.array(fc.constantFrom(...TOKENS, "{SITE}", "{TYPE}", "{CHECK:mod97}"), { maxLength: 6 });
+const parts = fc.array(fc.constantFrom(...TOKENS, "{SITE}", "{TYPE}", "{CHECK:mod97}", "{CHECK:gs1}", "RF{CHECK:rf}"), {
+  maxLength: 6,
+});
 const template = fc
   .tuple(parts, fc.constantFrom("{SEQ}", "{SEQ:3}"), parts)
   .map(([before, counter, after]) => [...before, counter, ...after].join(""));

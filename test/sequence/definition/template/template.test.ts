@@ -3,7 +3,7 @@ import t from "tap";
 import { renderMessage } from "../../../../src/lib/messages.js";
 import type { Definition, DefinitionChange } from "../../../../src/sequence/definition/definition.js";
 import { readTemplate } from "../../../../src/sequence/definition/definition-template.js";
-import { checkDigits } from "../../../../src/sequence/definition/template/check-digits.js";
+import { CHECKS } from "../../../../src/sequence/definition/template/check-digits.js";
 import { changeDefinition } from "../../../../src/sequence/definition-checks/validate.js";
 import { NumberRenderers, numberRenderer } from "../../../../src/sequence/format/render.js";
 import { MESSAGES } from "../../../../src/sequence/messages.js";
@@ -61,7 +61,7 @@ t.test("check digits are computed from all the preceding characters", (t) => {
   t.equal(written("{SEQ:10}-{CHECK:luhn}", 7992739871), "7992739871-3");
   t.equal(written("{SEQ}{CHECK:damm}", 572), "5724");
   t.equal(written("{SEQ}{CHECK:mod97}", 794), "79444");
-  t.equal(written("A{CHECK:mod97}-{SEQ}{CHECK:damm}", 572), `A68-572${checkDigits("damm", "68572")}`);
+  t.equal(written("A{CHECK:mod97}-{SEQ}{CHECK:damm}", 572), `A68-572${CHECKS.damm.digitsOf("68572")}`);
   t.end();
 });
 

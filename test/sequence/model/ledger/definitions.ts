@@ -101,6 +101,17 @@ export function patternsOf(sequence: Sequence): Pattern[] {
   return [intendedPattern(prefix, settings), ...usedForms(sequence).map((form) => writtenPattern(prefix, form))];
 }
 
+/** From level 12 on, the maximum of a sequence's only counter ignores the forms that a new series has left behind. */
+function highestInUse(books: Books, sequence: Sequence, next: Settings): number {
+  if (books.level < 12 || next.resetRule !== "never" || next.scope !== "global") return sequence.highest;
+  const changed = { ...sequence, floor: { ...sequence.floor } };
+  changed.forms = sequence.forms.map((form) => ({ ...form, widths: new Set(form.widths) }));
+  changeForm(changed, next, books.level);
+  const forms = changed.forms.filter((form) => !form.isSuperseded || form === changed.forms.at(-1));
+  const guard = sequence.series.get("/")?.guard ?? -1;
+  return Math.min(sequence.highest, Math.max(guard, changed.floor.counter, ...forms.map(({ highest }) => highest)));
+}
+
 export function configureReasons(books: Books, command: Configure): Reasons {
   const { prefix, change, expectedVersion, ifAbsent, onlyCopy = false } = command;
   const existing = books.sequence(prefix);
@@ -121,7 +132,7 @@ export function configureReasons(books: Books, command: Configure): Reasons {
     "CONFLICT: it was deleted, and must stay so":
       command.keepsDeleted === true && books.level >= 11 && existing === undefined && books.history(prefix).length > 0,
     "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
-    "CONFLICT: the maximum is below an issued number": next.maximum < sequence.highest,
+    "CONFLICT: the maximum is below an issued number": next.maximum < highestInUse(books, sequence, next),
     "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),
   };
 }

@@ -57,7 +57,26 @@ export function numberFormat(
 ): (counter: number) => string {
   const tokens: Record<string, string> = { ...dateTokens(date, settings), ...scopeTokens(scope) };
   const dated = spellingOf(prefix, settings).replace(/\{(\w+)\}/g, (token, name: string) => tokens[name] ?? token);
-  return (counter) => dated.replace("{SEQ}", pad(counter, settings.padding));
+  return (counter) => fillCheck(dated.replace("{SEQ}", pad(counter, settings.padding)));
+}
+
+/** Computes the text's check token, if it has one. */
+function fillCheck(text: string): string {
+  const [before = "", check, after = ""] = text.split(/\{CHECK:(\w+)\}/);
+  if (check === undefined) return text;
+  const digits = before.replace(/\D/g, "");
+  const weighted = [...digits].reverse().reduce((sum, digit, place) => sum + Number(digit) * (place % 2 ? 1 : 3), 0);
+  const carry = [...digits].reduce((last, digit) => Number("0946827135"[(last + Number(digit)) % 10]), 0);
+  const moved = `${after}RF00`
+    .replace(/[^a-z\d]/gi, "")
+    .replace(/[a-z]/gi, (letter) => `${Number.parseInt(letter, 36)}`);
+  const values: Record<string, string> = {
+    gs1: `${(1000 - weighted) % 10}`,
+    qr: `${(10 - carry) % 10}`,
+    ogm: pad(Number(BigInt(digits) % 97n) || 97, 2),
+    rf: pad(98 - Number(BigInt(moved) % 97n), 2),
+  };
+  return before + values[check] + after;
 }
 
 /** The last day whose numbers read like this day's; "" if the format shows no date. */
@@ -91,16 +110,19 @@ export function showsSeries(settings: Settings): boolean {
 /** The texts that a format can write: each item is a character, or a class of them. */
 export type Pattern = readonly (string | { readonly of: "digit" | "any"; readonly times: "1" | "0 or 1" | "any" })[];
 
-const DATE_DIGITS: Readonly<Record<string, number>> = { YYYY: 4, YY: 2, MM: 2, DD: 2, Q: 1, FY: 4, IYYY: 4, WW: 2 };
+const TOKEN_DIGITS: Readonly<Record<string, number>> = {
+  ...{ YYYY: 4, YY: 2, MM: 2, DD: 2, Q: 1, FY: 4, IYYY: 4, WW: 2 },
+  ...{ "CHECK:gs1": 1, "CHECK:qr": 1, "CHECK:ogm": 2, "CHECK:rf": 2 },
+};
 
-/** Any digits pass for a date. */
+/** Any digits pass for a date or a check. */
 export function patternOf(spelling: string, digitsMin: number, digitsMax: number): Pattern {
   const digits = (min: number, max: number): Pattern =>
     Array.from({ length: max }, (_, index) => ({ of: "digit", times: index < min ? "1" : "0 or 1" }));
-  return (spelling.match(/\{\w+\}|./g) ?? []).flatMap((item): Pattern => {
+  return (spelling.match(/\{[\w:]+\}|./g) ?? []).flatMap((item): Pattern => {
     if (item.length === 1) return [item];
     if (item === "{SEQ}") return digits(Math.max(1, digitsMin), digitsMax);
-    const width = DATE_DIGITS[item.slice(1, -1)];
+    const width = TOKEN_DIGITS[item.slice(1, -1)];
     if (width !== undefined) return digits(width, width);
     return [
       { of: "any", times: "1" },
