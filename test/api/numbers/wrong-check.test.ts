@@ -7,7 +7,7 @@ t.test("a number with wrong check digits is named as such by find, void and impo
   const get = (url: string) => call(app, { url: `/api/v1${url}` });
   const post = (url: string, payload: object) =>
     call(app, { method: "POST", url: `/api/v1${url}`, payload, headers: ADMIN });
-  await post("/config/PAY", { template: "RF{CHECK:rf}{SEQ:8}" });
+  await post("/sequences/PAY", { format_template: "RF{CHECK:rf}{SEQ:8}" });
   t.match(await post("/import/PAY", { numbers: [{ full_number: "RF7400000001" }], reason: "old" }), { status: 200 });
   t.match((await get("/next/PAY")).body, { full_number: "RF4700000002" });
   t.match(await get("/numbers?full_number=RF7400000001"), { status: 200, body: { numbers: [{ counter: 1 }] } });
@@ -30,9 +30,10 @@ t.test("a number with wrong check digits is named as such by find, void and impo
 
 t.test("formats that could write the same number overlap, whatever their checks", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
-  const define = async (prefix: string, template: string) =>
-    (await call(app, { method: "POST", url: `/api/v1/config/${prefix}`, payload: { template }, headers: ADMIN }))
-      .status;
+  const define = async (prefix: string, template: string) => {
+    const payload = { format_template: template };
+    return (await call(app, { method: "POST", url: `/api/v1/sequences/${prefix}`, payload, headers: ADMIN })).status;
+  };
   t.ok((await define("A", "590{SEQ:4}{CHECK:gs1}")) < 300);
   t.equal(await define("B", "590{SEQ:3}{CHECK:ogm}"), 409);
   t.ok((await define("C", "590{SEQ:4}{CHECK:ogm}")) < 300, "one digit longer");
