@@ -1,15 +1,31 @@
 #!/usr/bin/env node
-// Bundles the console and the store's page for the browser.
+// Bundles the console and the store's page for the browser. Given a file, it only checks that it could be bundled.
 import { cpSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative, sep } from "node:path";
 import { build } from "esbuild";
 import { collectLicences } from "./licences.mjs";
 import { root } from "./paths.mjs";
 
 const outdir = join(root, "dist/bin/console");
 
-rmSync(outdir, { recursive: true, force: true });
-const { metafile } = await build({
+/** The import rules allow the server's types, and so can't tell whether its code comes along. */
+const SERVER_CODE = /^src\/(api|node|cli|raft)\/|node_modules\/(typebox|fastify|@grpc)\//;
+/** Tables of names, which import nothing of the server. */
+const SHARED = /^src\/api\/(auth\/roles|schema\/setting-names)\.ts$/;
+
+const noServerCode = {
+  name: "no server code",
+  setup(bundler) {
+    bundler.onLoad({ filter: /./ }, ({ path }) => {
+      const file = relative(root, path).split(sep).join("/");
+      if (!SERVER_CODE.test(file) || SHARED.test(file)) return undefined;
+      return { errors: [{ text: `${file} is server code, and must not reach the console: use \`import type\`` }] };
+    });
+  },
+};
+
+const options = {
+  plugins: [noServerCode],
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
     findings: join(root, "src/console/cluster/findings.ts"),
@@ -38,7 +54,13 @@ const { metafile } = await build({
   legalComments: "eof",
   logLevel: "warning",
   metafile: true,
-});
-cpSync(join(root, "src/console/index.html"), join(outdir, "index.html"));
-cpSync(join(root, "src/shop/console/store/store.html"), join(outdir, "store.html"));
-writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));
+};
+
+if (process.argv.length > 2) await build({ ...options, entryPoints: process.argv.slice(2), write: false });
+else {
+  rmSync(outdir, { recursive: true, force: true });
+  const { metafile } = await build(options);
+  cpSync(join(root, "src/console/index.html"), join(outdir, "index.html"));
+  cpSync(join(root, "src/shop/console/store/store.html"), join(outdir, "store.html"));
+  writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));
+}

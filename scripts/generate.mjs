@@ -52,9 +52,9 @@ function withGenerated(use) {
   const folder = mkdtempSync(join(tmpdir(), "folio-generate-"));
   try {
     for (const template of templates) buf("generate", "--template", template, "-o", folder);
-    execFileSync(process.execPath, [join(root, "clients/surface/write.mjs"), folder], {
-      stdio: ["ignore", "inherit", "inherit"],
-    });
+    for (const script of ["clients/surface/write.mjs", "scripts/routes.mjs"]) {
+      execFileSync(process.execPath, [join(root, script), folder], { stdio: ["ignore", "inherit", "inherit"] });
+    }
     writeVersionCopies(folder);
     return use(folder);
   } finally {

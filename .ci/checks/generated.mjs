@@ -2,7 +2,8 @@ import { compareGenerated } from "../../scripts/generate.mjs";
 import { atLeast, CheckFailure } from "./outcome.mjs";
 
 export const name = "generated";
-export const about = "generated code and copies of the version match proto/, clients/surface.yaml and package.json";
+export const about =
+  "generated code and copies of the version match proto/, the endpoints, clients/surface.yaml and package.json";
 
 export function run() {
   const { wanted, changed, stale } = compareGenerated();

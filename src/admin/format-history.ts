@@ -1,5 +1,4 @@
 import { toSettingChange } from "../api/schema/setting-names.js";
-import { segment } from "../client/rest/path-segment.js";
 import {
   type Definition,
   type DefinitionChange,
@@ -8,9 +7,11 @@ import {
 } from "../sequence/definition/definition.js";
 import { changeDefinition } from "../sequence/definition-checks/validate.js";
 import { tenantOf } from "../sequence/tenants.js";
-import { auditRecords, get, getOrShared, type Reader } from "./audit-reader.js";
+import { orShared } from "./audit-reader.js";
+import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";
+import { items } from "./pages.js";
 import type { Body } from "./responses.js";
 
 export interface SequenceFormats {
@@ -22,12 +23,12 @@ export interface SequenceFormats {
 }
 
 /** The definition that an import or a reset uses. A tenant's sequence that doesn't exist yet has the shared one. */
-export function readConfig(client: Reader, prefix: string): Promise<Body<"getDefinition">> {
-  return getOrShared<"getDefinition">(client, prefix, `/config/${segment(prefix)}`);
+export function readConfig(client: Api, prefix: string): Promise<Body<"getDefinition">> {
+  return client.call("getDefinition", orShared(prefix));
 }
 
-export async function readFormats(client: Reader, prefix: string): Promise<SequenceFormats> {
-  const config = await get<"getDefinition">(client, `/config/${segment(prefix)}`);
+export async function readFormats(client: Api, prefix: string): Promise<SequenceFormats> {
+  const config = await client.call("getDefinition", { prefix });
   const current = parseDefinition(prefix, config);
   const readEarlier = tenantOf(prefix) === "" ? earlierDefinitions : earlierVersions;
   const earlier = current.version > 1 ? (await readEarlier(client, prefix, current.version)).reverse() : [];
@@ -56,24 +57,22 @@ export function parseDefinition(prefix: string, config: Body<"getDefinition">): 
 }
 
 /** A tenant's sequence starts as a copy, so its initial settings aren't in the audit trail. Nodes that support tenants can return any version. */
-async function earlierVersions(client: Reader, prefix: string, current: number): Promise<Definition[]> {
+async function earlierVersions(client: Api, prefix: string, current: number): Promise<Definition[]> {
   const definitions: Definition[] = [];
   for (let version = 1; version < current; version++) {
-    definitions.push(
-      parseDefinition(prefix, await get<"getDefinition">(client, `/config/${segment(prefix)}`, { version })),
-    );
+    definitions.push(parseDefinition(prefix, await client.call("getDefinition", { prefix, version })));
   }
   return definitions;
 }
 
 /** Rebuilds the sequence's definitions from its audit trail, oldest first. */
-async function earlierDefinitions(client: Reader, prefix: string): Promise<Definition[]> {
+async function earlierDefinitions(client: Api, prefix: string): Promise<Definition[]> {
   const definitions: Definition[] = [];
   const deletedVersions = new Set<number>();
-  for await (const deleted of auditRecords(client, prefix, { kind: "deleted" })) {
+  for await (const deleted of items(client, "listRecords", { prefix, kind: "deleted" })) {
     deletedVersions.add(deleted.version ?? 0);
   }
-  for await (const record of auditRecords(client, prefix, { kind: "configured" })) {
+  for await (const record of items(client, "listRecords", { prefix, kind: "configured" })) {
     const { version = 0 } = record;
     const lastVersion = definitions.at(-1)?.version ?? 0;
     if (version <= lastVersion) continue;

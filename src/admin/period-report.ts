@@ -53,9 +53,9 @@ export function closingWarnings(report: PeriodReport, isHard: boolean): readonly
   ];
 }
 
-/** The query of GET /export/:prefix that includes the records of a report. */
-export function recordsQuery(report: PeriodReport): Readonly<Record<string, string>> {
-  return report.first_record === 0 ? {} : { from: report.first_record_time };
+/** The request for an export that includes the records of a report. */
+export function recordsQuery(report: PeriodReport) {
+  return { prefix: report.prefix, from: report.first_record === 0 ? undefined : report.first_record_time };
 }
 
 /**

@@ -1,11 +1,9 @@
-import type { Static } from "typebox";
-import type { demoEndpoints } from "../api/demo/routes.js";
-import type { Responses } from "../api/endpoints.js";
+import type { Requests, Responses } from "../api/endpoints.js";
 import type { AUDIT_FIELDS } from "../sequence/audit-trail.js";
 import type { AuditValues } from "../sequence/command-kind.js";
 import type { SnakeCase } from "../sequence/definition/definition.js";
 
-// The command line and the console get the API's response types here, and import nothing else of the server.
+// The command line and the console get the API's types here, and import nothing else of the server.
 // These are the types of this version: an older node may lack a newer field.
 
 export interface CounterRange {
@@ -25,16 +23,37 @@ type AuditEvent = AuditEntry & {
   readonly numbers?: readonly { readonly counter: number; readonly full_number: string }[];
 };
 
-type Bodies = Omit<Responses, "listRecords"> & {
-  readonly listRecords: Omit<Responses["listRecords"], "records"> & { readonly records: readonly AuditEntry[] };
-  readonly listEvents: { readonly events: readonly AuditEvent[]; readonly next: string };
-  readonly demo: Static<ReturnType<typeof demoEndpoints>[number]["response"]>;
-};
+type Records = { readonly records: readonly AuditEntry[]; readonly next: string | null };
 
+/** Clients add `replayed` if the response repeats an earlier one. */
+export type Replayable<Drawn> = Drawn & { readonly replayed?: boolean };
+
+interface Refined {
+  readonly listRecords: Records;
+  readonly listAllRecords: Records;
+  readonly listEvents: { readonly events: readonly AuditEvent[]; readonly next: string };
+  readonly drawNumber: Replayable<Responses["drawNumber"]>;
+  readonly drawNumbers: Replayable<Responses["drawNumbers"]>;
+}
+type Bodies = Omit<Responses, keyof Refined> & Refined;
+
+export type RouteName = keyof Requests;
+/** The routes that return JSON, and those that return a file. */
 export type EndpointName = keyof Bodies;
+export type FileName = Exclude<RouteName, EndpointName>;
 
 /** The JSON that an endpoint returns, by its name in /openapi.json. */
 export type Body<Name extends EndpointName> = Bodies[Name];
+
+/** The fields that an endpoint takes. An optional one may be undefined, and is then left out. */
+export type Request<Name extends RouteName> = Sendable<Requests[Name]>;
+type Sendable<Value> = Value extends readonly (infer Item)[]
+  ? readonly Sendable<Item>[]
+  : { readonly [Key in keyof Value]: Sendable<Value[Key]> | (object extends Pick<Value, Key> ? undefined : never) };
+
+export type Field<Name extends RouteName> = Name extends unknown ? keyof Requests[Name] : never;
+/** Rejects unknown fields in variables and spreads too. TypeScript itself only does so in literals. */
+export type Exact<Name extends RouteName, Given> = Given & Record<Exclude<keyof Given, Field<Name>>, never>;
 
 export type Cluster = Body<"getCluster">;
 export type Member = Cluster["nodes"][number];
@@ -44,7 +63,4 @@ export type FoundNumbers = Extract<Body<"findNumbers">, { numbers: unknown }>;
 export type Gap = Body<"listGaps">["gaps"][number];
 export type Unconfirmed = Body<"listUnconfirmed">["numbers"][number];
 export type Planned = Body<"planSequences">["sequences"][number];
-
-/** Clients add `replayed` if the response repeats an earlier one. */
-export type Replayable<Drawn> = Drawn & { readonly replayed?: boolean };
-export type Drawn = Replayable<Body<"drawNumber">>;
+export type Drawn = Body<"drawNumber">;

@@ -1,5 +1,5 @@
-import { segment } from "../client/rest/path-segment.js";
-import { get, pages, type Reader } from "./audit-reader.js";
+import type { Api } from "./calls.js";
+import { collect, items } from "./pages.js";
 import { type PeriodReport, periodName, rangeText } from "./period-report.js";
 import type { Unconfirmed } from "./responses.js";
 
@@ -22,24 +22,18 @@ const PAGE = 200;
 const SHOWN_AT_CLOSE = 20;
 const END_OF_TIME = "2999-01-01T00:00:00Z";
 
-export async function readUnconfirmed(
-  client: Reader,
+export function readUnconfirmed(
+  client: Api,
   prefix: string,
-  { since, before, most, isWanted = () => true }: Selection,
+  { since, before, most, isWanted }: Selection,
 ): Promise<UnconfirmedList> {
-  const query = { drawn_since: since, drawn_before: before, limit: PAGE };
-  const read = (after?: string) =>
-    get<"listUnconfirmed">(client, `/unconfirmed/${segment(prefix)}`, { ...query, after });
-  const entries: Unconfirmed[] = [];
-  for await (const { numbers } of pages(read)) {
-    if (entries.push(...numbers.filter(isWanted)) > most) return { entries: entries.slice(0, most), isComplete: false };
-  }
-  return { entries, isComplete: true };
+  const request = { prefix, drawn_since: since, drawn_before: before, limit: PAGE };
+  return collect(items(client, "listUnconfirmed", request), most, isWanted);
 }
 
 /** Selects by document date, as the report does. No number of the period was drawn before the report's first record. */
 export async function readUnconfirmedOf(
-  client: Reader,
+  client: Api,
   { prefix, first_day: first, last_day: last, first_record_time: since }: PeriodReport,
   { before, most }: Pick<Selection, "before" | "most">,
 ): Promise<UnconfirmedList> {
@@ -54,7 +48,7 @@ export function hasUnconfirmed({ unconfirmed, mode }: PeriodReport): boolean {
 }
 
 /** A warning to show before the period is closed, followed by a line for each draw; empty if there is nothing to settle. */
-export async function unconfirmedWarning(client: Reader, report: PeriodReport): Promise<readonly string[]> {
+export async function unconfirmedWarning(client: Api, report: PeriodReport): Promise<readonly string[]> {
   if (!hasUnconfirmed(report)) return [];
   const { unconfirmed, period, prefix } = report;
   const [numbers, them] = unconfirmed === 1 ? ["1 number", "it"] : [`${unconfirmed} numbers`, "them"];

@@ -112,9 +112,9 @@ export function App({ connection }: { readonly connection: Connection }) {
     value: cluster,
     error,
     reload,
-  } = useLoaded<Cluster>(
+  } = useLoaded(
     async (signal) => {
-      const response = await connection.get<Cluster>("api/v1/cluster", { signal });
+      const response = await connection.call("getCluster", {}, { signal });
       connection.learn(response);
       return response;
     },

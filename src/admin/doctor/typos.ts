@@ -1,13 +1,14 @@
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../../sequence/prefix-typos.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
-import { allSequences, get, type Reader } from "../audit-reader.js";
+import type { Api } from "../calls.js";
+import { items } from "../pages.js";
 import type { Finding } from "./diagnose.js";
 
 /** @param planned a prefix to check as if a draw had just created it */
-export async function readTypos(reader: Reader, planned?: string): Promise<readonly Typo[]> {
+export async function readTypos(reader: Api, planned?: string): Promise<readonly Typo[]> {
   const inUse: PrefixInUse[] = [];
   const tenant = tenantOf(planned ?? "");
-  const sequences = allSequences(reader, tenant === "" ? undefined : withTenant(tenant, ANY));
+  const sequences = items(reader, "listSequences", { prefix: tenant === "" ? undefined : withTenant(tenant, ANY) });
   for await (const { prefix, explicit, created_at: createdAt } of sequences) {
     if (inUse.push({ prefix, explicit, createdAt: Date.parse(createdAt) }) >= PREFIXES_COMPARED_MAX) break;
   }
@@ -16,8 +17,8 @@ export async function readTypos(reader: Reader, planned?: string): Promise<reado
 }
 
 /** Finds the sequences that could issue each other's numbers, unless that was allowed. */
-export async function readOverlaps(reader: Reader): Promise<readonly Finding[]> {
-  const { overlaps, complete } = await get<"listOverlaps">(reader, "/overlaps");
+export async function readOverlaps(reader: Api): Promise<readonly Finding[]> {
+  const { overlaps, complete } = await reader.call("listOverlaps", {});
   const findings = overlaps.map(({ prefixes: [first, second], full_number: fullNumber }) => ({
     about: `sequences ${first} and ${second}`,
     problem: `both could issue numbers such as ${fullNumber}, in their current or earlier formats`,

@@ -1,14 +1,18 @@
 import { shellWord } from "../../lib/shell-word.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
-import { allSequences, auditPage, PAGE, type Reader } from "../audit-reader.js";
+import type { Api } from "../calls.js";
 import { FORBIDDEN, unless } from "../errors.js";
 import { readConfig } from "../format-history.js";
+import { items, PAGE } from "../pages.js";
 
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];
 
 /** Says how a deleted sequence can continue after its last number. A reset to a lower one is rejected, and names the right one. */
-export async function continuationAdvice(client: Reader, prefix: string): Promise<string> {
-  const page = await unless([...FORBIDDEN, "NOT_FOUND"], auditPage(client, prefix, { order: "desc", limit: PAGE }));
+export async function continuationAdvice(client: Api, prefix: string): Promise<string> {
+  const page = await unless(
+    [...FORBIDDEN, "NOT_FOUND"],
+    client.call("listRecords", { prefix, order: "desc", limit: PAGE }),
+  );
   const issues = page?.records.filter(({ kind, ranges }) => ISSUING.includes(kind) && ranges?.length) ?? [];
   const { period = "", scope_key: scopeKey = "", epoch } = issues[0] ?? {};
   const own = issues.filter(
@@ -27,14 +31,14 @@ export async function continuationAdvice(client: Reader, prefix: string): Promis
   return `To continue after its last number, import all its numbers, or run ${words.filter(Boolean).join(" ")}${others}`;
 }
 
-export async function deletedWarning(client: Reader, prefix: string): Promise<string> {
+export async function deletedWarning(client: Api, prefix: string): Promise<string> {
   return `Warning: ${prefix} was deleted, and can repeat its earlier numbers. ${await continuationAdvice(client, prefix)}`;
 }
 
 /** A warning for each deleted sequence that adding these tenants would create again. */
-export async function restartWarnings(client: Reader, ids: readonly string[]): Promise<readonly string[]> {
+export async function restartWarnings(client: Api, ids: readonly string[]): Promise<readonly string[]> {
   const warnings: string[] = [];
-  for await (const { prefix: name, per_tenant: isShared } of allSequences(client, ANY)) {
+  for await (const { prefix: name, per_tenant: isShared } of items(client, "listSequences", { prefix: ANY })) {
     for (const prefix of isShared ? ids.map((id) => withTenant(id, name)) : []) {
       const config = await unless(["NOT_FOUND"], readConfig(client, prefix));
       if (config?.was_deleted) warnings.push(await deletedWarning(client, prefix));

@@ -1,15 +1,18 @@
-import { auditPage, auditRecords, eventsWithNumbers, PAGE, type Reader, readGaps } from "../audit-reader.js";
-import { errorCode, FORBIDDEN, unless } from "../errors.js";
+import type { AuditChoice } from "../../sequence/audit-trail.js";
+import { readGaps, trailOf } from "../audit-reader.js";
+import { type Api, isUnsupported } from "../calls.js";
+import { FORBIDDEN, unless } from "../errors.js";
 import { localDayReader } from "../number-lists/date-column.js";
+import { items, PAGE } from "../pages.js";
 import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";
 import type { JoinedList, ListedSequence } from "./read-files.js";
 import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./reconcile.js";
 
 /** Whether any of the latest draws of a sequence or pattern names a document. false if the caller may not read them. */
-export async function usesDocuments(client: Reader, prefix: string): Promise<boolean> {
-  const query = { kind: "drawn", order: "desc", limit: 100 };
-  const page = await unless([...FORBIDDEN, "NOT_FOUND"], auditPage(client, prefix, query));
+export async function usesDocuments(client: Api, prefix: string): Promise<boolean> {
+  const read = client.call(trailOf(prefix), { prefix, kind: "drawn", order: "desc", limit: 100 });
+  const page = await unless([...FORBIDDEN, "NOT_FOUND"], read);
   return page?.records.some((record) => record.document_ref) ?? false;
 }
 
@@ -18,7 +21,7 @@ export async function usesDocuments(client: Reader, prefix: string): Promise<boo
  * @param asOf when the list was made, in RFC 3339; later numbers need not be in it
  */
 export async function addIssuedNumbers(
-  client: Reader,
+  client: Api,
   { formats: [{ prefix }], timeZone, mayHaveReused }: ListedSequence,
   reconciliation: Reconciliation,
   asOf?: string,
@@ -40,8 +43,8 @@ export async function addIssuedNumbers(
   if (reconciliation.needsDates) await addCorrections(trail, reconciliation);
   if (mayHaveReused) await addReuses(trail, reconciliation);
   // A reservation's audit record doesn't name its numbers, but its event does.
-  for (const kind of ["reserved", "confirmed"].filter(trail.mayHave)) {
-    for await (const event of eventsWithNumbers(client, { prefix, kind, to: asOf })) {
+  for (const kind of (["reserved", "confirmed"] as const).filter(trail.mayHave)) {
+    for await (const event of items(client, "listEvents", { prefix, kind, to: asOf, expand: true })) {
       for (const { counter, full_number: fullNumber } of event.numbers ?? []) {
         const single = {
           ranges: [{ first: counter, last: counter }],
@@ -52,7 +55,7 @@ export async function addIssuedNumbers(
       }
     }
   }
-  for (const kind of ["drawn", "takenOver"]) {
+  for (const kind of ["drawn", "takenOver"] as const) {
     for await (const record of trail.records(kind)) reconciliation.issue(toIssue(record));
   }
   reconciliation.settleDates();
@@ -64,33 +67,33 @@ type Trail = Awaited<ReturnType<typeof openTrail>>;
  * Reads a sequence's audit records by kind. A node scans the whole trail for each kind, so a trail that fits on one
  * page, as most tenants' do, is only requested once.
  */
-async function openTrail(client: Reader, prefix: string, asOf: string | undefined) {
+async function openTrail(client: Api, prefix: string, asOf: string | undefined) {
   // Only the node validates and applies a time limit.
-  const page = asOf === undefined ? await auditPage(client, prefix, { limit: PAGE }) : undefined;
+  const page = asOf === undefined ? await client.call("listRecords", { prefix, limit: PAGE }) : undefined;
   const ofKind = (kind: string) => (page?.next === null ? page.records.filter((one) => one.kind === kind) : undefined);
   return {
     mayHave: (kind: string) => ofKind(kind)?.length !== 0,
-    records: (kind: string, limit: { readonly to?: string | undefined } = { to: asOf }) =>
-      ofKind(kind) ?? auditRecords(client, prefix, { kind, ...limit }),
+    records: (kind: AuditChoice, limit: { readonly to?: string | undefined } = { to: asOf }) =>
+      ofKind(kind) ?? items(client, "listRecords", { prefix, kind, ...limit }),
   };
 }
 
 /** Whether a forced reset or a deletion, at any time, may have removed numbers from the list of gaps. */
 async function hasForgottenNumbers(trail: Trail): Promise<boolean> {
-  for (const kind of ["reset", "deleted"]) {
+  for (const kind of ["reset", "deleted"] as const) {
     for await (const { force } of trail.records(kind, {})) if (force) return true;
   }
   return false;
 }
 
-async function* listEnded(client: Reader, prefix: string): AsyncGenerator<Ended> {
+async function* listEnded(client: Api, prefix: string): AsyncGenerator<Ended> {
   for await (const gap of readGaps(client, prefix)) if (gap.state !== "skipped") yield parseEnded(gap);
 }
 
 /** Like `listEnded`, but reads the whole audit trail, and so covers every epoch. */
-async function* replayEnded(client: Reader, prefix: string): AsyncGenerator<Ended> {
+async function* replayEnded(client: Api, prefix: string): AsyncGenerator<Ended> {
   const unused = new Map<string, Unused>();
-  for await (const record of auditRecords(client, prefix, {})) {
+  for await (const record of items(client, "listRecords", { prefix })) {
     if (record.kind === "drawn") replayRecord(unused, withReusedOnly(record));
     else if (record.kind === "confirmed" || record.kind in UNUSED_STATES) replayRecord(unused, record);
   }
@@ -124,7 +127,7 @@ function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
 
 /** The list of gaps no longer has a released number once its counter was drawn again. */
 async function addReuses(trail: Trail, reconciliation: Reconciliation) {
-  for (const kind of ["drawn", "reserved"]) {
+  for (const kind of ["drawn", "reserved"] as const) {
     for await (const record of trail.records(kind)) {
       if (record.reused) reconciliation.reuse(parseIssue(withReusedOnly(record)), record.step ?? 1);
     }
@@ -145,13 +148,13 @@ async function addCorrections(trail: Trail, reconciliation: Reconciliation) {
     }
   } catch (error) {
     // An older node doesn't know this kind of record, and so has none.
-    if (errorCode(error) !== "VALIDATION_ERROR") throw error;
+    if (!isUnsupported(error, "kind")) throw error;
   }
 }
 
 /** Finds the numbers that Folio already has under another date than the list, where the list's date fits the number. */
 export async function findCorrections(
-  client: Reader,
+  client: Api,
   sequence: ListedSequence,
   numbers: JoinedList,
   { series }: ImportPlan,

@@ -1,9 +1,7 @@
-import { withLastNumbers } from "../../client/rest/last-numbers.js";
-import { segment } from "../../client/rest/path-segment.js";
-import type { Reader } from "../audit-reader.js";
+import type { Api } from "../calls.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../errors.js";
 import { exitCode } from "../exit-code.js";
-import type { Body } from "../responses.js";
+import type { Body, Request } from "../responses.js";
 import { findCorrections } from "./issued-numbers.js";
 import type { ImportPlan, ImportRun } from "./plan.js";
 import type { JoinedList } from "./read-files.js";
@@ -23,18 +21,27 @@ export interface Counts {
   readonly drawnMeanwhile: NonNullable<Body<"takeNumbersOver">["drawn_meanwhile"]>;
 }
 
-/**
- * Posts the fields, with the import's reason, and returns the response. Every call is safe to repeat.
- * @param path below /api/v1, with a leading slash
- * @param batch the numbers that the call imports
- */
-export type Post = (path: string, fields: object, batch?: readonly ImportRun[]) => Promise<unknown>;
+/** One call of an import. */
+export interface Step {
+  readonly kind: "dryRun" | "import" | "void" | "correction";
+  /** The numbers that it imports. */
+  readonly batch?: readonly ImportRun[];
+}
+
+export interface Sender {
+  readonly client: Api;
+  readonly author: Pick<Request<"void">, "reason" | "client_id">;
+  /** Wraps each call, to show progress or to explain a failure. */
+  readonly watch: <Result>(call: Promise<Result>, step: Step) => Promise<Result>;
+}
+
+const REPEATABLE = { repeatability: "read" } as const;
 
 /**
  * Rejects a list that would fail halfway, before anything is written.
  * @returns what the import would do; `counts` is undefined without an operator's key
  */
-export async function dryRunImport(client: Reader, target: Target, list: JoinedList, plan: ImportPlan, post: Post) {
+export async function dryRunImport(target: Target, list: JoinedList, plan: ImportPlan, checker: Sender) {
   const { prefix } = target.config;
   // The numbers of a plan take far more memory than its runs, and there may be thousands of plans.
   const { runs, voids } = plan;
@@ -42,12 +49,15 @@ export async function dryRunImport(client: Reader, target: Target, list: JoinedL
   const ends =
     runs.length > RUNS_PER_CALL ? plan.series.flatMap(({ numbers }) => numbers.at(-1)?.fullNumber ?? []) : [];
   ends.reverse();
-  const counts = await unless(FORBIDDEN, sendRuns(prefix, runs, { isDryRun: true, ends: [] }, post));
-  const corrections = counts?.repeated ? await findCorrections(client, target, list, plan) : [];
-  const write = async (send: Post): Promise<Counts> => {
-    const written = await sendRuns(prefix, runs, { isDryRun: false, ends }, send);
-    await inGroups(voids, (fullNumber) => send("/void", { prefix, full_number: fullNumber }));
-    await sendCorrections(prefix, corrections, send);
+  const counts = await unless(FORBIDDEN, sendRuns(prefix, runs, { isDryRun: true, ends: [] }, checker));
+  const corrections = counts?.repeated ? await findCorrections(checker.client, target, list, plan) : [];
+  const write = async (sender: Sender): Promise<Counts> => {
+    const { client, author, watch } = sender;
+    const written = await sendRuns(prefix, runs, { isDryRun: false, ends }, sender);
+    await inGroups(voids, (fullNumber) =>
+      watch(client.call("void", { prefix, full_number: fullNumber, ...author }, REPEATABLE), { kind: "void" }),
+    );
+    await sendCorrections(prefix, corrections, sender);
     // A call that was retried after a lost response finds its own numbers.
     const repeated = Math.min(written.repeated, counts?.repeated ?? written.repeated);
     return { ...written, imported: written.imported + written.repeated - repeated, repeated };
@@ -64,7 +74,7 @@ async function sendRuns(
   prefix: string,
   runs: readonly ImportRun[],
   { isDryRun, ends }: { readonly isDryRun: boolean; readonly ends: readonly string[] },
-  post: Post,
+  { client, author, watch }: Sender,
 ): Promise<Counts> {
   const done = { imported: 0, repeated: 0, missing: new Map<string, number>() };
   const drawnMeanwhile: Counts["drawnMeanwhile"] = [];
@@ -72,9 +82,10 @@ async function sendRuns(
   let behind: readonly string[] = [];
   for (let from = 0; from < runs.length; from += RUNS_PER_CALL) {
     const batch = runs.slice(from, from + RUNS_PER_CALL);
-    const fields = { numbers: batch.map(toJson), ...(isDryRun ? { dry_run: true, behind } : {}) };
-    const send = (more: object) => post(`/import/${segment(prefix)}`, { ...fields, ...more }, batch);
-    const response = (await withLastNumbers(ends.slice(from, from + RUNS_PER_CALL), send)) as Body<"takeNumbersOver">;
+    const last = from < ends.length ? ends.slice(from, from + RUNS_PER_CALL) : undefined;
+    const fields = { numbers: batch.map(toJson), ...(isDryRun && { dry_run: true, behind }), last_numbers: last };
+    const call = client.call("takeNumbersOver", { prefix, ...fields, ...author }, REPEATABLE);
+    const response = await watch(call, { kind: isDryRun ? "dryRun" : "import", batch });
     drawnMeanwhile.push(...(response.drawn_meanwhile ?? []));
     done.imported += response.taken_over;
     done.repeated += response.repeated;
@@ -87,7 +98,12 @@ async function sendRuns(
   return { ...done, drawnMeanwhile };
 }
 
-function toJson({ fullNumber, count, documentRef, documentDate }: ImportRun): object {
+function toJson({
+  fullNumber,
+  count,
+  documentRef,
+  documentDate,
+}: ImportRun): Request<"takeNumbersOver">["numbers"][number] {
   return {
     full_number: fullNumber,
     ...(count === 1 ? {} : { count }),
@@ -100,11 +116,12 @@ function toJson({ fullNumber, count, documentRef, documentDate }: ImportRun): ob
  * Gives each number the list's date. A rejected correction, as in a closed period, doesn't stop the others.
  * @throws CommandFailure if any was rejected
  */
-async function sendCorrections(prefix: string, corrections: readonly Finding[], post: Post): Promise<void> {
+async function sendCorrections(prefix: string, corrections: readonly Finding[], sender: Sender): Promise<void> {
   const rejected: string[] = [];
-  await inGroups(corrections, async ({ firstFullNumber, listedDates: [date] }) => {
+  await inGroups(corrections, async ({ firstFullNumber, listedDates: [date = ""] }) => {
     try {
-      await post(`/dates/${segment(prefix)}`, { full_number: firstFullNumber, document_date: date });
+      const request = { prefix, full_number: firstFullNumber, document_date: date, ...sender.author };
+      await sender.watch(sender.client.call("correctDate", request, REPEATABLE), { kind: "correction" });
     } catch (error) {
       if (errorCode(error) !== "CONFLICT") throw error;
       rejected.push(`${firstFullNumber}: ${(error as Error).message}`);

@@ -1,7 +1,7 @@
-import { segment } from "../../client/rest/path-segment.js";
 import { describeDifference, isPlaceholder, plainId } from "../../sequence/tenant-typos.js";
 import { tenantOf } from "../../sequence/tenants.js";
-import { findTenants, get, type Reader } from "../audit-reader.js";
+import { findTenants } from "../audit-reader.js";
+import type { Api } from "../calls.js";
 import { CommandFailure } from "../errors.js";
 import { exitCode } from "../exit-code.js";
 import { parseDefinition, readConfig } from "../format-history.js";
@@ -18,14 +18,14 @@ export interface Target extends ListedSequence {
   readonly today: string;
 }
 
-export async function readTarget(client: Reader, prefix: string): Promise<Target> {
+export async function readTarget(client: Api, prefix: string): Promise<Target> {
   const config = await readConfig(client, prefix);
   const { time_zone: timeZone } = config;
   return { config, formats: [parseDefinition(prefix, config)], timeZone, today: localDayReader(timeZone)(Date.now()) };
 }
 
 /** Reads and checks the target of an import into a single sequence. `notes` come first in its preview. */
-export async function readSingleTarget(client: Reader, prefix: string) {
+export async function readSingleTarget(client: Api, prefix: string) {
   const target = await readTarget(client, prefix);
   const { config } = target;
   const warnings = [...(await checkNewSequence(client, config)), ...(await checkShared(client, config))];
@@ -42,9 +42,9 @@ export function creationLines({ prefix, version }: Target["config"]): readonly s
  * A list that is imported into an unused shared definition most likely belongs to tenants, who would repeat its numbers.
  * @throws CommandFailure if nothing can be drawn from that sequence
  */
-async function checkShared(client: Reader, config: Target["config"]): Promise<readonly string[]> {
+async function checkShared(client: Api, config: Target["config"]): Promise<readonly string[]> {
   const { prefix, per_tenant: isShared, tenant_required: isRequired } = config;
-  if (!isShared || (await get<"getStatus">(client, `/status/${segment(prefix)}`)).total_generated > 0) return [];
+  if (!isShared || (await client.call("getStatus", { prefix })).total_generated > 0) return [];
   const remedy = `run folio import '*:${prefix}' FILE --tenant-column COLUMN, or import one tenant's list into TENANT:${prefix}`;
   const problem = `${prefix} is a shared definition, and tenants don't continue after its numbers`;
   if (isRequired) throw new CommandFailure(exitCode.usage, `${problem}: ${remedy}`);
@@ -58,7 +58,7 @@ export interface MisspeltTenant {
 }
 
 /** Compares ids that are about to get a sequence with each other, and with all tenants that the caller can see. */
-export async function findMisspeltTenants(client: Reader, ids: readonly string[]): Promise<readonly MisspeltTenant[]> {
+export async function findMisspeltTenants(client: Api, ids: readonly string[]): Promise<readonly MisspeltTenant[]> {
   const [first, second] = ids;
   if (first === undefined) return [];
   const found = await findTenants(client, { search: second === undefined ? plainId(first) : undefined });
@@ -86,7 +86,7 @@ export function describeMisspelling({ like }: MisspeltTenant): string {
  * @returns a warning if this brings back a deleted sequence
  * @throws CommandFailure if it would be created, and the tenant's id looks like a mistake
  */
-export async function checkNewSequence(client: Reader, config: Body<"getDefinition">): Promise<readonly string[]> {
+export async function checkNewSequence(client: Api, config: Body<"getDefinition">): Promise<readonly string[]> {
   const { prefix, version, was_deleted: wasDeleted } = config;
   if (version !== 0) return [];
   const tenant = tenantOf(prefix);

@@ -103,7 +103,7 @@ function toRow(line: string): readonly unknown[] {
   return COLUMNS.map((name) => record[name]);
 }
 
-const querystring = Type.Object(
+export const exportQuery = Type.Object(
   {
     from: Type.Optional(instantField),
     to: Type.Optional(instantField),
@@ -132,7 +132,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
         tags: ["audit"],
         summary: "Export a sequence's audit records as NDJSON (for `folio verify`) or as a spreadsheet",
         params: prefixParams,
-        querystring,
+        querystring: exportQuery,
         response: { 200: file, ...problemResponses },
       },
     },

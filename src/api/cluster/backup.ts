@@ -18,6 +18,7 @@ const consistency = Type.Unsafe<Consistency>({
     "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's current state, " +
     "which may be stale. By default, the node tries linearizable and falls back to local",
 });
+export const backupRequest = Type.Object({ consistency: Type.Optional(consistency) }, noExtraProperties);
 
 /** GET /cluster/backup: streams a consistent copy of this node's state, for `folio restore`. */
 export function backupRoutes(app: RestApp, administration: Administration, logger: Logger): void {
@@ -32,7 +33,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
         operationId: "downloadBackup",
         tags: ["administration"],
         summary: "Download a consistent, checksummed backup of this node's state without pausing draws",
-        querystring: Type.Object({ consistency: Type.Optional(consistency) }, noExtraProperties),
+        querystring: backupRequest,
         response: { 200: file, ...problemResponses },
       },
     },

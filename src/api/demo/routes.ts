@@ -91,7 +91,12 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
 
 const FOR_ADMINISTRATORS = { access: "administrator", config: {} } as const;
 
-function route<Request extends TProperties>(name: string, path: string, summary: string, request: Request) {
+function route<Name extends string, Request extends TProperties>(
+  name: Name,
+  path: string,
+  summary: string,
+  request: Request,
+) {
   return {
     name,
     route: `POST /demo/${path}`,

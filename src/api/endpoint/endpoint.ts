@@ -105,10 +105,11 @@ export interface RouteEndpoint<
   Name extends string = string,
   Rpc extends RpcName = RpcName,
   Response extends TSchema = TSchema,
+  Request extends TProperties = TProperties,
 > extends Route {
   readonly name: Name;
   readonly rpc?: Rpc;
-  readonly request: TProperties;
+  readonly request: Request;
   readonly response: Response;
   readonly example: { readonly request?: object; readonly response: object };
   handler(request: object, context: EndpointContext): Promise<object>;
@@ -129,7 +130,7 @@ export function defineEndpoint<
   Request extends TProperties,
   Response extends TSchema,
   Rpc extends RpcName = never,
->(definition: RouteDefinition<Name, Rpc, Request, Response>): RouteEndpoint<Name, Rpc, Response>;
+>(definition: RouteDefinition<Name, Rpc, Request, Response>): RouteEndpoint<Name, Rpc, Response, Request>;
 export function defineEndpoint<Rpc extends RpcName, Request extends TProperties>(
   definition: RpcDefinition<Rpc, Request>,
 ): RpcEndpoint<Rpc>;

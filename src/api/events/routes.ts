@@ -31,7 +31,7 @@ const SECOND_MS = 1000;
 const STREAM_QUIET_MS = 10 * SECOND_MS;
 
 const ticketField = Type.String({ maxLength: 16_384, description: "a ticket from POST /events/ticket" });
-const querystring = Type.Object(
+export const eventsRequest = Type.Object(
   {
     after: Type.Optional(eventsAfterField),
     limit: Type.Optional(pageLimitField),
@@ -76,7 +76,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
         operationId: "listEvents",
         tags: ["audit"],
         summary: "Read the events after a cursor, by long polling or as a stream",
-        querystring,
+        querystring: eventsRequest,
         headers,
         response: { 200: { description: "Events, oldest first", content }, ...problemResponses },
       },
@@ -150,7 +150,7 @@ export function ticketEndpoint(tickets: EventTickets) {
   });
 }
 
-function eventsQuery(query: Static<typeof querystring>, lastEventId: string | undefined): Query<"events"> {
+function eventsQuery(query: Static<typeof eventsRequest>, lastEventId: string | undefined): Query<"events"> {
   const { limit = PAGE_LIMIT_DEFAULT, expand = false, prefix } = query;
   const after = lastEventId ?? query.after ?? "";
   const all = { kind: "events", after, limit, filter: auditFilter(query), expand } as const;

@@ -46,7 +46,7 @@ import { batchBody, batchProperties, batchResponse, drawProperties, drawResponse
  */
 
 const drawRequest = { prefix: prefixField, ...drawProperties };
-type DrawRequest = Fields<typeof drawRequest>;
+export type DrawRequest = Fields<typeof drawRequest>;
 type DrawSize = Pick<Draw, "count" | "batch" | "contiguous">;
 
 const ONE_NUMBER: DrawSize = { count: 1, batch: false, contiguous: false };

@@ -1,10 +1,10 @@
 import { Command, Option } from "commander";
+import { trailOf } from "../../admin/audit-reader.js";
 import { property } from "../../admin/json.js";
+import { pages } from "../../admin/pages.js";
+import type { Request } from "../../admin/responses.js";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
-import type { FolioRestClient, QueryValue } from "../../client/rest/client.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { AUDIT_CHOICES, type AuditChoice, isOfCluster, kindsChosen } from "../../sequence/audit-trail.js";
-import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, until } from "../base/dates.js";
 import { pageLimit } from "../base/option-values.js";
@@ -109,21 +109,13 @@ export function auditCommand(): Command {
     const client = connect(options);
     const listing =
       options.kind !== undefined && kindsChosen(options.kind).every(isOfCluster) ? CLUSTER_RECORDS : RECORDS;
-    await writePages(options, listing, (page) => auditPage(client, prefix, { ...filters(options), ...page }));
+    await writePages(options, listing, (page) =>
+      pages(client, trailOf(prefix), { prefix, ...filters(options), ...page }),
+    );
   });
 }
 
-function auditPage(
-  client: FolioRestClient,
-  prefix: string | undefined,
-  query: Record<string, QueryValue>,
-): Promise<unknown> {
-  const isOne = prefix !== undefined && !isPattern(prefix);
-  const path = isOne ? `/audit/${segment(prefix)}` : "/audit";
-  return client.call({ method: "GET", path, query: isOne ? query : { ...query, prefix }, repeatability: "read" });
-}
-
-function filters(options: AuditOptions): Record<string, QueryValue> {
+function filters(options: AuditOptions): Request<"listAllRecords"> {
   return {
     kind: options.kind,
     from: options.from,

@@ -2,7 +2,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Command } from "commander";
-import { getOrShared } from "../../admin/audit-reader.js";
+import { orShared } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import {
@@ -16,7 +16,6 @@ import {
   reportName,
 } from "../../admin/period-report.js";
 import { unconfirmedWarning } from "../../admin/unconfirmed.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -127,11 +126,13 @@ async function hasSavedReport(wanted: string, mode: string): Promise<boolean> {
 }
 
 async function sendClose(prefix: string, period: string, options: CloseOptions): Promise<void> {
-  await connect(options).call({
-    method: "POST",
-    path: `/periods/${segment(prefix)}/close`,
-    body: { period, mode: options.hard ? "hard" : "soft", reason: options.reason, generated_by: options.generatedBy },
-    repeatability: "once",
+  const { hard, reason, generatedBy } = options;
+  await connect(options).call("closePeriod", {
+    prefix,
+    period,
+    mode: hard ? "hard" : "soft",
+    reason,
+    generated_by: generatedBy,
   });
 }
 
@@ -163,9 +164,7 @@ async function review(prefix: string, period: string, options: CloseOptions): Pr
     const message = `nothing was closed: review the period with folio report ${prefix} ${period}, then confirm with --yes`;
     throw new CommandFailure(exitCode.usage, message);
   }
-  const path = `/periods/${segment(prefix)}/report`;
-  const client = connect(options, REPORT_DEADLINE_MS);
-  const report: PeriodReport = await getOrShared<"reportPeriod">(client, prefix, path, { period });
+  const report = await connect(options, REPORT_DEADLINE_MS).call("reportPeriod", { ...orShared(prefix), period });
   if (!options.yes) process.stdout.write(`${reportText(report)}\n`);
   for (const warning of await readWarnings(report, options)) process.stderr.write(`${formatCell(warning)}\n`);
   const how = options.hard ? " permanently? You can't undo this." : "?";
@@ -182,7 +181,7 @@ async function saveAuditorFile(
   report: PeriodReport,
   options: ConnectionOptions,
 ): Promise<void> {
-  const { chunks } = await connect(options).download(`/export/${segment(report.prefix)}`, recordsQuery(report));
+  const { chunks } = await connect(options).download("exportRecords", recordsQuery(report));
   await writeFile(file, inChunks(auditorFile(report, splitLines(chunks))));
 }
 
@@ -208,10 +207,8 @@ async function* inChunks(parts: AsyncIterable<string>): AsyncGenerator<string> {
   yield chunk;
 }
 
-async function readReport(prefix: string, period: string, options: ConnectionOptions): Promise<PeriodReport> {
-  const path = `/periods/${segment(prefix)}/report`;
-  const client = connect(options, REPORT_DEADLINE_MS);
-  return (await client.call({ method: "GET", path, query: { period }, repeatability: "read" })) as PeriodReport;
+function readReport(prefix: string, period: string, options: ConnectionOptions): Promise<PeriodReport> {
+  return connect(options, REPORT_DEADLINE_MS).call("reportPeriod", { prefix, period });
 }
 
 function serializeFigures({ total, gaps, open }: PeriodReport): string {

@@ -1,6 +1,5 @@
 import { Command } from "commander";
-import type { Responses } from "../../api/endpoints.js";
-import { segment } from "../../client/rest/path-segment.js";
+import { isUnsupported } from "../../admin/calls.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -24,27 +23,17 @@ export function correctDateCommand(): Command {
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio correct-date INV INV2026-0042 2026-11-30 --reason 'dated 30 November on paper'",
   ]).action(async (prefix: string, number: string, date: string, options: CorrectDateOptions) => {
-    const body = {
-      full_number: number,
-      document_date: date,
-      reason: options.reason,
-      generated_by: options.generatedBy,
-    };
+    const { reason, generatedBy } = options;
+    const request = { prefix, full_number: number, document_date: date, reason, generated_by: generatedBy };
     const client = connect(options);
-    const send = async (more: object) => {
-      const call = {
-        method: "POST",
-        path: `/dates/${segment(prefix)}`,
-        body: { ...body, ...more },
-        repeatability: "once",
-      } as const;
-      return (await client.call(call)) as Responses["correctDate"];
-    };
+    const dryRun = () =>
+      client
+        .call("correctDate", { ...request, dry_run: true }, { repeatability: "read" })
+        .catch((error: unknown) => (isUnsupported(error) ? undefined : Promise.reject(error)));
     const asks = options.yes !== true && isInteractive();
-    // Older nodes reject a dry run, and any other error recurs in the real call.
-    const warnings = asks ? ((await send({ dry_run: true }).catch(() => undefined))?.warnings ?? []) : [];
+    const warnings = (asks && (await dryRun())?.warnings) || [];
     if (warnings.length > 0) await requireYes(`${warnings.join(".\n")}.\nCorrect it anyway?`, "nothing was changed");
-    const response = await send({});
+    const response = await client.call("correctDate", request);
     if (options.output !== "table") return writeRecord(options.output, response, CSV_COLUMNS.correctedDate);
     const { full_number: name, old_document_date: from, document_date: to, changed } = response;
     writeLine(changed ? `${name} is now dated ${to} instead of ${from}.` : `${name} is already dated ${to}.`);

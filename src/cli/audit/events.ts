@@ -1,9 +1,7 @@
 import { Command, Option } from "commander";
-import { get } from "../../admin/audit-reader.js";
 import { property } from "../../admin/json.js";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
-import type { QueryValue } from "../../client/rest/client.js";
-import { AUDIT_CHOICES } from "../../sequence/audit-trail.js";
+import { AUDIT_CHOICES, type AuditChoice } from "../../sequence/audit-trail.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { writeCsv, writeLine } from "../output/output.js";
 import { writeCells } from "../output/tables.js";
@@ -11,7 +9,7 @@ import { writeCells } from "../output/tables.js";
 interface EventsOptions extends ConnectionOptions {
   readonly after?: string;
   readonly follow?: true;
-  readonly kind?: string;
+  readonly kind?: AuditChoice;
   readonly site?: string;
   readonly documentRef?: string;
 }
@@ -53,12 +51,11 @@ export function eventsCommand(): Command {
     const { deadline = FOLLOW_DEADLINE_MS } = options;
     const client = connect(options.follow ? { ...options, deadline } : options);
     const { kind, site, documentRef: document_ref } = options;
-    const filters: Record<string, QueryValue> = { prefix, kind, site, document_ref, limit: 1000 };
+    const filters = { prefix, kind, site, document_ref, limit: 1000 };
     const wait_seconds = options.follow ? WAIT_SECONDS : 0;
     if (options.output === "csv") writeCsv([], AUDIT_COLUMNS);
     for (let after = options.after; ; ) {
-      const query = { ...filters, after, wait_seconds };
-      const page = await get<"listEvents">(client, "/events", query);
+      const page = await client.call("listEvents", { ...filters, after, wait_seconds });
       const { events } = page;
       for (const event of events) writeEvent(event, options);
       // An empty page means that there are no more events yet.

@@ -2,10 +2,11 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Command, Option } from "commander";
-import { auditRecords } from "../../admin/audit-reader.js";
+import { trailOf } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { segment } from "../../client/rest/path-segment.js";
+import { items, pages } from "../../admin/pages.js";
+import type { Request } from "../../admin/responses.js";
 import { fileStem, isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -23,12 +24,14 @@ import {
 import { pageLimit } from "../base/option-values.js";
 import { type Listing, writeListing, writePages } from "../output/output.js";
 
+type Format = NonNullable<Request<"exportRecords">["format"]>;
+
 interface ExportOptions extends ManyOptions {
   readonly from?: string;
   readonly to?: string;
   readonly period?: string;
   readonly documentPeriod?: string;
-  readonly format?: string;
+  readonly format?: Format;
   readonly force?: true;
 }
 
@@ -82,8 +85,8 @@ function formatNotes(format: string | undefined): readonly string[] {
 
 async function download(prefix: string, options: ExportOptions): Promise<AsyncIterable<Uint8Array>> {
   const { from, to, period, documentPeriod: document_period, format } = options;
-  return (await connect(options).download(`/export/${segment(prefix)}`, { from, to, period, document_period, format }))
-    .chunks;
+  const request = { prefix, from, to, period, document_period, format };
+  return (await connect(options).download("exportRecords", request)).chunks;
 }
 
 async function save(prefix: string, path: string, options: ExportOptions): Promise<void> {
@@ -113,7 +116,8 @@ async function exportMany(pattern: string, folder: string | undefined, options: 
   const pathFor = (prefix: string) => join(folder, `${fileStem(prefix)}${range}.${format}`);
   const prefixes = new Set((await listSequences(pattern, options)).map(({ prefix }) => prefix));
   // A deleted sequence keeps its records.
-  for await (const { prefix } of auditRecords(connect(options), pattern, { kind: "deleted" })) prefixes.add(prefix);
+  for await (const { prefix } of items(connect(options), trailOf(pattern), { prefix: pattern, kind: "deleted" }))
+    prefixes.add(prefix);
   const sequences = [...prefixes].map((prefix) => ({ prefix }));
   return forEach(requireMatch(pattern, sequences), options, {
     folder,
@@ -129,8 +133,8 @@ async function exportMany(pattern: string, folder: string | undefined, options: 
   });
 }
 
-function formatFromPath(path = ""): string {
-  return /\.(csv|xlsx)$/.exec(path.toLowerCase())?.[1] ?? "ndjson";
+function formatFromPath(path = ""): Format {
+  return (["csv", "xlsx"] as const).find((format) => path.toLowerCase().endsWith(`.${format}`)) ?? "ndjson";
 }
 
 interface SummaryOptions extends ConnectionOptions {
@@ -152,9 +156,7 @@ export function summaryCommand(): Command {
   return addServerOptions(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
     async (prefix: string, options: SummaryOptions) => {
       const { period, deadline = SUMMARY_DEADLINE_MS } = options;
-      const path = `/summary/${segment(prefix)}`;
-      const call = { method: "GET", path, query: { period }, repeatability: "read" } as const;
-      const report = await connect({ ...options, deadline }).call(call);
+      const report = await connect({ ...options, deadline }).call("summariseNumbers", { prefix, period });
       writeListing(options.output, report, MONTHS);
     },
   );
@@ -193,10 +195,7 @@ export function checkpointsCommand(): Command {
   return addServerOptions(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
     async (prefix: string | undefined, options: CheckpointsOptions) => {
       const client = connect(options);
-      await writePages(options, CHECKPOINTS, ({ limit, after }) => {
-        const query = { prefix, limit, after };
-        return client.call({ method: "GET", path: "/checkpoints", query, repeatability: "read" });
-      });
+      await writePages(options, CHECKPOINTS, (page) => pages(client, "listCheckpoints", { prefix, ...page }));
     },
   );
 }

@@ -1,8 +1,9 @@
 import { Command, Option } from "commander";
 import { exitCode } from "../../admin/exit-code.js";
-import { list, property } from "../../admin/json.js";
+import { property } from "../../admin/json.js";
+import { pages } from "../../admin/pages.js";
 import { seriesName } from "../../admin/period-report.js";
-import { segment } from "../../client/rest/path-segment.js";
+import type { Request } from "../../admin/responses.js";
 import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { PATTERN_HELP } from "../base/many-sequences.js";
@@ -12,7 +13,7 @@ import { type Listing, writePages } from "../output/output.js";
 interface PageOptions extends ConnectionOptions {
   readonly limit?: number;
   readonly after?: string;
-  readonly state?: string;
+  readonly state?: Request<"listGaps">["state"];
   readonly issuedTwice?: true;
 }
 
@@ -32,34 +33,20 @@ export function gapsCommand(): Command {
     "folio gaps INV --state void -o json",
     "folio gaps '*:INV' -o csv",
   ]).action((prefix: string, options: PageOptions) =>
-    writeEntries("gaps", prefix, GAPS, options, { state: options.state }),
+    writePages(
+      options,
+      withSequence(prefix, GAPS),
+      (page) => pages(connect(options), "listGaps", { prefix, state: options.state, ...page }),
+      true,
+    ),
   );
 }
 
 /** Under a pattern, the sequence is a table's first column, and a CSV file's last. */
-function writeEntries(
-  route: "gaps" | "unconfirmed",
-  prefix: string,
-  listing: Listing,
-  options: PageOptions,
-  filters: Readonly<Record<string, string | undefined>>,
-): Promise<void> {
-  const client = connect(options);
-  const call = { method: "GET", path: `/${route}/${segment(prefix)}`, repeatability: "read" } as const;
+function withSequence(prefix: string, listing: Listing): Listing {
   const { columns, names = columns.map(([, name]) => name) } = listing;
-  const withSequence: Listing = {
-    ...listing,
-    columns: [["SEQUENCE", "prefix"], ...columns],
-    names: [...names, "prefix"],
-  };
-  return writePages(options, isPattern(prefix) ? withSequence : listing, async ({ limit, after: first }) => {
-    // A node stops after a limited amount of work, and an empty page would read as "none".
-    for (let after: unknown = first; ; ) {
-      const page = await client.call({ ...call, query: { ...filters, limit, after: after as string } });
-      after = property(page, "next");
-      if (typeof after !== "string" || list(page, listing.list).length > 0) return page;
-    }
-  });
+  if (!isPattern(prefix)) return listing;
+  return { ...listing, columns: [["SEQUENCE", "prefix"], ...columns], names: [...names, "prefix"] };
 }
 
 const GAPS: Listing = {
@@ -117,11 +104,15 @@ export function unconfirmedCommand(): Command {
     "folio unconfirmed '*:INV' --before 1h",
   ];
   return addServerOptions(command, examples).action(
-    (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) =>
-      writeEntries("unconfirmed", prefix, UNCONFIRMED, options, {
-        drawn_before: options.before,
-        drawn_since: options.since,
-      }),
+    (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) => {
+      const request = { prefix, drawn_before: options.before, drawn_since: options.since };
+      return writePages(
+        options,
+        withSequence(prefix, UNCONFIRMED),
+        (page) => pages(connect(options), "listUnconfirmed", { ...request, ...page }),
+        true,
+      );
+    },
   );
 }
 
@@ -149,12 +140,12 @@ export function validateCommand(): Command {
     .option("--issued-twice", "only report series that issued a number twice without releasing it in between");
   return addServerOptions(command, ["folio validate INV", "folio validate --issued-twice"]).action(
     async (prefix: string | undefined, options: PageOptions) => {
-      const client = connect(options);
-      await writePages(options, SERIES, async ({ limit, after }) => {
-        const query = { prefix, limit, after, issued_twice: options.issuedTwice };
-        const page = await client.call({ method: "GET", path: "/validate", query, repeatability: "read" });
-        if (property(page, "valid") !== true) process.exitCode = exitCode.unexpected;
-        return page;
+      const request = { prefix, issued_twice: options.issuedTwice };
+      await writePages(options, SERIES, async function* (first) {
+        for await (const page of pages(connect(options), "validateNumbers", { ...request, ...first })) {
+          if (!page.valid) process.exitCode = exitCode.unexpected;
+          yield page;
+        }
       });
     },
   );

@@ -1,7 +1,5 @@
 import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import type { Body } from "../../admin/responses.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -27,9 +25,7 @@ function listCommand(): Command {
   const command = new Command("list").description("list the closed periods").argument("<prefix>", "the sequence");
   return addServerOptions(command, ["folio periods list INV"]).action(
     async (prefix: string, options: ConnectionOptions) => {
-      const path = `/periods/${segment(prefix)}`;
-      const body = await connect(options).call({ method: "GET", path, repeatability: "read" });
-      writeListing(options.output, body, CLOSINGS);
+      writeListing(options.output, await connect(options).call("listClosings", { prefix }), CLOSINGS);
     },
   );
 }
@@ -72,12 +68,8 @@ function periodCommand(name: string): Command {
 }
 
 async function change(prefix: string, period: string, mode: string, options: CloseOptions): Promise<void> {
-  const body = await connect(options).call({
-    method: "POST",
-    path: `/periods/${segment(prefix)}/close`,
-    body: { period, mode, reason: options.reason, client_id: options.clientId },
-    repeatability: "once",
-  });
-  if (options.output === "table") writeLine((body as Body<"closePeriod">).message);
+  const request = { prefix, period, mode, reason: options.reason, client_id: options.clientId };
+  const body = await connect(options).call("closePeriod", request);
+  if (options.output === "table") writeLine(body.message);
   else writeRecord(options.output, body, CSV_COLUMNS.closing);
 }

@@ -1,18 +1,17 @@
 import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
+import { isUnsupported } from "../../admin/calls.js";
 import { FolioError } from "../../client/error.js";
 import { backupPaths, pruneBackups, sweepPartials, verifyBackup } from "../../node/recovery/backup-folder.js";
 import { BackupTarget } from "../base/backup-target.js";
-import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { count, period } from "../base/option-values.js";
 import { exitWithSignal, stopSignals } from "../base/signals.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { asFailure, notice } from "./terminal.js";
-
-const PATH = "/cluster/backup";
 
 interface BackupOptions extends ConnectionOptions {
   readonly force?: true;
@@ -102,10 +101,10 @@ async function backUp(path: string, options: BackupOptions, pathIfStale = path) 
 /** Prefers a node that is up to date. Without a majority there is none, just when a backup matters most. */
 async function downloadState(options: BackupOptions) {
   const client = connect(options);
-  const download = (consistency: string) =>
-    client.download(PATH, { consistency }).catch((error: unknown) => {
-      if (!isUnknownCall(error)) throw error;
-      return client.download(PATH);
+  const download = (consistency: "linearizable" | "local") =>
+    client.download("downloadBackup", { consistency }).catch((error: unknown) => {
+      if (!isUnsupported(error, "consistency")) throw error;
+      return client.download("downloadBackup", {});
     });
   try {
     return { ...(await download("linearizable")), mayBeStale: false };
@@ -117,9 +116,8 @@ async function downloadState(options: BackupOptions) {
 
 /** Reports the backup, so that metrics show its age. The backup is valid even if this fails. */
 async function reportToCluster(body: { index: number; bytes: number }, options: BackupOptions): Promise<void> {
-  const call = { method: "POST", path: "/cluster/backups", body, repeatability: "read" } as const;
   await connect(options)
-    .call(call)
+    .call("noteBackup", body, { repeatability: "read" })
     .catch((error: Error) => {
       notice(`the backup succeeded, but could not be reported to the cluster: ${error.message}`);
     });

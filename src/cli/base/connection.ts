@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { type Command, Option } from "commander";
+import { type CallOptions, callWith, downloadWith } from "../../admin/calls.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { FolioError } from "../../client/error.js";
@@ -68,7 +69,21 @@ export function resolveServers(options: Pick<ConnectionOptions, "server" | "ca">
 }
 
 /** @param presetMs the timeout if the user sets none */
-export function connect(options: ConnectionOptions, presetMs: number = defaultRetryLimits.deadlineMs): FolioRestClient {
+export function connect(options: ConnectionOptions, presetMs?: number) {
+  return byName(connectRest(options, presetMs));
+}
+
+/** Calls endpoints by their names. */
+export function byName(client: FolioRestClient) {
+  return {
+    call: callWith<CallOptions>((call, options) =>
+      client.call({ ...call, repeatability: call.method === "GET" ? "read" : "once", ...options }),
+    ),
+    download: downloadWith(({ path, query }) => client.download(path, query)),
+  };
+}
+
+export function connectRest(options: ConnectionOptions, presetMs = defaultRetryLimits.deadlineMs): FolioRestClient {
   const { servers, ca } = resolveServers(options);
   return new FolioRestClient({
     servers,
@@ -77,11 +92,6 @@ export function connect(options: ConnectionOptions, presetMs: number = defaultRe
     ...(options.apiKey === undefined ? {} : { apiKey: options.apiKey }),
     ...(ca === undefined ? {} : { ca }),
   });
-}
-
-/** Whether the error is how an older node rejects a call or field that it doesn't support. */
-export function isUnknownCall(error: unknown): boolean {
-  return error instanceof FolioError && (error.code === "NOT_FOUND" || error.code === "VALIDATION_ERROR");
 }
 
 function parseServers(text: string): readonly string[] {

@@ -1,6 +1,5 @@
 import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import type { Body } from "../../admin/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -27,12 +26,7 @@ function setBackCommand(): Command {
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio clock set-back --reason 'a wrong time server'",
   ]).action(async ({ reason, clientId, ...options }: SetBackOptions) => {
-    const body = (await connect(options).call({
-      method: "POST",
-      path: "/cluster/clock",
-      body: { reason, client_id: clientId },
-      repeatability: "once",
-    })) as Body<"setClockBack">;
+    const body = await connect(options).call("setClockBack", { reason, client_id: clientId });
     if (options.output === "table") writeLine(body.message);
     else writeRecord(options.output, body, CSV_COLUMNS.clock);
   });

@@ -1,13 +1,12 @@
 import { Command, Option } from "commander";
-import { get } from "../../admin/audit-reader.js";
+import { isUnsupported } from "../../admin/calls.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body } from "../../admin/responses.js";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
-import type { RestCall } from "../../client/rest/client.js";
 import { plainList } from "../../node/config/parsers.js";
 import { tenantOf } from "../../sequence/tenants.js";
 import { isPrefix } from "../../sequence/text.js";
-import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { counter, overlapHours } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
@@ -53,7 +52,7 @@ function listCommand(): Command {
   );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
     async (options: ConnectionOptions) => {
-      const body = await connect(options).call({ method: "GET", path: "/keys", repeatability: "read" });
+      const body = await connect(options).call("listKeys", {});
       writeListing(options.output, body, { list: "callers", what: "keys", columns });
     },
   );
@@ -101,8 +100,8 @@ function createCommand(commandName: string): Command {
       ) => {
         await warnOfLockout(role, options);
         await warnOfTenantNames(prefixes, options);
-        const body = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
-        writeKey(options, await change(options, { method: "POST", path: "/keys", body }));
+        const request = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
+        writeKey(options, await connect(options).call("makeKey", request));
       },
     );
 }
@@ -114,8 +113,7 @@ function rotateCommand(): Command {
     .option("--overlap <hours>", "how long older keys stay valid; 0 expires them immediately", overlapHours, 24);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
     async (name: string, { overlap, ...options }: ConnectionOptions & { readonly overlap: number }) => {
-      const body = { overlap_seconds: overlap * 3600 };
-      writeKey(options, await change(options, { method: "POST", path: `${keyPath(name)}/rotate`, body }));
+      writeKey(options, await connect(options).call("rotateKey", { name, overlap_seconds: overlap * 3600 }));
     },
   );
 }
@@ -132,8 +130,8 @@ function changeCommand(): Command {
       const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
       await warnOfLockout(role, options);
       await warnOfTenantNames(prefixes, options);
-      const body = { new_name: newName, role, ...limits({ prefixes, sites, callsPerMinute }) };
-      writeHolder(options, await change(options, { method: "POST", path: keyPath(name), body }), "was updated");
+      const request = { name, new_name: newName, role, ...limits({ prefixes, sites, callsPerMinute }) };
+      writeHolder(options, await connect(options).call("changeKey", request), "was updated");
     },
   );
 }
@@ -144,7 +142,7 @@ function revokeCommand(commandName: string): Command {
     .argument("<name>", "the client");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(
     async (name: string, options: ConnectionOptions) => {
-      writeHolder(options, await change(options, { method: "DELETE", path: keyPath(name) }), "no longer has any keys");
+      writeHolder(options, await connect(options).call("endKey", { name }), "no longer has any keys");
     },
   );
 }
@@ -152,9 +150,11 @@ function revokeCommand(commandName: string): Command {
 /** Creating the first non-administrator key locks out every client without a key. @throws CommandFailure if that is declined */
 async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Permissions): Promise<void> {
   if (role === undefined || role === "administrator") return;
-  const keys = await get<"listKeys">(connect(options), "/keys", { with_keyless: true }).catch((error: unknown) => {
-    if (!isUnknownCall(error)) throw error;
-  });
+  const keys = await connect(options)
+    .call("listKeys", { with_keyless: true })
+    .catch((error: unknown) => {
+      if (!isUnsupported(error)) throw error;
+    });
   const warning = keys?.keyless?.warning;
   if (warning === undefined) return;
   process.stderr.write(`Warning: ${warning}.\n`);
@@ -166,7 +166,9 @@ async function warnOfTenantNames(prefixes: string | undefined, options: Connecti
   const names = parseList(prefixes)?.filter((name) => isPrefix(name) && tenantOf(name) === "") ?? [];
   if (names.length === 0) return;
   // Sequences without a tenant are listed first. A failed lookup only costs the warning.
-  const page = await get<"listSequences">(connect(options), "/sequences", { limit: 1000 }).catch(() => undefined);
+  const page = await connect(options)
+    .call("listSequences", { limit: 1000 })
+    .catch(() => undefined);
   const sequences = page?.sequences ?? [];
   if (!sequences.some(({ prefix, per_tenant: isShared }) => isShared || tenantOf(prefix) !== "")) return;
   for (const name of names.filter((one) => !sequences.some(({ prefix }) => prefix === one))) {
@@ -176,15 +178,7 @@ async function warnOfTenantNames(prefixes: string | undefined, options: Connecti
   }
 }
 
-function keyPath(name: string): string {
-  return `/keys/${encodeURIComponent(name)}`;
-}
-
-function limits({
-  prefixes,
-  sites,
-  callsPerMinute,
-}: { [Name in keyof Permissions]: Permissions[Name] | undefined }): object {
+function limits({ prefixes, sites, callsPerMinute }: { [Name in keyof Permissions]: Permissions[Name] | undefined }) {
   return { prefixes: parseList(prefixes), sites: parseList(sites), calls_per_minute: callsPerMinute };
 }
 
@@ -192,22 +186,15 @@ function parseList(names: string | undefined): readonly string[] | undefined {
   return names === undefined ? undefined : plainList(names).filter((name) => name !== "");
 }
 
-/** Not retried after an unknown outcome: the user should check the list first. */
-function change(options: ConnectionOptions, call: Pick<RestCall, "method" | "path" | "body">): Promise<unknown> {
-  return connect(options).call({ ...call, repeatability: "once" });
-}
-
 /** Prints only the key to stdout, so that a script can capture it. */
-function writeKey(options: ConnectionOptions, body: unknown): void {
+function writeKey(options: ConnectionOptions, body: Body<"makeKey">): void {
   if (options.output === "table") {
-    const { name, role, key } = body as Body<"makeKey">;
-    process.stderr.write(`API key for ${name} (${role}), shown only once:\n`);
-    writeLine(key);
+    process.stderr.write(`API key for ${body.name} (${body.role}), shown only once:\n`);
+    writeLine(body.key);
   } else writeRecord(options.output, body, CSV_COLUMNS.key);
 }
 
-function writeHolder(options: ConnectionOptions, body: unknown, what: string): void {
-  const { name, role } = body as Body<"changeKey">;
-  if (options.output === "table") writeLine(`${name} (${role}) ${what}.`);
+function writeHolder(options: ConnectionOptions, body: Body<"changeKey">, what: string): void {
+  if (options.output === "table") writeLine(`${body.name} (${body.role}) ${what}.`);
   else writeRecord(options.output, body, CSV_COLUMNS.key);
 }

@@ -1,11 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
-import { get } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import type { Body, Cluster, Member } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
-import type { RestCall } from "../../client/rest/client.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { nodeId } from "../base/option-values.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
@@ -63,7 +61,7 @@ function listCommand(): Command {
     "folio members --wait",
     "folio members -o json | jq .leader_id",
   ]).action(async (options: ConnectionOptions & { readonly wait?: true }) => {
-    const body = options.wait ? await waitForMembers(options) : await get<"getCluster">(connect(options), "/cluster");
+    const body = options.wait ? await waitForMembers(options) : await connect(options).call("getCluster", {});
     writeListing(options.output, body, { list: "nodes", columns }, () => writeNodes(body));
   });
 }
@@ -94,8 +92,8 @@ function addCommand(): Command {
     .option("--voter", "promote the node to voter once it has caught up");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
     async (id: number, address: string, options: ConnectionOptions & { readonly voter?: true }) => {
-      const body = { id, address, voter: options.voter === true };
-      await change(options, { method: "POST", path: "/cluster/members", body }, ADD_TIMEOUT_MS);
+      const request = { id, address, voter: options.voter === true };
+      writeChange(options, await connect(options, ADD_TIMEOUT_MS).call("addMember", request));
     },
   );
 }
@@ -106,7 +104,7 @@ function promoteCommand(): Command {
     .argument("<id>", "the learner", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members promote 4"]).action(
     async (id: number, options: ConnectionOptions) => {
-      await change(options, { method: "POST", path: `/cluster/members/${id}/promote` });
+      writeChange(options, await connect(options).call("promoteMember", { id: String(id) }));
     },
   );
 }
@@ -121,8 +119,7 @@ function removeCommand(): Command {
     );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
     async (id: number, options: ConnectionOptions & { readonly final?: true }) => {
-      const query = options.final ? { final: true } : {};
-      await change(options, { method: "DELETE", path: `/cluster/members/${id}`, query });
+      writeChange(options, await connect(options).call("removeMember", { id: String(id), final: options.final }));
     },
   );
 }
@@ -136,7 +133,7 @@ function dismissCommand(): Command {
     .argument("<cluster-id>", "the id of the older cluster to ignore, as shown by `folio doctor`");
   const example = "FOLIO_API_KEY=admin-demo folio members dismiss 5f0c2a9e41d7483b9a6e0d1c7b38f254";
   return addServerOptions(command, [example]).action(async (clusterId: string, options: ConnectionOptions) => {
-    await change(options, { method: "POST", path: "/cluster/dismiss", body: { cluster_id: clusterId } });
+    writeChange(options, await connect(options).call("dismissCluster", { cluster_id: clusterId }));
   });
 }
 
@@ -166,7 +163,7 @@ function transferCommand(): Command {
     .argument("[id]", "the new leader; default: the voter with the most complete log", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
     async (id: number | undefined, options: ConnectionOptions) => {
-      await change(options, { method: "POST", path: "/cluster/leader", body: id === undefined ? {} : { id } });
+      writeChange(options, await connect(options).call("transferLeadership", { id }));
     },
   );
 }
@@ -180,18 +177,12 @@ function trustCommand(): Command {
     .argument("<id>", "the node whose data is correct", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members trust 1"]).action(
     async (id: number, options: ConnectionOptions) => {
-      await change(options, { method: "POST", path: `/cluster/members/${id}/trust` });
+      writeChange(options, await connect(options).call("trustMember", { id: String(id) }));
     },
   );
 }
 
-async function change(
-  options: ConnectionOptions,
-  call: Pick<RestCall, "method" | "path" | "query" | "body">,
-  presetMs?: number,
-): Promise<void> {
-  // Not retried after an unknown outcome: the operator should check the members first.
-  const body = (await connect(options, presetMs).call({ ...call, repeatability: "once" })) as Body<"addMember">;
+function writeChange(options: ConnectionOptions, body: Body<"addMember">): void {
   writeListing(options.output, body, MEMBERS, (members) => {
     writeLine(body.message);
     writeRows(members, MEMBERS.columns);
@@ -228,7 +219,7 @@ async function resize(size: number, options: ConnectionOptions): Promise<Cluster
     const obstacle =
       ids.length < size
         ? `start ${size - ids.length} more with JOIN or AUTO_REJOIN`
-        : await attempt(nextStep(ids, size, view.leader_id ?? 0), options);
+        : await attemptStep(ids, size, view.leader_id ?? 0, options);
     if (obstacle === undefined) continue;
     if (performance.now() + RETRY_PAUSE_MS >= endsAt) {
       throw new CommandFailure(exitCode.notExecuted, `the voters are ${ids.join(", ")}, expected ${size}: ${obstacle}`);
@@ -248,17 +239,12 @@ function membersToKeep(view: Cluster, size: number): readonly Member[] {
   return last === undefined ? [] : view.nodes.slice(0, view.nodes.indexOf(last) + 1);
 }
 
-type Step = Pick<RestCall, "method" | "path" | "body">;
-
-function nextStep(voterIds: readonly number[], size: number, leaderId: number): Step {
-  if (voterIds.indexOf(leaderId) >= size) return { method: "POST", path: "/cluster/leader", body: { id: voterIds[0] } };
-  return { method: "DELETE", path: `/cluster/members/${voterIds.at(-1)}` };
-}
-
 /** @returns why the step failed for now; undefined if it succeeded */
-async function attempt(step: Step, options: ConnectionOptions): Promise<string | undefined> {
+async function attemptStep(voterIds: readonly number[], size: number, leaderId: number, options: ConnectionOptions) {
+  const client = connect(options);
   try {
-    await connect(options).call({ ...step, repeatability: "once" });
+    if (voterIds.indexOf(leaderId) >= size) await client.call("transferLeadership", { id: voterIds[0] });
+    else await client.call("removeMember", { id: String(voterIds.at(-1)) });
     return undefined;
   } catch (error) {
     if (error instanceof FolioError && TRANSIENT.includes(error.code)) return error.message;

@@ -1,18 +1,21 @@
 import { stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
-import { auditPage, findTenants, get, pages, type Reader } from "../../admin/audit-reader.js";
+import { findTenants } from "../../admin/audit-reader.js";
+import { type Api, isUnsupported } from "../../admin/calls.js";
 import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
+import { pages } from "../../admin/pages.js";
 import type { AuditEntry } from "../../admin/responses.js";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { findStartupError } from "../../raft/data-dir/local-folders.js";
+import type { AuditChoice } from "../../sequence/audit-trail.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
-import { addServerOptions, type ConnectionOptions, connect, isUnknownCall } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
@@ -71,7 +74,7 @@ export function doctorCommand(): Command {
 function overlaps(options: ProbeOptions): Promise<readonly Finding[]> {
   return readOverlaps(connect(options)).catch((error: Error) => {
     // The check for numbers issued twice already reports a key that can't read all sequences.
-    if (isUnknownCall(error) || FORBIDDEN.includes(errorCode(error))) return [];
+    if (isUnsupported(error) || FORBIDDEN.includes(errorCode(error))) return [];
     return [
       {
         about: "the cluster",
@@ -99,7 +102,7 @@ async function tenantNotes(options: ProbeOptions): Promise<string[]> {
     const findings = tenantFindings((await findTenants(connect(options))).map(({ tenant }) => tenant));
     return findings.slice(0, NOTES_MAX).map(({ message }) => message);
   } catch (error) {
-    return isUnknownCall(error) ? [] : [`couldn't check the tenants' ids: ${(error as Error).message}`];
+    return isUnsupported(error) ? [] : [`couldn't check the tenants' ids: ${(error as Error).message}`];
   }
 }
 
@@ -110,9 +113,9 @@ function writeFindings(answered: readonly string[], findings: readonly Finding[]
 }
 
 /** The reason that was recorded for the whole sequence after its last forced reset or deletion, if any. */
-async function findExplanation(client: Reader, prefix: string): Promise<string | undefined> {
-  const latest = async (kind: string, isWanted: (record: AuditEntry) => unknown) =>
-    (await auditPage(client, prefix, { kind, order: "desc", limit: 100 })).records.find(isWanted);
+async function findExplanation(client: Api, prefix: string): Promise<string | undefined> {
+  const latest = async (kind: AuditChoice, isWanted: (record: AuditEntry) => unknown) =>
+    (await client.call("listRecords", { prefix, kind, order: "desc", limit: 100 })).records.find(isWanted);
   const explanation = await latest("explained", (record) => !record.document_ref && !record.first_full_number);
   if (explanation === undefined) return undefined;
   const causes = [await latest("reset", ({ force }) => force), await latest("deleted", ({ force }) => force)];
@@ -127,8 +130,7 @@ async function numbersIssuedTwice(options: ConnectionOptions, notes: string[]): 
   const findings: Finding[] = [];
   try {
     // Explained repeats stay in this list for ever, and must not hide a later page.
-    const query = { issued_twice: true, limit: NOTES_MAX };
-    for await (const page of pages((after) => get<"validateNumbers">(client, "/validate", { ...query, after }))) {
+    for await (const page of pages(client, "validateNumbers", { issued_twice: true, limit: NOTES_MAX })) {
       for (const { prefix, problems } of page.series) {
         const [about, problem] = [`sequence ${prefix}`, problems.join("; ")];
         const explanation = await findExplanation(client, prefix);
@@ -140,7 +142,7 @@ async function numbersIssuedTwice(options: ConnectionOptions, notes: string[]): 
     }
     return findings;
   } catch (error) {
-    if (isUnknownCall(error)) return [];
+    if (isUnsupported(error)) return [];
     const problem = `couldn't check for numbers issued twice: ${(error as Error).message}`;
     return [
       ...findings,

@@ -1,4 +1,5 @@
 import { Command, Option } from "commander";
+import type { Api } from "../../admin/calls.js";
 import { CommandFailure, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import { continuationAdvice } from "../../admin/import/deleted.js";
@@ -17,13 +18,11 @@ import {
 } from "../../admin/import/preview.js";
 import { fileNames, hasDocumentIds, type JoinedList, type ReadOptions } from "../../admin/import/read-files.js";
 import type { Finding } from "../../admin/import/reconcile.js";
-import { type Counts, dryRunImport, type Post } from "../../admin/import/send.js";
+import { type Counts, dryRunImport, type Sender } from "../../admin/import/send.js";
 import { creationLines, readSingleTarget, readTarget, type Target } from "../../admin/import/target.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { FolioError } from "../../client/error.js";
-import type { FolioRestClient } from "../../client/rest/client.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
@@ -114,7 +113,7 @@ function warn(lines: readonly string[]): void {
 }
 
 /** The import has succeeded, whatever becomes of this lookup. */
-async function adviseOtherSequences(client: FolioRestClient, pattern: string, tenants: readonly string[]) {
+async function adviseOtherSequences(client: Api, pattern: string, tenants: readonly string[]) {
   const lines = missingSequenceLines(client, localName(pattern), tenants);
   warn(await lines.catch((error: unknown) => (error instanceof FolioError ? [] : Promise.reject(error))));
 }
@@ -162,13 +161,7 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
   if (!options.write) show("Nothing was written. Add --write to import the numbers.");
 }
 
-async function prepareTenant(
-  client: FolioRestClient,
-  target: Target,
-  list: JoinedList,
-  options: ImportOptions,
-  note: Note,
-) {
+async function prepareTenant(client: Api, target: Target, list: JoinedList, options: ImportOptions, note: Note) {
   const plan = await planList(target, list, options);
   note([...creationLines(target.config), ...planLines(plan, list, target.today, false)], toJson(plan, NOT_CHECKED));
   const [misfit] = plan.misfits;
@@ -215,34 +208,33 @@ function outcomeLines({ formats }: Target, plan: ImportPlan, outcome: Outcome): 
 
 /** Dry-runs the import of one sequence, alone or under a pattern. @returns what it would do, and a function that does it */
 async function prepare(
-  client: FolioRestClient,
+  client: Api,
   target: Target,
   list: JoinedList,
   plan: ImportPlan,
   options: ImportOptions,
   notePreview: Note,
 ) {
-  const { close } = options;
+  const { close: mode, reason = "", clientId } = options;
   const { prefix } = target.config;
   const numbersTotal = countNumbers(plan.runs);
   // An import for many tenants counts tenants instead.
   const track = (title: string) => (options.tenantColumn ? undefined : new Progress({ title, numbersTotal }));
   const checking = track("checking");
-  const dryRun = await dryRunImport(client, target, list, plan, poster(client, prefix, options, checking));
+  const dryRun = await dryRunImport(target, list, plan, sender(client, prefix, options, checking));
   checking?.done({ isResult: false });
   const { counts, corrections } = dryRun;
-  const closed = close === undefined ? [] : pastPeriods(target.formats[0], plan, target.today);
+  const closed = mode === undefined ? [] : pastPeriods(target.formats[0], plan, target.today);
   const expected = { isWritten: false, counts, corrections, closed };
   notePreview(correctionLines(corrections));
   notePreview(outcomeLines(target, plan, { ...expected, isWritten: options.write === true }));
   const write = async (note: Note): Promise<Outcome> => {
     const importing = track("importing");
-    const written = await dryRun.write(poster(client, prefix, options, importing));
+    const written = await dryRun.write(sender(client, prefix, options, importing));
     importing?.done({ isResult: false });
     note(drawnMeanwhileLines(written));
     for (const period of closed) {
-      const body = { period, mode: close, reason: options.reason, client_id: options.clientId };
-      await client.call({ method: "POST", path: `/periods/${segment(prefix)}/close`, body, repeatability: "once" });
+      if (mode) await client.call("closePeriod", { prefix, period, mode, reason, client_id: clientId });
     }
     return { isWritten: true, counts: written, corrections, closed };
   };
@@ -372,24 +364,23 @@ function countNumbers(runs: readonly ImportRun[]): number {
 }
 
 /** Sends the calls of a dry run or an import, and says in each error how far it got. */
-function poster(client: FolioRestClient, prefix: string, options: ImportOptions, progress: Progress | undefined): Post {
+function sender(client: Api, prefix: string, options: ImportOptions, progress: Progress | undefined): Sender {
   let isBegun = false;
-  return async (path, fields, batch = []) => {
-    const isDryRun = "dry_run" in fields;
-    const body = { ...fields, reason: options.reason || "dry run", client_id: options.clientId };
-    const response = await client.call({ method: "POST", path, body, repeatability: "read" }).catch((error) => {
+  const watch: Sender["watch"] = async (call, { kind, batch = [] }) => {
+    const response = await call.catch((error) => {
       // dryRunImport handles these errors itself.
-      const handled = isDryRun ? FORBIDDEN : path.startsWith("/dates/") ? ["CONFLICT"] : [];
+      const handled = kind === "dryRun" ? FORBIDDEN : kind === "correction" ? ["CONFLICT"] : [];
       if (!(error instanceof FolioError) || handled.includes(error.code) || error.field === "last_numbers") throw error;
       const code = exitCodeOf(error.code);
       if (batch.length > 0) throw new CommandFailure(code, explainFailure(error, batch, prefix, isBegun));
-      const undone = path === "/void" ? "could not be voided" : "dates could not be corrected";
+      const undone = kind === "void" ? "could not be voided" : "dates could not be corrected";
       throw new CommandFailure(code, `the numbers were imported, but some ${undone}: ${error.message}`);
     });
     progress?.numbers(countNumbers(batch));
-    isBegun = !isDryRun;
+    isBegun = kind !== "dryRun";
     return response;
   };
+  return { client, author: { reason: options.reason || "dry run", client_id: options.clientId }, watch };
 }
 
 function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: string, isPart: boolean): string {

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import type { Reader } from "../../admin/audit-reader.js";
+import type { Api } from "../../admin/calls.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
@@ -117,7 +117,7 @@ async function reconcileTenants(pattern: string, paths: readonly string[], given
   });
 }
 
-async function compare(client: Reader, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
+async function compare(client: Api, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
   const { formats } = sequence;
   const days = options.period === undefined ? undefined : parsePeriod(formats[0], options.period);
   const scope = { days, skipsOthers: options.skipOthers === true, hasDocumentIds: hasDocumentIds(list, options) };

@@ -1,4 +1,4 @@
-import { allSequences, get, type Reader } from "../../admin/audit-reader.js";
+import type { Api } from "../../admin/calls.js";
 import { CommandFailure, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { formatKey, parseDefinition } from "../../admin/format-history.js";
@@ -7,6 +7,7 @@ import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } fro
 import { findMisspeltTenants } from "../../admin/import/target.js";
 import type { ListedNumber } from "../../admin/number-lists/number-list.js";
 import { answerFlags } from "../../admin/number-lists/question.js";
+import { items } from "../../admin/pages.js";
 import type { Definition } from "../../admin/responses.js";
 import { abridge, type Line } from "../../admin/spreadsheet/rows.js";
 import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
@@ -31,7 +32,7 @@ export function isForTenants(prefix: string, { tenantColumn }: ReadOptions): boo
  * @throws CommandFailure if the list can't be read, or a number has no tenant
  */
 export async function readTenantLists<Options extends ReadOptions>(
-  client: Reader,
+  client: Api,
   pattern: string,
   paths: readonly string[],
   purpose: Pick<ListedSequence, "usesDocuments" | "isComparison">,
@@ -39,7 +40,7 @@ export async function readTenantLists<Options extends ReadOptions>(
 ) {
   const name = localName(pattern);
   const copies = new Map<string, Definition>();
-  for await (const copy of allSequences(client, pattern)) copies.set(tenantOf(copy.prefix), copy);
+  for await (const copy of items(client, "listSequences", { prefix: pattern })) copies.set(tenantOf(copy.prefix), copy);
   const { list, options } = await readList(paths, { ...(await readShared(client, name, copies)), ...purpose }, given);
   const { byTenant, emptyLines } = splitRows(list);
   const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
@@ -57,13 +58,9 @@ export async function readTenantLists<Options extends ReadOptions>(
 }
 
 /** What the whole list is read for: the shared definition, and the formats and time zones in which its copies differ. */
-async function readShared(
-  client: Reader,
-  name: string,
-  copies: ReadonlyMap<string, Definition>,
-): Promise<ListedSequence> {
+async function readShared(client: Api, name: string, copies: ReadonlyMap<string, Definition>): Promise<ListedSequence> {
   // Tenants may have a sequence that isn't shared, and a key may be restricted to the tenants' sequences.
-  const read = get<"getDefinition">(client, `/config/${encodeURIComponent(name)}`);
+  const read = client.call("getDefinition", { prefix: name });
   const shared = await unless(copies.size > 0 ? ["NOT_FOUND", "FORBIDDEN"] : [], read);
   const [first, ...others] = [...(shared?.per_tenant ? [shared] : []), ...copies.values()];
   if (first === undefined) {
@@ -103,14 +100,16 @@ function splitRows(list: JoinedList) {
 }
 
 /** Says how to add the other shared sequences that these tenants lack and can't create with a draw. */
-export async function missingSequenceLines(client: Reader, name: string, tenants: readonly string[]) {
+export async function missingSequenceLines(client: Api, name: string, tenants: readonly string[]) {
   const lacking = new Set<string>();
   const names: string[] = [];
-  for await (const { prefix: other, tenant_required: isRequired, per_tenant } of allSequences(client, ANY)) {
+  for await (const { prefix: other, tenant_required: isRequired, per_tenant } of items(client, "listSequences", {
+    prefix: ANY,
+  })) {
     if (other === name || !per_tenant || !isRequired) continue;
     const copies = new Set<string>();
     const pattern = tenants.length === 1 ? withTenant(tenants[0] ?? "", ANY) : withTenant(ANY, other);
-    for await (const { prefix } of allSequences(client, pattern)) copies.add(prefix);
+    for await (const { prefix } of items(client, "listSequences", { prefix: pattern })) copies.add(prefix);
     const without = tenants.filter((tenant) => !copies.has(withTenant(tenant, other)));
     for (const tenant of without) lacking.add(tenant);
     if (without.length > 0) names.push(other);
@@ -126,7 +125,7 @@ export async function missingSequenceLines(client: Reader, name: string, tenants
 
 /** A misspelt id would become a new tenant, and leave the real one without these numbers. */
 async function findIdProblems(
-  client: Reader,
+  client: Api,
   byTenant: ReadonlyMap<string, readonly ListedNumber[]>,
   added: readonly string[],
   { name, column }: { readonly name: string; readonly column: string },

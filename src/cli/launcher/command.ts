@@ -2,13 +2,13 @@ import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Command, type HelpConfiguration, InvalidArgumentError, Option } from "commander";
-import { get } from "../../admin/audit-reader.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { misspeltVariables, nodeEnvironment, variableNames } from "../../node/config/config.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
+import { byName } from "../base/connection.js";
 import { nodeId } from "../base/option-values.js";
 import { PROGRAM_NAME, shellQuote } from "../base/program-name.js";
 import { stopSignals } from "../base/signals.js";
@@ -512,7 +512,7 @@ function formerMemberNotice(id: number, dataDir: string): string {
 /** The cluster's actual time zone. TIME_ZONE only applies to a new cluster. */
 async function fetchTimeZone(servers: readonly string[], ca: string | undefined): Promise<string> {
   const client = new FolioRestClient({ servers, apiKey: adminKey, ...(ca === undefined ? {} : { ca }) });
-  const cluster = await get<"getCluster">(client, "/cluster");
+  const cluster = await byName(client).call("getCluster", {});
   return cluster.time_zone || "UTC (default; set TIME_ZONE for a new cluster to change it)";
 }
 

@@ -1,7 +1,5 @@
-import { get } from "../../admin/audit-reader.js";
 import { readTypos } from "../../admin/doctor/typos.js";
 import { unless } from "../../admin/errors.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { type ConnectionOptions, connect } from "../base/connection.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 
@@ -9,7 +7,7 @@ import { isInteractive, requireYes } from "../base/prompt.js";
 export async function confirmNewPrefix(prefix: string, options: ConnectionOptions): Promise<void> {
   if (!isInteractive()) return;
   const client = connect(options);
-  if (await unless(["NOT_FOUND"], get<"getStatus">(client, `/status/${segment(prefix)}`))) return;
+  if (await unless(["NOT_FOUND"], client.call("getStatus", { prefix }))) return;
   const [typo] = await readTypos(client, prefix);
   const suggestion = typo === undefined ? "" : ` Did you mean ${typo.meant}?`;
   await requireYes(`Sequence ${prefix} does not exist.${suggestion}\nCreate ${prefix}?`, "nothing was drawn");

@@ -1,7 +1,6 @@
 import { Command, Option } from "commander";
-import type { Body, Drawn, Replayable } from "../../admin/responses.js";
+import type { Body, Replayable } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day } from "../base/dates.js";
 import { count } from "../base/option-values.js";
@@ -40,7 +39,7 @@ function addDrawOptions(command: Command): Command {
     .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
 }
 
-function drawBody(prefix: string, options: DrawOptions): Record<string, unknown> {
+function drawBody(prefix: string, options: DrawOptions) {
   return {
     prefix,
     ...authorFields(options),
@@ -49,6 +48,8 @@ function drawBody(prefix: string, options: DrawOptions): Record<string, unknown>
     document_ref: options.documentRef,
   };
 }
+
+const keyed = ({ idempotencyKey }: DrawOptions) => ({ repeatability: "keyed", idempotencyKey }) as const;
 
 /** A replayed number looks like a new one. Say so, in case the user gave two documents the same id. */
 function noteReplay(body: Replayable<object>, { documentRef, output, plain }: DrawOptions): void {
@@ -67,13 +68,7 @@ export function nextCommand(): Command {
     "folio next INV --document-date 2026-11-20 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
   ]).action(async (prefix: string, options: DrawOptions) => {
     await confirmNewPrefix(prefix, options);
-    const body = (await connect(options).call({
-      method: "POST",
-      path: "/next",
-      body: drawBody(prefix, options),
-      repeatability: "keyed",
-      idempotencyKey: options.idempotencyKey,
-    })) as Drawn;
+    const body = await connect(options).call("drawNumber", drawBody(prefix, options), keyed(options));
     noteReplay(body, options);
     const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
     if (options.plain || isAtTerminal) writeLine(body.full_number);
@@ -99,13 +94,13 @@ export function batchCommand(): Command {
       throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
     }
     await confirmNewPrefix(prefix, options);
-    const body = (await connect(options).call({
-      method: "POST",
-      path: "/batch",
-      body: { ...drawBody(prefix, options), count: amount, contiguous: options.contiguous, ...expansion(amount) },
-      repeatability: "keyed",
-      idempotencyKey: options.idempotencyKey,
-    })) as Replayable<Body<"drawNumbers">>;
+    const request = {
+      ...drawBody(prefix, options),
+      count: amount,
+      contiguous: options.contiguous,
+      ...expansion(amount),
+    };
+    const body = await connect(options).call("drawNumbers", request, keyed(options));
     noteReplay(body, options);
     if (options.plain) for (const number of body.full_numbers ?? []) writeLine(number);
     else writeBatch(options.output, body);
@@ -157,13 +152,9 @@ export function statusCommand(): Command {
     ).choices(["linearizable", "local"]),
   );
   return addServerOptions(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
-    async (prefix: string, options: DrawOptions & { readonly consistency?: string }) => {
-      const body = await connect(options).call({
-        method: "GET",
-        path: `/status/${segment(prefix)}`,
-        query: { consistency: options.consistency, ...scopeFields(options) },
-        repeatability: "read",
-      });
+    async (prefix: string, options: DrawOptions & { readonly consistency?: "linearizable" | "local" }) => {
+      const request = { prefix, consistency: options.consistency, ...scopeFields(options) };
+      const body = await connect(options).call("getStatus", request);
       writeRecord(
         options.output,
         body,

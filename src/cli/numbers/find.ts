@@ -1,6 +1,4 @@
 import { Command } from "commander";
-import { get } from "../../admin/audit-reader.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { count } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
@@ -19,8 +17,8 @@ export function previewCommand(): Command {
   addScopeOptions(command);
   return addServerOptions(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
-      const query = { count: options.count, ...scopeFields(options) };
-      const body = await get<"previewNumbers">(connect(options), `/preview/${segment(prefix)}`, query);
+      const request = { prefix, count: options.count, ...scopeFields(options) };
+      const body = await connect(options).call("previewNumbers", request);
       const numbers = body.full_numbers;
       if (options.output === "json") writeJson(body);
       else if (options.output === "csv") writeNumbers(numbers);
@@ -46,7 +44,7 @@ export function findCommand(): Command {
         documentRef === undefined
           ? { full_number: subject, prefix: options.in }
           : { prefix: subject, document_ref: documentRef };
-      const body = await get<"findNumbers">(connect(options), "/numbers", query);
+      const body = await connect(options).call("findNumbers", query);
       if ("truncated" in body)
         process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
       if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);

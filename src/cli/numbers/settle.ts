@@ -1,7 +1,5 @@
 import { Command, Option } from "commander";
-import type { Body } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, period } from "../base/dates.js";
 import { count, counter, seconds } from "../base/option-values.js";
@@ -58,20 +56,15 @@ export function reserveCommand(): Command {
     "folio confirm INV~31-0 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
   ]).action(async (prefix: string, options: ReserveOptions) => {
     await confirmNewPrefix(prefix, options);
-    const body = (await connect(options).call({
-      method: "POST",
-      path: "/reservations",
-      body: {
-        prefix,
-        ttl_seconds: options.ttl,
-        count: options.count,
-        binding: options.late ? "late" : undefined,
-        document_date: options.documentDate,
-        ...scopeFields(options),
-        ...authorFields(options),
-      },
-      repeatability: "once",
-    })) as Body<"reserve">;
+    const body = await connect(options).call("reserve", {
+      prefix,
+      ttl_seconds: options.ttl,
+      count: options.count,
+      binding: options.late ? "late" : undefined,
+      document_date: options.documentDate,
+      ...scopeFields(options),
+      ...authorFields(options),
+    });
     if (options.plain) for (const number of body.full_numbers) writeLine(number);
     else if (options.output === "csv" && !options.late) writeNumbers(body.full_numbers);
     else writeRecord(options.output, body, CSV_COLUMNS.reserved, ["full_numbers"]);
@@ -80,26 +73,23 @@ export function reserveCommand(): Command {
 
 /** `folio confirm RESERVATION`, `folio confirm PREFIX NUMBER` */
 export function confirmCommand(): Command {
-  const command = settleCommand("confirm", "mark reserved or drawn numbers as used", true);
+  const command = settleCommand("confirm", "mark reserved or drawn numbers as used");
   return command.option("--document-ref <text>", "the document to assign the reserved numbers to");
 }
 
 /** `folio release RESERVATION`, `folio release PREFIX NUMBER --reason …` */
 export function releaseCommand(): Command {
-  const command = settleCommand("release", "release an unused number or a reservation", true);
+  const command = settleCommand("release", "release an unused number or a reservation");
   return command.option("--reason <text>", "the reason to record in the audit trail; required except for reservations");
 }
 
 export function voidCommand(): Command {
-  const command = settleCommand("void", "void a number: it becomes a permanent gap", false);
+  const command = settleCommand("void", "void a number: it becomes a permanent gap");
   return command.requiredOption("--reason <text>", "the reason to record in the audit trail (required)");
 }
 
-function settleCommand(
-  verb: "confirm" | "release" | "void",
-  description: string,
-  acceptsReservations: boolean,
-): Command {
+function settleCommand(verb: "confirm" | "release" | "void", description: string): Command {
+  const acceptsReservations = verb !== "void";
   const what = acceptsReservations ? "the sequence, or the id of a reservation" : "the sequence";
   const command = new Command(verb)
     .description(description)
@@ -117,18 +107,15 @@ function settleCommand(
     const { reason, documentRef, counter, period, messageId } = options;
     const named = { counter, full_number: number };
     const own = { reason, document_ref: documentRef, ...authorFields(options) };
-    const isReservation = acceptsReservations && subject.includes("~");
+    const isReservation = verb !== "void" && subject.includes("~");
     if (!isReservation && (counter === undefined) === (number === undefined)) {
       throw new FolioError("VALIDATION_ERROR", "specify either the full number or --counter", { field: "number" });
     }
-    const body = await connect(options).call({
-      method: "POST",
-      path: isReservation ? `/reservations/${segment(subject)}/${verb}` : `/${verb}`,
-      body: isReservation
-        ? { ...named, ...own }
-        : { prefix: subject, ...named, period, message_id: messageId, ...scopeFields(options), ...own },
-      repeatability: isReservation || messageId !== undefined ? "read" : "once",
-    });
+    const client = connect(options);
+    const inSequence = { prefix: subject, ...named, period, message_id: messageId, ...scopeFields(options), ...own };
+    const body = isReservation
+      ? await client.call(`${verb}Reservation`, { id: subject, ...named, ...own }, { repeatability: "read" })
+      : await client.call(verb, inSequence, { repeatability: messageId === undefined ? "once" : "read" });
     writeRecord(options.output, body, CSV_COLUMNS.settled, ["full_numbers"]);
   });
 }

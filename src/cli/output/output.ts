@@ -1,5 +1,6 @@
 import { type Command, Option } from "commander";
 import { list, property } from "../../admin/json.js";
+import { PAGE, type Page } from "../../admin/pages.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
@@ -98,26 +99,24 @@ interface PageQuery {
   readonly after: string | undefined;
 }
 
-/** The server's largest page size. */
-const PAGE_LIMIT_MAX = 1000;
-
 /**
  * Writes one page and the cursor of the next, which goes to stderr for CSV. Writes all pages with --all, and for CSV
  * without --limit.
  */
 export async function writePages(
-  { output, all, limit, after: first }: PageOptions,
+  { output, all, limit, after }: PageOptions,
   listing: Listing,
-  read: (query: PageQuery) => Promise<unknown>,
+  read: (query: PageQuery) => AsyncIterable<Page>,
+  skipsEmpty = false,
 ): Promise<void> {
   const isFile = output === "csv" && limit === undefined;
-  for (let after = first, hasHeader = false; ; hasHeader = true) {
-    const page = await read({ limit: isFile ? PAGE_LIMIT_MAX : limit, after });
-    writeListing(output, page, { ...listing, isContinuation: hasHeader });
-    const next = property(page, "next");
-    if (typeof next !== "string") return;
-    after = next;
-    if (isFile || all) continue;
+  let isContinuation = false;
+  for await (const page of read({ limit: isFile ? PAGE : limit, after })) {
+    const { next } = page;
+    if (skipsEmpty && next && list(page, listing.list).length === 0) continue;
+    writeListing(output, page, { ...listing, isContinuation });
+    isContinuation = true;
+    if (!next || isFile || all) continue;
     if (output !== "json") (output === "csv" ? process.stderr : process.stdout).write(`more: --after ${next}\n`);
     return;
   }

@@ -1,11 +1,10 @@
 import { Command } from "commander";
+import type { Api } from "../../admin/calls.js";
 import { FORBIDDEN, unless } from "../../admin/errors.js";
 import { restartWarnings } from "../../admin/import/deleted.js";
 import { describeMisspelling, findMisspeltTenants } from "../../admin/import/target.js";
 import type { Body } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
-import type { FolioRestClient } from "../../client/rest/client.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { isTenant } from "../../sequence/text.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -52,15 +51,10 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
   }
 }
 
-async function addTenant(client: FolioRestClient, id: string, options: AddOptions): Promise<Body<"addTenant">> {
+async function addTenant(client: Api, id: string, options: AddOptions): Promise<Body<"addTenant">> {
   // The call changes nothing if it is repeated.
-  const call = { method: "POST", path: `/tenants/${segment(id)}`, repeatability: "read" } as const;
-  const body = { client_id: options.clientId, restart_deleted: options.restartDeleted };
-  const added = (await client.call({ ...call, body }).catch((error: Error) => {
-    // A node before 0.11.0 always restarts, and rejects the field.
-    if (!error.message.includes("restart_deleted is not a field")) throw error;
-    return client.call({ ...call, body: { client_id: options.clientId } });
-  })) as Body<"addTenant">;
+  const request = { tenant: id, client_id: options.clientId, restart_deleted: options.restartDeleted };
+  const added = await client.call("addTenant", request, { repeatability: "read" });
   for (const prefix of added.restarted) warn(`${prefix} starts again from its first number.`);
   if (options.output !== "table") return added;
   if (added.created.length > 0) writeLine(`Created ${added.created.join(", ")}.`);
@@ -69,11 +63,7 @@ async function addTenant(client: FolioRestClient, id: string, options: AddOption
 }
 
 /** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. @returns whether the user agreed */
-async function warnBeforeAdding(
-  client: FolioRestClient,
-  ids: readonly string[],
-  options: AddOptions,
-): Promise<boolean> {
+async function warnBeforeAdding(client: Api, ids: readonly string[], options: AddOptions): Promise<boolean> {
   for (const finding of await findMisspeltTenants(client, ids)) {
     const { tenant, like } = finding;
     const what = like

@@ -1,9 +1,9 @@
 import { Command } from "commander";
+import type { Api } from "../../admin/calls.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import type { Planned } from "../../admin/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
-import type { FolioRestClient } from "../../client/rest/client.js";
 import { SequencesFileError } from "../../node/bootstrap/read-text.js";
 import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -58,16 +58,16 @@ async function readSequences(path: string): Promise<readonly FileSequence[]> {
 
 /** Applies each change only to the version that was previewed. */
 async function applyChanges(
-  client: FolioRestClient,
+  client: Api,
   plan: readonly Planned[],
   { sequences, clientId }: { readonly sequences: readonly FileSequence[]; readonly clientId: string | undefined },
 ): Promise<void> {
   for (const [index, { prefix, outcome, version }] of plan.entries()) {
     if (outcome === "unchanged") continue;
     const headers = version === 0 ? { "if-none-match": "*" } : { "if-match": `"${version}"` };
-    const body = { ...sequences[index]?.settings, client_id: clientId };
+    const request = { ...sequences[index]?.settings, prefix, client_id: clientId };
     try {
-      await client.call({ method: "POST", path: `/config/${prefix}`, body, headers, repeatability: "once" });
+      await client.call("setDefinition", request, { headers });
     } catch (error) {
       if (!(error instanceof FolioError)) throw error;
       const sentence = `${prefix}: ${error.message}; earlier sequences in the file were updated, so run the command again to finish`;

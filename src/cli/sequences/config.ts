@@ -1,14 +1,13 @@
 import { Command, Option } from "commander";
-import { allSequences, get } from "../../admin/audit-reader.js";
+import type { Api } from "../../admin/calls.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
-import type { Body, Definition, Planned } from "../../admin/responses.js";
+import { items, pages } from "../../admin/pages.js";
+import type { Definition, Planned } from "../../admin/responses.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
-import type { FolioRestClient } from "../../client/rest/client.js";
-import { segment } from "../../client/rest/path-segment.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import {
   DEFINITION_SETTINGS,
@@ -77,7 +76,7 @@ function getCommand(): Command {
   const command = new Command("get").description("show a definition").argument("<prefix>", "the sequence");
   return addServerOptions(command, ["folio config get INV", "folio config get INV -o json"]).action(
     async (prefix: string, options: ConnectionOptions) => {
-      const body = await get<"getDefinition">(connect(options), `/config/${segment(prefix)}`);
+      const body = await connect(options).call("getDefinition", { prefix });
       writeRecord(options.output, body, CSV_COLUMNS.definition);
     },
   );
@@ -116,13 +115,8 @@ function setCommand(): Command {
 }
 
 function set(prefix: string, settings: object, options: SetOptions): Promise<Definition> {
-  return connect(options).call({
-    method: "POST",
-    path: `/config/${segment(prefix)}`,
-    body: { ...settings, client_id: options.clientId },
-    headers: options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` },
-    repeatability: "once",
-  }) as Promise<Definition>;
+  const headers = options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` };
+  return connect(options).call("setDefinition", { ...settings, prefix, client_id: options.clientId }, { headers });
 }
 
 function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
@@ -148,10 +142,9 @@ function patternHint(pattern: string, settings: object): string | undefined {
 }
 
 /** Asks the cluster which changes these settings would make. It writes nothing. */
-export async function planFor(client: FolioRestClient, sequences: readonly { prefix: string; settings: object }[]) {
-  const body = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
-  const response = await client.call({ method: "POST", path: "/sequences/plan", body, repeatability: "read" });
-  return (response as Body<"planSequences">).sequences;
+export async function planFor(client: Api, sequences: readonly { prefix: string; settings: object }[]) {
+  const request = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
+  return (await client.call("planSequences", request, { repeatability: "read" })).sequences;
 }
 
 async function previewChange(prefix: string, settings: object, options: SetOptions) {
@@ -176,7 +169,7 @@ async function setListed(
 /** Changes a shared definition and the copies that still follow it. It goes last, so that a rerun finds its old values. */
 async function setWithCopies(prefix: string, settings: object, options: SetOptions): Promise<void> {
   const isPlain = !isPattern(prefix) && tenantOf(prefix) === "";
-  const shared = isPlain ? await get<"getDefinition">(connect(options), `/config/${segment(prefix)}`) : undefined;
+  const shared = isPlain ? await connect(options).call("getDefinition", { prefix }) : undefined;
   if (!shared?.per_tenant) {
     throw new CommandFailure(
       exitCode.usage,
@@ -261,7 +254,7 @@ function listCommand(): Command {
       options: ConnectionOptions & { readonly after?: string; readonly limit?: number },
     ) => {
       const client = connect(options);
-      await writePages(options, DEFINITIONS, (page) => get(client, "/sequences", { prefix, ...page }));
+      await writePages(options, DEFINITIONS, (page) => pages(client, "listSequences", { prefix, ...page }));
     },
   );
 }
@@ -302,12 +295,8 @@ function deleteCommand(): Command {
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(
     async (prefix: string, options: DeleteOptions) => {
       const { reason, force, ifVersion, clientId } = options;
-      const body = await connect(options).call({
-        method: "DELETE",
-        path: `/sequences/${segment(prefix)}`,
-        query: { reason, force, expected_version: ifVersion, client_id: clientId },
-        repeatability: "once",
-      });
+      const request = { prefix, reason, force, expected_version: ifVersion, client_id: clientId };
+      const body = await connect(options).call("deleteSequence", request);
       writeRecord(options.output, body, CSV_COLUMNS.deleted);
     },
   );
@@ -330,7 +319,7 @@ function refreshZonesCommand(): Command {
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
     async (options: SetOptions) => {
       const renewed: Definition[] = [];
-      for await (const definition of allSequences(connect(options))) {
+      for await (const definition of items(connect(options), "listSequences", {})) {
         if (definition.time_zone === "UTC") continue;
         const { prefix, version, time_zone } = definition;
         // Don't overwrite a zone that another operator has just changed.

@@ -2,7 +2,6 @@ import { Command } from "commander";
 import { unless } from "../../admin/errors.js";
 import { readConfig } from "../../admin/format-history.js";
 import { checkNewSequence } from "../../admin/import/target.js";
-import type { Body } from "../../admin/responses.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -40,20 +39,15 @@ export function resetCommand(): Command {
       tenantOf(prefix) === "" ? undefined : await unless(["NOT_FOUND", "VALIDATION_ERROR"], readConfig(client, prefix));
     const warnings = config === undefined ? [] : await checkNewSequence(client, config);
     for (const warning of warnings) process.stderr.write(`${escapeInvisible(warning)}\n`);
-    const body = await client.call({
-      method: "POST",
-      path: "/reset",
-      body: {
-        prefix,
-        new_value: newValue,
-        reason: options.reason,
-        force: options.force,
-        expected_version: options.expectedVersion,
-        period: options.period,
-        ...scopeFields(options),
-        client_id: options.clientId,
-      },
-      repeatability: "once",
+    const body = await client.call("resetCounter", {
+      prefix,
+      new_value: newValue,
+      reason: options.reason,
+      force: options.force,
+      expected_version: options.expectedVersion,
+      period: options.period,
+      ...scopeFields(options),
+      client_id: options.clientId,
     });
     writeRecord(options.output, body, CSV_COLUMNS.reset);
   });
@@ -72,12 +66,7 @@ export function endSkippingCommand(): Command {
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
   ]).action(async ({ reason, clientId, ...options }: EndSkippingOptions) => {
-    const body = (await connect(options).call({
-      method: "POST",
-      path: "/cluster/end-skipping",
-      body: { reason, client_id: clientId },
-      repeatability: "once",
-    })) as Body<"endSkipping">;
+    const body = await connect(options).call("endSkipping", { reason, client_id: clientId });
     if (options.output === "table") writeLine(body.message);
     else writeRecord(options.output, body, CSV_COLUMNS.skippingEnded);
   });

@@ -1,8 +1,6 @@
 import { Command } from "commander";
-import { allSequences, get } from "../../admin/audit-reader.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
-import type { Body } from "../../admin/responses.js";
-import { segment } from "../../client/rest/path-segment.js";
+import { items, pages } from "../../admin/pages.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { pageLimit } from "../base/option-values.js";
@@ -12,7 +10,7 @@ import { type Listing, writeLine, writePages, writeRecord } from "../output/outp
 import { addTenantsCommand } from "./add-tenants.js";
 
 interface TenantOptions extends ConnectionOptions {
-  readonly reason?: string;
+  readonly reason: string;
   readonly clientId?: string;
 }
 
@@ -47,7 +45,7 @@ function listCommand(): Command {
       options: ConnectionOptions & { readonly search?: string; readonly after?: string; readonly limit?: number },
     ) => {
       const client = connect(options);
-      await writePages(options, TENANTS, (page) => get(client, "/tenants", { ...page, search: options.search }));
+      await writePages(options, TENANTS, (page) => pages(client, "listTenants", { ...page, search: options.search }));
     },
   );
 }
@@ -60,22 +58,18 @@ function changeCommand(name: string, description: string, example: string): Comm
   return addServerOptions(command, [`FOLIO_API_KEY=admin-demo folio tenants ${name} ${example}`]);
 }
 
-/** Each of these calls changes nothing if it is repeated. */
-function post(path: string, options: TenantOptions): Promise<unknown> {
-  const body = { reason: options.reason, client_id: options.clientId };
-  return connect(options).call({ method: "POST", path: `/tenants/${path}`, body, repeatability: "read" });
-}
-
 function suspensionCommand(action: "suspend" | "resume", description: string): Command {
   return changeCommand(action, description, `acme --reason '${action === "suspend" ? "unpaid bills" : "paid"}'`)
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .action(async (tenant: string, options: TenantOptions) => {
-      const body = (await post(`${segment(tenant)}/${action}`, options)) as Body<"suspendTenant">;
+      const request = { tenant, reason: options.reason, client_id: options.clientId };
+      // The call changes nothing if it is repeated.
+      const body = await connect(options).call(`${action}Tenant`, request, { repeatability: "read" });
       const state =
         action === "suspend" ? ["is now suspended", "was already suspended"] : ["can draw again", "wasn't suspended"];
       if (options.output === "table") writeLine(`Tenant ${tenant} ${state[body.changed ? 0 : 1]}.`);
       else writeRecord(options.output, body, CSV_COLUMNS.suspension);
-      if ((await allSequences(connect(options), withTenant(tenant, ANY)).next()).done) {
+      if ((await items(connect(options), "listSequences", { prefix: withTenant(tenant, ANY) }).next()).done) {
         process.stderr.write(
           `Warning: ${tenant} has no sequences. Check its spelling and letter case with folio tenants.\n`,
         );

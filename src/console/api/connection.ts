@@ -1,4 +1,4 @@
-import type { Reader } from "../../admin/audit-reader.js";
+import { type Api, type CallOptions, callWith, downloadWith } from "../../admin/calls.js";
 import type { Cluster } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import {
@@ -39,15 +39,20 @@ export class CallFailure extends Error {
   }
 }
 
-export interface CallOptions {
-  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
-  readonly body?: unknown;
-  /** An idempotency key, which allows a retry on another node. Reads are always retried. */
-  readonly key?: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly signal?: AbortSignal;
+type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+interface Limits {
+  readonly signal?: AbortSignal | undefined;
   /** Overrides the default timeout for slow calls. */
   readonly timeoutMs?: number;
+}
+
+interface PathOptions extends Limits {
+  readonly query?: Query;
+  readonly body?: unknown;
+  /** An idempotency key, which allows a retry on another node. Reads are always retried. */
+  readonly key?: string | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 type Listener = (key: string) => void;
@@ -91,17 +96,25 @@ export class Connection {
     this.#bases = [this.#home, ...others.map((address) => `${protocol}//${address}/`)];
   }
 
-  async get<Body>(path: string, options: CallOptions = {}): Promise<Body> {
+  /** Calls an endpoint by its name. Only the shop's pages spell out paths. */
+  readonly call = callWith<CallOptions & Limits>(async ({ method, path, ...fields }, options = {}) => {
+    const all = { ...fields, ...options, key: options.idempotencyKey };
+    return withReplayed(await this.#call(method, `api/v1${path}`, all, sendJson));
+  });
+
+  readonly download = downloadWith(({ path, query }) => this.file(`api/v1${path}`, query));
+
+  /** The connection for calls that end with the signal. */
+  until(signal: AbortSignal): Api {
+    return { call: (name, request, options) => this.call(name, request, { ...options, signal }) };
+  }
+
+  async get<Body>(path: string, options: PathOptions = {}): Promise<Body> {
     return (await this.#call("GET", path, options, sendJson)).body as Body;
   }
 
-  /** The connection as `src/admin` reads from it. */
-  reader(signal?: AbortSignal): Reader {
-    return { call: ({ path, query = {} }) => this.get(`api/v1${path}`, { query, ...(signal && { signal }) }) };
-  }
-
   /** Also returns the version, for a later If-Match. */
-  async versioned<Body>(path: string, options: CallOptions = {}): Promise<Body & { readonly etag: string }> {
+  async versioned<Body>(path: string, options: PathOptions = {}): Promise<Body & { readonly etag: string }> {
     const { body, headers } = await this.#call("GET", path, options, sendJson);
     return { ...(body as Body), etag: headers.get("etag") ?? "*" };
   }
@@ -120,7 +133,7 @@ export class Connection {
   /** Adds `replayed` to the result if the response repeats an earlier one. */
   async post<Body extends object>(
     path: string,
-    options: CallOptions = {},
+    options: PathOptions = {},
   ): Promise<Body & { readonly replayed?: boolean }> {
     return withReplayed(await this.#call("POST", path, options, sendJson)) as Body;
   }
@@ -132,7 +145,7 @@ export class Connection {
   }
 
   /** Downloads a file of any size. */
-  file(path: string, query: Readonly<Record<string, string>>, accept = "*/*"): Promise<Blob> {
+  file(path: string, query: Query, accept = "*/*"): Promise<Blob> {
     const options = { query, headers: { accept }, timeoutMs: FILE_TIMEOUT_MS };
     return this.#call("GET", path, options, (url, request) => sendForFile(url, request, (file) => file.blob()));
   }
@@ -152,7 +165,7 @@ export class Connection {
   async #call<Result>(
     method: string,
     path: string,
-    options: CallOptions,
+    options: PathOptions,
     attempt: (url: URL, request: RestRequest) => Promise<Result>,
   ): Promise<Result> {
     const mayRepeat = method === "GET" || options.key !== undefined;
@@ -170,7 +183,7 @@ export class Connection {
     throw finalFailure(method, errors);
   }
 
-  #request(method: string, { query = {}, body, key, headers, signal, timeoutMs }: CallOptions): RestRequest {
+  #request(method: string, { query = {}, body, key, headers, signal, timeoutMs }: PathOptions): RestRequest {
     return {
       method,
       query: Object.fromEntries(Object.entries(query).filter(([, value]) => value !== "")),

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Body, Cluster, Member } from "../../admin/responses.js";
+import type { Cluster, Member } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Field } from "../components/field.js";
@@ -57,9 +57,8 @@ export function ClusterPage() {
 /** Lists the changes to keys, nodes and the clock from before the page was opened. */
 function EarlierChanges() {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<Body<"listRecords">>(
-    (signal) =>
-      connection.get("api/v1/audit", { query: { kind: "cluster", order: "desc", limit: EVENTS_MAX }, signal }),
+  const { value, error, reload } = useLoaded(
+    (signal) => connection.call("listAllRecords", { kind: "cluster", order: "desc", limit: EVENTS_MAX }, { signal }),
     "cluster",
   );
   return (
@@ -78,7 +77,6 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
   const { leader_id: leader } = cluster;
   const isLeader = id === leader;
   const voters = cluster.nodes.filter((member) => member.kind === "voter").length;
-  const path = `api/v1/cluster/members/${id}`;
   const report = async (call: Promise<{ readonly message: string }>) => showToast((await call).message);
   return (
     <li class={`card node ${isLeader ? "leads" : ""} ${reachable ? "" : "away"}`}>
@@ -100,7 +98,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
             title={`Make node ${id} the leader`}
             action="Hand over"
             if={kind === "voter" && !isLeader && reachable && leader !== null}
-            save={() => report(connection.post("api/v1/cluster/leader", { body: { id } }))}
+            save={() => report(connection.call("transferLeadership", { id }))}
           >
             <p>
               Node {leader} hands over once node {id} has caught up. Clients wait a few milliseconds and see no error.
@@ -111,7 +109,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
             title={`Make node ${id} a voter`}
             action="Make it a voter"
             if={kind === "learner"}
-            save={() => report(connection.post(`${path}/promote`))}
+            save={() => report(connection.call("promoteMember", { id: String(id) }))}
           >
             <p>
               Node {id} will count toward the majority. There will be {voters + 1} voters, of which{" "}
@@ -124,7 +122,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
             title={`Remove node ${id}`}
             action="Remove node"
             isDangerous
-            save={() => report(connection.delete(path))}
+            save={() => report(connection.call("removeMember", { id: String(id) }))}
           >
             <p>{describeRemoval(node, voters, isLeader)}</p>
           </DialogButton>
@@ -146,9 +144,8 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
 /** Adds a node that is already running. The cluster only admits it. */
 function AddNode() {
   const { connection, may, showToast } = useShared();
-  const add = async ({ id, address }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { id: Number(id), address, voter: true };
-    showToast((await connection.post<Body<"addMember">>("api/v1/cluster/members", { body })).message);
+  const add = async ({ id, address = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    showToast((await connection.call("addMember", { id: Number(id), address, voter: true })).message);
   };
   return (
     <DialogButton label="Add a node" title="Add a node" action="Add node" if={may("administrator")} save={add}>
@@ -216,7 +213,7 @@ function Backups({ cluster: { last_backup: last, archive } }: { readonly cluster
   const { connection, may } = useShared();
   const save = async (): Promise<void> => {
     const day = new Date().toISOString().slice(0, "2026-12-18".length);
-    saveAs(await connection.file("api/v1/cluster/backup", { consistency: "linearizable" }), `folio-${day}.backup`);
+    saveAs(await connection.download("downloadBackup", { consistency: "linearizable" }), `folio-${day}.backup`);
   };
   return (
     <section class="card">

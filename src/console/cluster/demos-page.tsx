@@ -8,23 +8,23 @@ const TIMEOUT_MS = 60_000;
 
 const DEMOS = [
   {
-    path: "basic",
+    name: "demoBasic",
     title: "Six documents",
     about: "Two sites draw from one sequence: the numbers stay consecutive.",
   },
   {
-    path: "concurrent",
+    name: "demoConcurrent",
     title: "All at once",
     about: "Four callers draw a hundred numbers at the same time: none is issued twice.",
   },
   {
-    path: "gaps",
+    name: "demoGaps",
     title: "An abandoned invoice",
     about: "Its number is released, and the next invoice gets it: no gap is left.",
   },
-  { path: "load-test", title: "Load", about: "Ten callers draw a thousand numbers as fast as they can." },
+  { name: "demoLoadTest", title: "Load", about: "Ten callers draw a thousand numbers as fast as they can." },
   {
-    path: "failover",
+    name: "demoFailover",
     title: "Kill the leader",
     about: "The leader is killed while numbers are drawn, and drawing continues. Requires an administrator's key.",
   },
@@ -41,24 +41,24 @@ export function DemosPage() {
         <p class="aside">They draw from the sequence INVOICE.</p>
       </div>
       <ul class="demos">
-        {DEMOS.filter(({ path }) => path !== "failover" || may("administrator")).map((demo) => (
-          <Demo key={demo.path} {...demo} />
+        {DEMOS.filter(({ name }) => name !== "demoFailover" || may("administrator")).map((demo) => (
+          <Demo key={demo.name} {...demo} />
         ))}
       </ul>
     </>
   );
 }
 
-function Demo({ path, title, about }: (typeof DEMOS)[number]) {
+function Demo({ name, title, about }: (typeof DEMOS)[number]) {
   const { connection, withKey } = useShared();
-  const [report, setReport] = useState<Body<"demo">>();
+  const [report, setReport] = useState<Body<"demoBasic">>();
   const [error, setError] = useState<Error>();
   const [isRunning, setRunning] = useState(false);
   const run = async (): Promise<void> => {
     setRunning(true);
     setError(undefined);
     try {
-      setReport(await withKey(() => connection.post<Body<"demo">>(`api/v1/demo/${path}`, { timeoutMs: TIMEOUT_MS })));
+      setReport(await withKey(() => connection.call(name, {}, { timeoutMs: TIMEOUT_MS })));
     } catch (failure) {
       setError(failure as Error);
     } finally {

@@ -3,7 +3,6 @@ import { diagnose } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
-import type { Status } from "../../admin/responses.js";
 import type { Connection } from "../api/connection.js";
 
 /** Problems that need attention, as `folio doctor` finds them. */
@@ -30,7 +29,7 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
   const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
   // Without a majority, or with a restricted key, the nodes' own findings are still shown.
   const overlaps = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
-    ? await readOverlaps(connection.reader()).catch(() => [])
+    ? await readOverlaps(connection).catch(() => [])
     : [];
   const findings = [...diagnose(reports, Date.now()), ...overlaps].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
@@ -49,9 +48,9 @@ const TYPOS_SHOWN_MAX = 10;
 
 /** Loads the sequences that look like typos, with how many numbers each has issued. */
 export async function loadTypos(connection: Connection) {
-  const typos = await readTypos(connection.reader());
+  const typos = await readTypos(connection);
   const shown = typos.slice(0, TYPOS_SHOWN_MAX).map(async (typo) => {
-    const status = await connection.get<Status>(`api/v1/status/${encodeURIComponent(typo.prefix)}`);
+    const status = await connection.call("getStatus", { prefix: typo.prefix });
     return { ...typo, issued: status.total_generated, version: status.version };
   });
   return Promise.all(shown);

@@ -24,23 +24,21 @@ const DAY_SECONDS = 86_400;
 export function Keys() {
   const { connection, patterns, showToast } = useShared();
   const [newKey, setNewKey] = useState<NewKey>();
-  const { value, error, reload } = useLoaded<Body<"listKeys">>(
-    (signal) => connection.get("api/v1/keys", { query: { with_keyless: true }, signal }),
+  const { value, error, reload } = useLoaded(
+    (signal) => connection.call("listKeys", { with_keyless: true }, { signal }),
     "keys",
   );
   useEffect(() => connection.onKey(reload), [connection, reload]);
-  const create = async ({ prefixes = "", ...fields }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { ...fields, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) };
-    setNewKey(await connection.post<NewKey>("api/v1/keys", { body }));
+  const create = async ({ name = "", role = "", prefixes = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    setNewKey(await connection.call("makeKey", { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) }));
     reload();
   };
   const replace = async ({ name }: Holder): Promise<void> => {
-    const body = { overlap_seconds: DAY_SECONDS };
-    setNewKey(await connection.post<NewKey>(`api/v1/keys/${encodeURIComponent(name)}/rotate`, { body }));
+    setNewKey(await connection.call("rotateKey", { name, overlap_seconds: DAY_SECONDS }));
     reload();
   };
   const revoke = async ({ name }: Holder): Promise<void> => {
-    await connection.delete(`api/v1/keys/${encodeURIComponent(name)}`);
+    await connection.call("endKey", { name });
     showToast(`Revoked all keys of ${name}`);
     reload();
   };

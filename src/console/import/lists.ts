@@ -20,7 +20,7 @@ import {
   readListFiles,
 } from "../../admin/import/read-files.js";
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
-import { type Counts, dryRunImport, type Post } from "../../admin/import/send.js";
+import { type Counts, dryRunImport, type Sender } from "../../admin/import/send.js";
 import { checkNewSequence, readSingleTarget } from "../../admin/import/target.js";
 import type { Answer, Question } from "../../admin/number-lists/question.js";
 import type { Definition } from "../../admin/responses.js";
@@ -87,19 +87,15 @@ export interface PreparedImport {
 /** @throws Error that names the file if its list can't be imported; it has a `question` if the list is ambiguous */
 export async function prepareImport(request: ListRequest): Promise<PreparedImport> {
   const { connection, prefix, options } = request;
-  const reader = connection.reader();
-  const { notes, ...target } = await readSingleTarget(reader, prefix);
+  const { notes, ...target } = await readSingleTarget(connection, prefix);
   const [definition] = target.formats;
   const list = await readFiles(request, target);
   const plan = planImport(definition, list, { hasDocumentIds: hasDocumentIds(list, options) });
   const problem = findProblem(plan);
   if (problem !== undefined) throw new Error(problem);
   const { runs, voids, misfits } = plan;
-  const posts =
-    (reason: string): Post =>
-    (path, fields) =>
-      connection.post(`api/v1${path}`, { body: { ...fields, reason } });
-  const dryRun = () => dryRunImport(reader, target, list, plan, posts("dry run"));
+  const sender = (reason: string): Sender => ({ client: connection, author: { reason }, watch: (call) => call });
+  const dryRun = () => dryRunImport(target, list, plan, sender("dry run"));
   const expected = await dryRun();
   return {
     series: plan.series.map(({ period, scopeKey, numbers, missing }) => ({
@@ -123,7 +119,7 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
       if (runs.length === 0) throw new Error(`The list has no numbers from ${prefix}.`);
       // The user may have signed in since the preview.
       const { corrections, write } = await dryRun();
-      return { ...(await write(posts(reason))), corrected: corrections.length };
+      return { ...(await write(sender(reason))), corrected: corrections.length };
     },
   };
 }
@@ -140,13 +136,12 @@ export interface Comparison {
 
 /** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
 export async function compare(request: ListRequest): Promise<Comparison> {
-  const reader = request.connection.reader();
-  const sequence = { ...(await readFormats(reader, request.prefix)), isComparison: true };
+  const sequence = { ...(await readFormats(request.connection, request.prefix)), isComparison: true };
   const list = await readFiles(request, sequence);
   const reconciliation = new Reconciliation(sequence.formats, list, {
     hasDocumentIds: hasDocumentIds(list, request.options),
   });
-  await addIssuedNumbers(reader, sequence, reconciliation);
+  await addIssuedNumbers(request.connection, sequence, reconciliation);
   const findings = reconciliation.findings().map((finding) => {
     const what = [FINDING_TEXTS[finding.kind], describeDates(finding)].filter((text) => text !== "").join(": ");
     return { ...finding, what, lineNumbers: abridge(finding.lines) };

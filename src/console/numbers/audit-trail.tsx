@@ -1,4 +1,4 @@
-import type { AuditEntry, Body } from "../../admin/responses.js";
+import type { AuditEntry, Request } from "../../admin/responses.js";
 import { inTenant } from "../access.js";
 import { describeAction, describeNumbers } from "../api/audit-record.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -90,7 +90,8 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
   const prefix = usePattern(query);
   const kinds = KINDS.filter(([kind]) => kind !== "cluster" || (may("administrator") && tenant === ""));
   const filters = {
-    kind: given("kind"),
+    // The API rejects any other word.
+    kind: given("kind") as Request<"listAllRecords">["kind"],
     document_ref: given("document_ref"),
     site: given("site"),
     generated_by: given("generated_by"),
@@ -98,9 +99,9 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
     to: startOfDay(given("to"), 1),
   };
   const after = given("after");
-  const { value, error, reload } = useLoaded<Body<"listRecords">>(
+  const { value, error, reload } = useLoaded(
     (signal) =>
-      connection.get("api/v1/audit", { query: { ...filters, prefix, after, order: "desc", limit: PAGE }, signal }),
+      connection.call("listAllRecords", { ...filters, prefix, after, order: "desc", limit: PAGE }, { signal }),
     `${prefix} ${JSON.stringify(filters)} ${after}`,
   );
   const filter = (event: SubmitEvent): void => {
@@ -114,7 +115,7 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
       <h2>Activity</h2>
       <Patterns page="numbers" shown={prefix} />
       <form class="draw" key={query.toString()} onSubmit={filter}>
-        <ChoiceField label="What" name="kind" choices={kinds} chosen={filters.kind} />
+        <ChoiceField label="What" name="kind" choices={kinds} chosen={given("kind")} />
         {FIELDS.map(([name, label, type]) => (
           <Field key={name} label={label} name={name} type={type} defaultValue={given(name)} />
         ))}

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { AuditEntry, Body } from "../../admin/responses.js";
+import type { AuditEntry } from "../../admin/responses.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Chart } from "../components/chart.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -129,16 +129,10 @@ function useRecentDraws(connection: Connection, prefix: string): RecentDraws {
   return recent;
 }
 
-function eventsAfter(
-  after: string,
-  prefix: string,
-  connection: Connection,
-  signal: AbortSignal,
-): Promise<Body<"listEvents">> {
+function eventsAfter(after: string, prefix: string, connection: Connection, signal: AbortSignal) {
   // The call with `latest` only fetches the cursor to start from, so it needn't wait.
   const wait = after === "latest" ? {} : { wait_seconds: WAIT_SECONDS };
-  const query = { kind: "drawn", prefix, after, limit: PAGE, ...wait };
-  return connection.get<Body<"listEvents">>("api/v1/events", { query, signal });
+  return connection.call("listEvents", { kind: "drawn", prefix, after, limit: PAGE, ...wait }, { signal });
 }
 
 /** A cluster that has since been restored may reject the cursor. */

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
-import type { Body, FoundNumbers } from "../../admin/responses.js";
+import { isUnsupported } from "../../admin/calls.js";
+import type { FoundNumbers } from "../../admin/responses.js";
 import type { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
@@ -41,8 +42,8 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, check, onDon
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
     await check?.();
-    const body = { prefix, full_number: fullNumber, message_id: messageId, reason };
-    const { note } = await connection.post<Body<"release" | "void">>(`api/v1/${kind}`, { body });
+    const request = { prefix, full_number: fullNumber, message_id: messageId, reason };
+    const { note } = await connection.call(kind, request);
     showToast(`${prefix}: ${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
     onDone();
   };
@@ -71,13 +72,12 @@ export function Explain({ found, onDone }: ExplainProps) {
   const { connection, may, showToast } = useShared();
   const { prefix, full_number: fullNumber, document_ref: documentRef } = found;
   const about = `${fullNumber} of ${prefix}`;
-  const explain = async ({ reason }: Readonly<Record<string, string>>): Promise<void> => {
-    const send = (subject: object) =>
-      connection.post(`api/v1/audit/${encodeURIComponent(prefix)}`, { body: { reason, ...subject } });
-    await send({ full_number: fullNumber, message_id: found.message_id }).catch((failure: CallFailure) => {
+  const explain = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    const request = { prefix, reason, full_number: fullNumber, message_id: found.message_id };
+    await connection.call("explain", request).catch((failure: CallFailure) => {
       // Until an upgrade is finished, only a document can be explained.
-      const isRefused = ["NOT_EXECUTED", "VALIDATION_ERROR"].includes(failure.code);
-      return isRefused && documentRef !== "" ? send({ document_ref: documentRef }) : Promise.reject(failure);
+      if (documentRef === "" || !(failure.code === "NOT_EXECUTED" || isUnsupported(failure))) throw failure;
+      return connection.call("explain", { prefix, reason, document_ref: documentRef });
     });
     showToast(`Your explanation for ${about} was recorded`);
     onDone();
@@ -108,18 +108,15 @@ export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
   /** The date whose warnings the user has seen. */
   const [warnedDate, setWarnedDate] = useState<string>();
   const correct = async (fields: Readonly<Record<string, string>>): Promise<void> => {
-    const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
-    const send = (more: object) =>
-      connection.post<Body<"correctDate">>(`api/v1/dates/${encodeURIComponent(prefix)}`, {
-        body: { full_number: fullNumber, ...given, ...more },
-      });
-    const { warnings } = await send({ dry_run: true });
-    if (warnings.length > 0 && warnedDate !== fields["document_date"]) {
-      setWarnedDate(fields["document_date"]);
+    const { document_date: date = "", reason = "", generated_by: person } = fields;
+    const request = { prefix, full_number: fullNumber, document_date: date, reason, generated_by: person || undefined };
+    const { warnings } = await connection.call("correctDate", { ...request, dry_run: true });
+    if (warnings.length > 0 && warnedDate !== date) {
+      setWarnedDate(date);
       throw new Error(`${warnings.join(". ")}. Check the date.`);
     }
-    await send({});
-    showToast(`${prefix}: ${fullNumber} is now dated ${fields["document_date"]}`);
+    await connection.call("correctDate", request);
+    showToast(`${prefix}: ${fullNumber} is now dated ${date}`);
     onDone();
   };
   return (

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Body, FoundNumbers } from "../../admin/responses.js";
+import type { FoundNumbers } from "../../admin/responses.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -62,10 +62,7 @@ function DocumentRecords({ term, patterns, hasNumbers }: Search & { readonly has
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(async (signal) => {
     const read = (prefix: string) =>
-      connection.get<Body<"listRecords">>("api/v1/audit", {
-        query: { prefix, document_ref: term, order: "desc" },
-        signal,
-      });
+      connection.call("listAllRecords", { prefix, document_ref: term, order: "desc" }, { signal });
     const records = (await Promise.all(patterns.map(read))).flatMap((page) => page.records);
     return withoutRepeats(records);
   }, `${patterns} ${term}`);
@@ -104,11 +101,12 @@ async function find(
   let skipped: string | undefined;
   for (const query of [...spellings.map((text) => ({ full_number: text })), ...counters]) {
     try {
-      return await connection.get<FoundNumbers>("api/v1/numbers", {
-        query: { ...query, prefix },
-        signal,
-        timeoutMs: SEARCH_TIMEOUT_MS,
-      });
+      const found = await connection.call(
+        "findNumbers",
+        { ...query, prefix },
+        { signal, timeoutMs: SEARCH_TIMEOUT_MS },
+      );
+      if ("numbers" in found) return found;
     } catch (failure) {
       if (!(failure instanceof CallFailure) || failure.status !== 404) throw failure;
       // Only the 404 for a skipped number names the field that was searched by.

@@ -1,5 +1,4 @@
 import { useState } from "preact/hooks";
-import type { Body } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field, ReasonField } from "../components/field.js";
@@ -18,21 +17,19 @@ const MODES = [
 /** Lists a sequence's closed days, with forms to review, close and reopen a period. */
 export function Closings({ prefix }: { readonly prefix: string }) {
   const { connection, may, showToast } = useShared();
-  const path = `api/v1/periods/${encodeURIComponent(prefix)}`;
-  const { value, error, reload } = useLoaded<Body<"listClosings">>(
-    (signal) => connection.get(path, { signal }),
+  const { value, error, reload } = useLoaded(
+    (signal) => connection.call("listClosings", { prefix }, { signal }),
     prefix,
   );
   /** The period whose unconfirmed numbers the user has seen. */
   const [warned, setWarned] = useState<{ readonly period: string; readonly lines: readonly string[] }>();
-  const close = async (body: Readonly<Record<string, string>>): Promise<void> => {
-    const { period = "", mode } = body;
+  const close = async ({ period = "", mode = "", reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
     const lines = mode === "open" ? [] : await loadUnconfirmedWarning(connection, prefix, period);
     if (lines.length > 0 && warned?.period !== period) {
       setWarned({ period, lines });
       throw new Error("Nothing was closed yet. To close the period anyway, choose “Save” again.");
     }
-    const { message } = await connection.post<Body<"closePeriod">>(`${path}/close`, { body });
+    const { message } = await connection.call("closePeriod", { prefix, period, mode, reason });
     setWarned(undefined);
     showToast(message);
     reload();

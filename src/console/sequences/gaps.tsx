@@ -1,4 +1,4 @@
-import type { Body, Gap } from "../../admin/responses.js";
+import type { Gap } from "../../admin/responses.js";
 import { coversScope } from "../access.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
@@ -24,8 +24,8 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
   // Unless each site has its own counter, a gap doesn't show which site reserved it.
   const maySettle = ({ scope_key: key }: Gap) =>
     may("drawer") && (!key.startsWith("site=") || coversScope(shared, key));
-  const { value, error, reload } = useLoaded<Body<"listGaps">>(
-    (signal) => connection.get(`api/v1/gaps/${encodeURIComponent(prefix)}`, { query: { limit: SHOWN }, signal }),
+  const { value, error, reload } = useLoaded(
+    (signal) => connection.call("listGaps", { prefix, limit: SHOWN }, { signal }),
     `${prefix} ${round}`,
   );
   const columns: readonly Column<Gap>[] = [
@@ -91,9 +91,8 @@ function GapNumbers({ prefix, gap }: { readonly prefix: string; readonly gap: Ga
 function Reserved({ prefix, gap, onSettled }: { readonly prefix: string } & { gap: Gap; onSettled: () => void }) {
   const { connection, showToast } = useShared();
   const numbers = gap.first_full_number ?? pluralize(gap.count, "number");
-  const settle = (action: "confirm" | "release", done: string) => async (body: Readonly<Record<string, string>>) => {
-    const id = encodeURIComponent(`${prefix}~${gap.message_id}`);
-    await connection.post(`api/v1/reservations/${id}/${action}`, { body });
+  const settle = (action: "confirm" | "release", done: string) => async (fields: Readonly<Record<string, string>>) => {
+    await connection.call(`${action}Reservation`, { ...fields, id: `${prefix}~${gap.message_id}` });
     showToast(`${prefix}: ${numbers} ${done}`);
     onSettled();
   };

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Definition, Status } from "../../admin/responses.js";
+import type { Definition } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ReasonField } from "../components/field.js";
@@ -18,10 +18,15 @@ export function NextNumber({ definition, onDone }: NextNumberProps) {
   const { prefix, scope, step } = definition;
   const [next, setNext] = useState("");
   const [scopeValue, setScopeValue] = useState("");
-  const set = async ({ next: wanted, repeat, ...fields }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { ...fields, prefix, new_value: Number(wanted) - step, force: repeat === "on" };
-    await (await loadLists()).checkNewSequence(connection.reader(), definition);
-    await connection.post("api/v1/reset", { body });
+  const set = async ({
+    next: wanted,
+    repeat,
+    reason = "",
+    ...fields
+  }: Readonly<Record<string, string>>): Promise<void> => {
+    const request = { ...fields, prefix, reason, new_value: Number(wanted) - step, force: repeat === "on" };
+    await (await loadLists()).checkNewSequence(connection, definition);
+    await connection.call("resetCounter", request);
     showToast(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is no. ${wanted}`);
     onDone();
   };
@@ -73,13 +78,16 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
   const { value, error } = useLoaded(
     async (signal) => {
       if (where[scope] === "") return undefined;
-      const path = `api/v1/status/${encodeURIComponent(prefix)}`;
       const [status, { checkNewSequence, numberWriter }] = await Promise.all([
-        connection.get<Status>(path, { query: { ...where, or_shared: definition.version === 0 || undefined }, signal }),
+        connection.call(
+          "getStatus",
+          { ...where, prefix, or_shared: definition.version === 0 || undefined },
+          { signal },
+        ),
         loadLists(),
       ]);
       // A misspelt id is reported when the form is submitted.
-      const warnings = await checkNewSequence(connection.reader(), definition).catch(() => []);
+      const warnings = await checkNewSequence(connection, definition).catch(() => []);
       return { status, warnings, write: numberWriter({ config: definition, ...where }) };
     },
     `${prefix} ${JSON.stringify(where)}`,

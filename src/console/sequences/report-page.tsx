@@ -97,9 +97,8 @@ function Close({
   const { prefix, period } = figures;
   const isOpen = figures.mode === "open";
   const [mode, setMode] = useState(isOpen ? "soft" : "hard");
-  const close = async (fields: Readonly<Record<string, string>>): Promise<void> => {
-    const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
-    await connection.post(`api/v1/periods/${encodeURIComponent(prefix)}/close`, { body: { period, ...given } });
+  const close = async ({ reason = "", generated_by: person }: Readonly<Record<string, string>>): Promise<void> => {
+    await connection.call("closePeriod", { prefix, period, mode, reason, generated_by: person || undefined });
     showToast(`${periodName} is closed. Print the report, and save it for the auditor.`);
     onClosed();
   };

@@ -1,13 +1,12 @@
 import {
   auditorFile,
   closingWarnings,
-  type PeriodReport,
   periodName,
   recordsQuery,
   reportDocument,
   reportName,
 } from "../../admin/period-report.js";
-import type { Body, Unconfirmed } from "../../admin/responses.js";
+import type { Unconfirmed } from "../../admin/responses.js";
 import { hasUnconfirmed, readUnconfirmed, readUnconfirmedOf, unconfirmedWarning } from "../../admin/unconfirmed.js";
 import type { Connection } from "../api/connection.js";
 import { recentMonths } from "../format.js";
@@ -18,14 +17,13 @@ const TIMEOUT_MS = 600_000;
 export type Report = Awaited<ReturnType<typeof loadReport>>;
 
 function loadFigures(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
-  const path = `api/v1/periods/${encodeURIComponent(prefix)}/report`;
-  return connection.get<PeriodReport>(path, { query: { period }, ...(signal && { signal }), timeoutMs: TIMEOUT_MS });
+  return connection.call("reportPeriod", { prefix, period }, { signal, timeoutMs: TIMEOUT_MS });
 }
 
 /** Loads the lines that list a period's unconfirmed numbers. A failure is a warning too, so that it can't prevent a close. */
 export async function loadUnconfirmedWarning(connection: Connection, prefix: string, period: string) {
   try {
-    return await unconfirmedWarning(connection.reader(), await loadFigures(connection, prefix, period));
+    return await unconfirmedWarning(connection, await loadFigures(connection, prefix, period));
   } catch (error) {
     return [`The period couldn't be checked for unconfirmed numbers: ${(error as Error).message}`];
   }
@@ -39,13 +37,13 @@ export async function loadReport(connection: Connection, prefix: string, period:
     document: reportDocument(figures),
     periodName: periodName(period),
     fileName: `${reportName(figures)}.json`,
-    unconfirmed: await unconfirmedWarning(connection.reader(signal), figures),
+    unconfirmed: await unconfirmedWarning(connection.until(signal), figures),
     warnings: (isHard: boolean) => closingWarnings(figures, isHard),
   };
 }
 
 export async function loadAuditorFile(connection: Connection, { figures }: Report): Promise<Blob> {
-  const exported = await connection.file(`api/v1/export/${encodeURIComponent(figures.prefix)}`, recordsQuery(figures));
+  const exported = await connection.download("exportRecords", recordsQuery(figures));
   const parts: string[] = [];
   for await (const part of auditorFile(figures, (await exported.text()).split("\n"))) parts.push(part);
   return new Blob(parts, { type: "application/json" });
@@ -61,15 +59,13 @@ const AGE_MS = 3_600_000;
  * Reports are expensive, so a short list decides which to load. A long one may hide later months.
  */
 export async function loadUnsettled(connection: Connection, prefix: string, signal: AbortSignal) {
-  const reader = connection.reader(signal);
+  const reader = connection.until(signal);
   const selection = { before: new Date(Date.now() - AGE_MS).toISOString(), most: SHOWN };
   const all = await readUnconfirmed(reader, prefix, selection);
   // Nodes of 0.10.0 send no date.
   const monthOf = (entry: Partial<Unconfirmed>) => entry.document_date?.slice(0, "2026-11".length) ?? "";
   const months = new Set([...all.entries.map(monthOf), ...(all.isComplete ? [] : recentMonths(0))]);
-  const { closings } = await connection.get<Body<"listClosings">>(`api/v1/periods/${encodeURIComponent(prefix)}`, {
-    signal,
-  });
+  const { closings } = await reader.call("listClosings", { prefix });
   // This only saves loading a report, so it may miss a short month.
   const isFinal = (month: string) =>
     closings.some(

@@ -1,5 +1,5 @@
 import { useRef, useState } from "preact/hooks";
-import type { Body, Definition, Planned } from "../../admin/responses.js";
+import type { Definition } from "../../admin/responses.js";
 import { PROFILE_NAMES, type ProfileName } from "../../sequence/definition/definition.js";
 import { localName, withTenant } from "../../sequence/tenants.js";
 import { CallFailure } from "../api/connection.js";
@@ -29,10 +29,10 @@ const RULE_DEFAULTS = {
 interface Fields extends Partial<typeof RULE_DEFAULTS> {
   readonly prefix: string;
   readonly format_template: string;
-  readonly reset_rule: string;
-  readonly scope: string;
+  readonly reset_rule: Definition["reset_rule"];
+  readonly scope: Definition["scope"];
   readonly time_zone: string;
-  readonly gap_policy: string;
+  readonly gap_policy: Definition["gap_policy"];
   readonly description: string;
   /** `start` and `maximum` are kept as typed; "" means the default. */
   readonly start: string;
@@ -124,11 +124,11 @@ function useSave(definition: Definition | undefined) {
       saved.current?.prefix === prefix && saved.current.version > 0
         ? { "if-match": `"${saved.current.version}"` }
         : { "if-none-match": "*" };
-    const body = { ...settings, start: startsOnce ? 1 : start };
-    saved.current = await connection.post<Definition>(`api/v1/config/${encodeURIComponent(prefix)}`, { body, headers });
+    const request = { ...settings, prefix, start: startsOnce ? 1 : start };
+    saved.current = await connection.call("setDefinition", request, { headers });
     if (!startsOnce) return;
     const reset = { prefix, new_value: start - 1, reason: `the sequence started at ${start}` };
-    await connection.post("api/v1/reset", { body: reset }).catch((failure: Error) => {
+    await connection.call("resetCounter", reset).catch((failure: Error) => {
       throw new Error(`${prefix} was created, but may still start at 1: ${failure.message}`);
     });
   };
@@ -176,7 +176,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
         name="reset_rule"
         choices={RULES}
         chosen={fields.reset_rule}
-        onChoice={(rule) => set({ reset_rule: rule })}
+        onChoice={(rule) => set({ reset_rule: rule as Fields["reset_rule"] })}
       />
       <Preview fields={fields} />
       {/* The browser can only point at an invalid field that is visible. */}
@@ -298,11 +298,10 @@ function Preview({ fields }: { readonly fields: Fields }) {
   const { connection } = useShared();
   const settled = useDebounced(fields);
   const subject = JSON.stringify(settled);
-  const { value, error } = useLoaded<Planned | undefined>(async (signal) => {
+  const { value, error } = useLoaded(async (signal) => {
     if (localName(settled.prefix) === "") return undefined;
-    const body = { sequences: [toSettings(settled)] };
-    return (await connection.post<Body<"planSequences">>("api/v1/sequences/plan?preview=true", { body, signal }))
-      .sequences[0];
+    const request = { sequences: [toSettings(settled)], preview: true };
+    return (await connection.call("planSequences", request, { signal })).sequences[0];
   }, subject);
   // Don't interrupt typing: saving asks for the key.
   const isLocked = error instanceof CallFailure && error.needsKey;

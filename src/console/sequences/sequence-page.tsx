@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { getOrShared } from "../../admin/audit-reader.js";
-import type { Body, Definition, EndpointName, Status } from "../../admin/responses.js";
+import { orShared } from "../../admin/audit-reader.js";
+import type { Body, Definition, Status } from "../../admin/responses.js";
 import { fileStem, localName } from "../../sequence/tenants.js";
 import { DialogButton, Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -43,16 +43,17 @@ interface NextNumbersProps {
 function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(async (signal) => {
-    const { series } = await connection.get<Body<"validateNumbers">>("api/v1/validate", {
-      query: { prefix, limit: SERIES_MAX },
-      signal,
-    });
+    const { series } = await connection.call("validateNumbers", { prefix, limit: SERIES_MAX }, { signal });
+    const scopeField = (name: string) => ({ [scope]: name });
     const begin = `${scope}=`;
     const keys = series.map(({ scope_key: key }) => key).filter((key) => key.startsWith(begin));
     const names = [...new Set(keys)].map((key) => key.slice(begin.length)).sort();
-    const path = `api/v1/status/${encodeURIComponent(prefix)}`;
     const shown = names.slice(0, SHOWN_MAX).map(async (name) => {
-      const { next_full_number: next } = await connection.get<Status>(path, { query: { [scope]: name }, signal });
+      const { next_full_number: next } = await connection.call(
+        "getStatus",
+        { ...scopeField(name), prefix },
+        { signal },
+      );
       return { name, next };
     });
     return { counters: await Promise.all(shown), more: names.length - shown.length };
@@ -84,10 +85,13 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   const { connection } = useShared();
   const [round, setRound] = useState(0);
   // Before its first use, a tenant's sequence is shown as the copy that it will be.
-  const read = <Name extends EndpointName>(path: string, signal: AbortSignal) =>
-    getOrShared<Name>(connection.reader(signal), prefix, `/${path}/${encodeURIComponent(prefix)}`);
-  const status = useLoaded((signal) => read<"getStatus">("status", signal), prefix, EVERY_MS);
-  const { value: definition, error, reload } = useLoaded((signal) => read<"getDefinition">("config", signal), prefix);
+  const request = orShared(prefix);
+  const status = useLoaded((signal) => connection.call("getStatus", request, { signal }), prefix, EVERY_MS);
+  const {
+    value: definition,
+    error,
+    reload,
+  } = useLoaded((signal) => connection.call("getDefinition", request, { signal }), prefix);
   const exists = definition !== undefined && definition.version > 0;
   // With tenant_required, only the copies have numbers, unless it issued some before.
   const isCounted = definition?.tenant_required !== true;
@@ -198,11 +202,9 @@ const FORMATS = [
 /** Saves the records of a sequence, as a table or as `folio verify` checks them. */
 function Export({ prefix }: { readonly prefix: string }) {
   const { connection } = useShared();
-  const save = async ({ format = "csv", period = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    saveAs(
-      await connection.file(`api/v1/export/${encodeURIComponent(prefix)}`, { format, period }),
-      `${fileStem(prefix)}.${format}`,
-    );
+  const save = async ({ format: chosen, period }: Readonly<Record<string, string>>): Promise<void> => {
+    const [format] = FORMATS.find(([name]) => name === chosen) ?? FORMATS[0];
+    saveAs(await connection.download("exportRecords", { prefix, format, period }), `${fileStem(prefix)}.${format}`);
   };
   return (
     <DialogButton label="Export" title={`Export ${prefix}`} action="Save the file" save={save}>
@@ -225,8 +227,8 @@ function Reserve({ definition, onDone }: TaskProps) {
   const { prefix } = definition;
   const { connection, showToast } = useShared();
   const reserve = async ({ count, ttl_seconds: ttl, ...scope }: Readonly<Record<string, string>>): Promise<void> => {
-    const body = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...scope };
-    const { full_numbers: numbers } = await connection.post<Body<"reserve">>("api/v1/reservations", { body });
+    const request = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...scope };
+    const { full_numbers: numbers } = await connection.call("reserve", request);
     const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
     showToast(`${held} reserved for ${span(Number(ttl))}`);
     onDone();

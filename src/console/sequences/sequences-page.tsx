@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Body } from "../../admin/responses.js";
+import type { Body, Request } from "../../admin/responses.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import { inTenant } from "../access.js";
 import { Dialog } from "../components/dialog.js";
@@ -25,7 +25,7 @@ type Activity = Body<"listActivity">["sequences"][number];
 
 interface Found extends SequencePage {
   /** The query that selected this page. */
-  readonly page: Readonly<Record<string, string | number>>;
+  readonly page: Request<"listActivity">;
 }
 
 /** All sequences, a page at a time: there may be very many. */
@@ -41,8 +41,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
     async (signal) => {
       const find = async (start: string): Promise<Found> => {
         const page = { after, starts_with: inTenant(shared, start) || withTenant(tenant, ""), limit: PAGE };
-        const query = { ...page, with_status: "true" };
-        return { ...(await connection.get<SequencePage>("api/v1/sequences", { query, signal })), page };
+        return { ...(await connection.call("listSequences", { ...page, with_status: true }, { signal })), page };
       };
       const found = await find(wanted);
       // Most prefixes are uppercase, but few people type them that way.
@@ -86,8 +85,8 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
 /** Links to the shared sequences that the tenant hasn't used yet, so that its old numbers can be imported first. */
 function UnusedCopies({ used }: { readonly used: readonly Listed[] }) {
   const { connection, tenant } = useShared();
-  const { value } = useLoaded<SequencePage>(
-    (signal) => connection.get("api/v1/sequences", { query: { prefix: ANY, limit: SHARED_MAX }, signal }),
+  const { value } = useLoaded(
+    (signal) => connection.call("listSequences", { prefix: ANY, limit: SHARED_MAX }, { signal }),
     "shared",
   );
   const copies = (value?.sequences ?? []).flatMap((one) => (one.per_tenant ? withTenant(tenant, one.prefix) : []));
@@ -116,8 +115,8 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
   const { connection } = useShared();
   const canDraw = useCanDraw();
   // Loaded after the sequences, because the first call may have to count a whole day of draws.
-  const { value: recent } = useLoaded<Body<"listActivity">>(
-    (signal) => connection.get("api/v1/sequences/activity", { query: page, signal }),
+  const { value: recent } = useLoaded(
+    (signal) => connection.call("listActivity", page, { signal }),
     JSON.stringify(page),
     ACTIVITY_EVERY_MS,
   );

@@ -21,11 +21,10 @@ export function Typos({ value: typos = [], reload }: ReturnType<typeof useTypos>
   return (
     <ul class="notes">
       {typos.map(({ prefix, meant, issued, version }) => {
-        const name = encodeURIComponent(prefix);
         // Deleting it would let the next draw with the same typo repeat its numbers.
-        const request = { body: { is_active: false }, headers: { "if-match": `"${version}"` } };
-        const deactivate = () => connection.post(`api/v1/config/${name}`, request);
-        const keep = () => connection.post(`api/v1/config/${name}`, { body: {}, headers: { "if-match": "*" } });
+        const headers = { "if-match": `"${version}"` };
+        const deactivate = () => connection.call("setDefinition", { prefix, is_active: false }, { headers });
+        const keep = () => connection.call("setDefinition", { prefix }, { headers: { "if-match": "*" } });
         return (
           <li key={prefix} class="urgent">
             <p>

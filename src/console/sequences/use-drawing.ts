@@ -1,15 +1,8 @@
 import { useState } from "preact/hooks";
-import type { Drawn } from "../../admin/responses.js";
+import type { Drawn, Request } from "../../admin/responses.js";
 import { useShared } from "../state.js";
 
-export interface DrawRequest {
-  readonly prefix: string;
-  readonly document_ref?: string;
-  readonly document_date?: string;
-  readonly site?: string;
-  readonly partition?: string;
-  readonly document_type?: string;
-}
+type DrawRequest = Request<"drawNumber">;
 
 export interface Drawing {
   /** Resolves to undefined if the draw failed; `error` says why. */
@@ -22,12 +15,12 @@ export function useDrawing(): Drawing {
   const { connection, withKey } = useShared();
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
-  const draw = async (body: DrawRequest): Promise<Drawn | undefined> => {
+  const draw = async (request: DrawRequest): Promise<Drawn | undefined> => {
     setBusy(true);
     // One idempotency key for each click, so that retries on any node draw only once.
     const key = newIdempotencyKey();
     try {
-      const drawn = await withKey(() => connection.post<Drawn>("api/v1/next", { body, key }));
+      const drawn = await withKey(() => connection.call("drawNumber", request, { idempotencyKey: key }));
       setError(undefined);
       return drawn;
     } catch (failure) {

@@ -15,7 +15,7 @@ const EVERY_MS = 10_000;
 export function useTenant(connection: Connection, id: string, principal: string | undefined) {
   const isWanted = ({ tenant }: Tenant) => id === "" || tenant === id;
   const query = id === "" ? { limit: 1 } : { search: id };
-  const find = (signal: AbortSignal) => findTenants(connection.reader(signal), query, (found) => found.some(isWanted));
+  const find = (signal: AbortSignal) => findTenants(connection.until(signal), query, (found) => found.some(isWanted));
   return useLoaded(async (signal) => (await find(signal)).find(isWanted), `${id} ${principal}`, EVERY_MS);
 }
 
@@ -41,7 +41,7 @@ function TenantList({ page, onClose }: { readonly page: string; readonly onClose
     const isExact = ({ tenant }: Tenant) => tenant === search;
     // The search goes on until it has the exact match, because "1" is part of many ids.
     const isEnough = (found: readonly Tenant[]) => found.length > SHOWN_MAX && (search === "" || found.some(isExact));
-    const found = await findTenants(connection.reader(signal), { search }, isEnough);
+    const found = await findTenants(connection.until(signal), { search }, isEnough);
     return [...found.filter(isExact), ...found.filter((one) => !isExact(one))];
   }, search);
   // The results of an earlier search must not be chosen by a quick Enter.

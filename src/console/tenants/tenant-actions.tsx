@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
 import { findTenants } from "../../admin/audit-reader.js";
-import type { Body } from "../../admin/responses.js";
 import { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
@@ -16,20 +15,17 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
   /** The id whose deleted sequence the user was told about. */
   const [deleted, setDeleted] = useState<string>();
   const add = async ({ tenant: id = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    const found = await findTenants(connection.reader(), { search: id });
+    const found = await findTenants(connection, { search: id });
     const twin = found.find(({ tenant }) => tenant !== id && tenant.toLowerCase() === id.toLowerCase());
     if (twin !== undefined && warned !== id) {
       setWarned(id);
       throw new Error(`${twin.tenant} already exists. If ${id} is a different company, choose “Add tenant” again.`);
     }
-    const path = `api/v1/tenants/${encodeURIComponent(id)}`;
     const { created, restarted } = await connection
-      .post<Body<"addTenant">>(path, { body: { restart_deleted: deleted === id } })
+      .call("addTenant", { tenant: id, restart_deleted: deleted === id })
       .catch(async (failure: unknown) => {
         if (!(failure instanceof CallFailure) || failure.field !== "restart_deleted") throw failure;
-        // A node before 0.11.0 always restarts, and rejects the field.
-        if (failure.code === "VALIDATION_ERROR") return connection.post<Body<"addTenant">>(path, { body: {} });
-        const warnings = await (await loadLists()).restartWarnings(connection.reader(), [id]);
+        const warnings = await (await loadLists()).restartWarnings(connection, [id]);
         setDeleted(id);
         throw new Error([...warnings, "To start over instead, choose “Add tenant” again."].join(". "));
       });
@@ -59,8 +55,8 @@ export function Suspension() {
   const { connection, may, tenant, isSuspended, reloadTenant, showToast } = useShared();
   const action = isSuspended ? "Resume" : "Suspend";
   const title = `${action} ${tenant}`;
-  const save = async (body: Readonly<Record<string, string>>): Promise<void> => {
-    await connection.post(`api/v1/tenants/${encodeURIComponent(tenant)}/${action.toLowerCase()}`, { body });
+  const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    await connection.call(isSuspended ? "resumeTenant" : "suspendTenant", { tenant, reason });
     showToast(`${tenant} was ${isSuspended ? "resumed" : "suspended"}`);
     reloadTenant();
   };

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { follow } from "../../admin/pages.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { from, until } from "../../cli/base/dates.js";
 import { count, counter, pageLimit } from "../../cli/base/option-values.js";
@@ -121,17 +122,14 @@ function historyCommand(): Command {
     "folio stock history --from 2026-12-01 --to 2026-12-31 -o csv > december.csv",
   ]).action(async (productId: string | undefined, options: HistoryOptions) => {
     const client = connectToStock(options);
-    await writePages(options, CHANGES, async ({ limit = 20, after: cursor }) => {
-      const query = {
-        product_id: productId,
-        from: options.from,
-        to: options.to,
-        page_size: Math.min(100, limit),
-        cursor,
-      };
-      const call = { method: "GET", path: "/stock/changes", query, repeatability: "read" } as const;
-      const { data: changes, meta } = await callList(client, call);
-      return { changes, ...(meta.next_cursor === undefined ? {} : { next: meta.next_cursor }) };
-    });
+    const { from, to } = options;
+    await writePages(options, CHANGES, ({ limit = 20, after }) =>
+      follow(after, async (cursor) => {
+        const query = { product_id: productId, from, to, page_size: Math.min(100, limit), cursor };
+        const call = { method: "GET", path: "/stock/changes", query, repeatability: "read" } as const;
+        const { data: changes, meta } = await callList(client, call);
+        return { changes, ...(meta.next_cursor === undefined ? {} : { next: meta.next_cursor }) };
+      }),
+    );
   });
 }

@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../../admin/exit-code.js";
-import { addKeyOption, addServerOptions, type ConnectionOptions, connect } from "../../cli/base/connection.js";
+import { addKeyOption, addServerOptions, type ConnectionOptions, connectRest } from "../../cli/base/connection.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
 import { RestError, sendJson } from "../../client/rest/core.js";
@@ -21,7 +21,7 @@ export function withStockServer(command: Command, examples: readonly string[]): 
 
 export function connectToStock(options: ConnectionOptions): FolioRestClient {
   const { server = process.env["FOLIO_SERVER"] } = options;
-  return connect(server === undefined ? options : { apiKey: PRESET_KEY, ...options, server });
+  return connectRest(server === undefined ? options : { apiKey: PRESET_KEY, ...options, server });
 }
 
 interface ListResponse<Item> {

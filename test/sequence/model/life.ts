@@ -1,4 +1,4 @@
-import type { Reader } from "../../../src/admin/audit-reader.js";
+import type { Api } from "../../../src/admin/calls.js";
 import { readFormats } from "../../../src/admin/format-history.js";
 import { addIssuedNumbers } from "../../../src/admin/import/issued-numbers.js";
 import { type Finding, Reconciliation } from "../../../src/admin/import/reconcile.js";
@@ -257,7 +257,7 @@ function verify(lines: readonly string[], isPart: boolean): readonly unknown[] {
   return [...faults, ...accounts.flatMap(({ missing }) => missing)];
 }
 
-async function reconcile(reader: Reader, prefix: string, texts: readonly string[]): Promise<readonly Finding[]> {
+async function reconcile(reader: Api, prefix: string, texts: readonly string[]): Promise<readonly Finding[]> {
   const sequence = await readFormats(reader, prefix);
   const blank = { last: "", date: "", documentRef: "", site: "", partition: "", documentType: "" };
   const reconciliation = new Reconciliation(sequence.formats, {

@@ -1,8 +1,9 @@
 /** Sends the model's commands through the real REST app, to a state machine without a cluster. */
+
 import type { InjectOptions } from "fastify";
 import { pino } from "pino";
 import { Registry } from "prom-client";
-import type { Reader } from "../../../src/admin/audit-reader.js";
+import { type Api, callWith } from "../../../src/admin/calls.js";
 import type { Backend } from "../../../src/api/backend.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
@@ -199,9 +200,9 @@ export class RestDriver {
   }
 
   /** Reads as the command line does. */
-  reader(world: World): Reader {
+  reader(world: World): Api {
     return {
-      call: async ({ path, query = {} }) => {
+      call: callWith(async ({ path, query }) => {
         const given = Object.entries(query).filter(([, value]) => value !== undefined);
         const { statusCode, body } = await this.#call(world, {
           url: `/api/v1${path}`,
@@ -209,7 +210,7 @@ export class RestDriver {
         });
         insist(statusCode === 200, `GET ${path} failed: ${body.detail}`);
         return body;
-      },
+      }),
     };
   }
 

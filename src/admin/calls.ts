@@ -1,0 +1,77 @@
+import type { Repeatability } from "../client/failover.js";
+import type { QueryValue } from "../client/rest/core.js";
+import { segment } from "../client/rest/path-segment.js";
+import { DECLARED_ROUTES } from "../generated/routes.js";
+import { errorCode } from "./errors.js";
+import type { Body, EndpointName, Exact, Field, FileName, Request, RouteName } from "./responses.js";
+
+export interface CallOptions {
+  /** Whether the command line retries after an unknown outcome. Default: "read" for a GET, otherwise "once". */
+  readonly repeatability?: Repeatability;
+  readonly idempotencyKey?: string | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Calls an endpoint by its name in /openapi.json. The command line's client and the console's connection are one each. */
+export interface Api<Options = CallOptions> {
+  call<Name extends EndpointName, Given extends Request<Name>>(
+    name: Name,
+    request: Exact<Name, Given>,
+    options?: Options,
+  ): Promise<Body<Name>>;
+}
+
+/** The compiler reports an endpoint that is missing here: `npm run build` adds it. */
+export const ROUTES: Readonly<Record<RouteName, string>> = {
+  ...DECLARED_ROUTES,
+  drawNumber: "POST /next",
+  drawNumbers: "POST /batch",
+  listEvents: "GET /events",
+  exportRecords: "GET /export/:prefix",
+  downloadBackup: "GET /cluster/backup",
+};
+
+/** Puts each field into the path, the query or the body. The path is relative to /api/v1. */
+function toHttp(name: RouteName, request: object) {
+  const [method, route = "", ...inQuery] = ROUTES[name].split(/[ ?&]/) as ["GET" | "POST" | "DELETE", ...string[]];
+  const path = route.replace(/:(\w+)/g, (_, field: string) => segment(Reflect.get(request, field), field));
+  const others = Object.entries(request).filter(([field]) => !route.split("/").includes(`:${field}`));
+  const isInBody = ([field]: [string, unknown]) => method === "POST" && !inQuery.includes(field);
+  const query: Record<string, QueryValue> = Object.fromEntries(others.filter((field) => !isInBody(field)));
+  return { method, path, query, ...(method === "POST" && { body: Object.fromEntries(others.filter(isInBody)) }) };
+}
+
+type HttpCall = ReturnType<typeof toHttp>;
+
+/** A call is sent again without one of these if an older node rejects it. List a field only if that is always safe. */
+const DISPENSABLE: readonly Field<EndpointName>[] = ["or_shared", "restart_deleted", "last_numbers", "with_keyless"];
+
+/** Builds `Api.call`. @param send returns the body of a successful response */
+export function callWith<Options>(send: (call: HttpCall, options?: Options) => Promise<unknown>): Api<Options>["call"] {
+  return async (name, request, options) => {
+    const body = await send(toHttp(name, request), options).catch((error: unknown) => {
+      const field = DISPENSABLE.find((one) => isUnsupported(error, one));
+      if (field === undefined) throw error;
+      return send(toHttp(name, { ...request, [field]: undefined }), options);
+    });
+    return body as Body<typeof name>;
+  };
+}
+
+/** Builds a function that downloads a response that isn't JSON. */
+export function downloadWith<File>(send: (call: HttpCall) => Promise<File>) {
+  return async <Name extends FileName, Given extends Request<Name>>(name: Name, request: Exact<Name, Given>) =>
+    send(toHttp(name, request));
+}
+
+/**
+ * Whether an older node rejected a call because it lacks the route, a field, or a word that a field may hold.
+ * Released nodes have no error code for this, so it goes by their messages.
+ * @param field only an error about this field counts
+ */
+export function isUnsupported(error: unknown, field?: Field<RouteName>): boolean {
+  const { message } = Object(error);
+  if (errorCode(error) === "NOT_FOUND") return !field && /^there is (no route for|nothing at) /.test(message);
+  const [, named] = /^(\w+) (?:is not a field|must be one of) /.exec(message) ?? [];
+  return errorCode(error) === "VALIDATION_ERROR" && named !== undefined && named === (field ?? named);
+}
