@@ -721,6 +721,26 @@
         repeated: 1000
         drawn_meanwhile: [{ document_ref: b, listed_number: "${prefix}-1102", drawn_number: "${prefix}-1103" }]
 
+- name: a status shows an unfinished import, which an operator can give up
+  steps:
+    - client: { api_key: administrator }
+    - update_config: { prefix: "${prefix}", change: { template: "${prefix}-{SEQ}" } }
+      gives: { version: 1 }
+    - import_numbers:
+        prefix: "${prefix}"
+        numbers:
+          - { full_number: "${prefix}-1", document_ref: a }
+          - { each: [2, 1100], full_number: "${prefix}-#" }
+          - { full_number: "${prefix}-9999", document_ref: a }
+        reason: from the old system
+      fails: { code: CONFLICT, field: numbers/1100/document_ref }
+    - status: { prefix: "${prefix}" }
+      gives: { unfinished_imports: [{ last_full_number: "${prefix}-9999", last_counter: 9999, skipped: false }] }
+    - give_up_import: { prefix: "${prefix}", last_full_number: "${prefix}-9999", reason: a typo }
+      gives: { message: "${prefix} no longer skips to ${prefix}-9999" }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1001 }
+
 - name: all records of a sequence are exported, even if the stream breaks, and checkpoints prove them
   not_in: fetch
   steps:

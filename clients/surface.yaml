@@ -43,12 +43,13 @@ records:
         suppressed_seconds: 1800,
         gap_policy: keep,
       }
+  UnfinishedImport: { of: UnfinishedImport }
   SequenceStatus:
     of: GetStatusResponse
     fields: >-
       prefix current_counter next_counter next_full_number period total_generated released reserved last_generated is_active config
-      cluster_healthy served_by leader_id applied_index lag remaining refusal refusal_code
-    later: refusal refusal_code
+      cluster_healthy served_by leader_id applied_index lag remaining refusal refusal_code unfinished_imports
+    later: refusal refusal_code unfinished_imports
     # Absent in TypeScript and Python where they are empty; Go has the empty value.
     absent: next_full_number last_generated leader_id refusal refusal_code
     always: config
@@ -74,6 +75,7 @@ records:
   DrawnMeanwhile: { of: DrawnMeanwhile }
   ImportedNumbers:
     { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
+  GivenUpImport: { of: GiveUpImportResponse }
   Checkpoint: { of: Checkpoint }
   CheckpointPage: { of: ListCheckpointsResponse, later: earlier }
   CounterRange: { of: CounterRange }
@@ -137,6 +139,7 @@ options:
   OldNumber:
     { of: OldNumber, fields: full_number! count document_ref document_date, in: typescript python, plain: true }
   ImportOptions: { of: ImportNumbersRequest, fields: reason! dry_run who }
+  GiveUpImportOptions: { of: GiveUpImportRequest, fields: reason! who }
   ExportOptions: { of: ExportRecordsRequest, fields: from_time to_time period }
   AuditOptions:
     of: AuditRequest
@@ -211,6 +214,14 @@ calls:
   explain: { rpc: Explain, takes: prefix, options: ExplainOptions, gives: ExplainedRecords, send: once }
   correct_date:
     { rpc: CorrectDate, takes: prefix document_date, options: CorrectDateOptions, gives: CorrectedDate, send: once }
+  give_up_import:
+    {
+      rpc: GiveUpImport,
+      takes: prefix last_full_number,
+      options: GiveUpImportOptions,
+      gives: GivenUpImport,
+      send: once,
+    }
   closings: { rpc: ListClosings, takes: prefix, part: closings, gives: Closing, send: read }
   checkpoints:
     {

@@ -224,6 +224,14 @@ type ImportOptions struct {
 	GeneratedBy   string
 }
 
+// GiveUpImportOptions are all optional but Reason. See Ptr.
+type GiveUpImportOptions struct {
+	Reason        string
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
 // ExportOptions are all optional. See Ptr.
 type ExportOptions struct {
 	// RFC 3339, inclusive.

@@ -151,6 +151,13 @@ func (c *Client) CorrectDate(ctx context.Context, prefix string, documentDate st
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.CorrectDate, correctedDateOf)
 }
 
+// GiveUpImport gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list
+// (operators). It is rejected once a draw has skipped.
+func (c *Client) GiveUpImport(ctx context.Context, prefix string, lastFullNumber string, options GiveUpImportOptions) (GivenUpImport, error) {
+	request := giveUpImportRequest(prefix, lastFullNumber, options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.GiveUpImport, givenUpImportOf)
+}
+
 // Closings lists the closed days, ascending.
 func (c *Client) Closings(ctx context.Context, prefix string) ([]Closing, error) {
 	request := closingsRequest(prefix)

@@ -301,6 +301,17 @@ func correctDateRequest(prefix string, documentDate string, options CorrectDateO
 	}
 }
 
+func giveUpImportRequest(prefix string, lastFullNumber string, options GiveUpImportOptions) *sequentialid.GiveUpImportRequest {
+	return &sequentialid.GiveUpImportRequest{
+		Prefix:         prefix,
+		LastFullNumber: lastFullNumber,
+		Reason:         options.Reason,
+		ClientId:       options.ClientID,
+		CorrelationId:  options.CorrelationID,
+		GeneratedBy:    options.GeneratedBy,
+	}
+}
+
 func closingsRequest(prefix string) *sequentialid.ListClosingsRequest {
 	return &sequentialid.ListClosingsRequest{
 		Prefix: prefix,

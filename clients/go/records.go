@@ -173,6 +173,35 @@ func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
 	}
 }
 
+// UnfinishedImport: where the list of an unfinished import ends in a series.
+type UnfinishedImport struct {
+	Prefix         string
+	Period         string
+	ScopeKey       string
+	LastCounter    int64
+	LastFullNumber string
+	// The counter has already passed that number, so the missing ones are a gap until they are imported.
+	Skipped bool
+	// Who noted the end, when (RFC 3339), and in which audit record. Empty if that was below level 12.
+	NotedBy   string
+	NotedAt   string
+	MessageID string
+}
+
+func unfinishedImportOf(message *sequentialid.UnfinishedImport) UnfinishedImport {
+	return UnfinishedImport{
+		Prefix:         message.GetPrefix(),
+		Period:         message.GetPeriod(),
+		ScopeKey:       message.GetScopeKey(),
+		LastCounter:    message.GetLastCounter(),
+		LastFullNumber: message.GetLastFullNumber(),
+		Skipped:        message.GetSkipped(),
+		NotedBy:        message.GetNotedBy(),
+		NotedAt:        message.GetNotedAt(),
+		MessageID:      message.GetMessageId(),
+	}
+}
+
 // SequenceStatus is what Status answers.
 type SequenceStatus struct {
 	Prefix string
@@ -204,29 +233,32 @@ type SequenceStatus struct {
 	Refusal string
 	// The code of that error, such as EXHAUSTED.
 	RefusalCode string
+	// The imports that haven't reached the end of their list, in any series of the sequence.
+	UnfinishedImports []UnfinishedImport
 }
 
 func sequenceStatusOf(message *sequentialid.GetStatusResponse) SequenceStatus {
 	return SequenceStatus{
-		Prefix:         message.GetPrefix(),
-		CurrentCounter: message.GetCurrentCounter(),
-		NextCounter:    message.NextCounter,
-		NextFullNumber: message.GetNextFullNumber(),
-		Period:         message.GetPeriod(),
-		TotalGenerated: message.GetTotalGenerated(),
-		Released:       message.GetReleased(),
-		Reserved:       message.GetReserved(),
-		LastGenerated:  message.GetLastGenerated(),
-		IsActive:       message.GetIsActive(),
-		Config:         sequenceConfigOf(message.GetConfig()),
-		ClusterHealthy: message.GetClusterHealthy(),
-		ServedBy:       message.GetServedBy(),
-		LeaderID:       message.GetLeaderId(),
-		AppliedIndex:   message.GetAppliedIndex(),
-		Lag:            message.GetLag(),
-		Remaining:      message.Remaining,
-		Refusal:        message.GetRefusal(),
-		RefusalCode:    message.GetRefusalCode(),
+		Prefix:            message.GetPrefix(),
+		CurrentCounter:    message.GetCurrentCounter(),
+		NextCounter:       message.NextCounter,
+		NextFullNumber:    message.GetNextFullNumber(),
+		Period:            message.GetPeriod(),
+		TotalGenerated:    message.GetTotalGenerated(),
+		Released:          message.GetReleased(),
+		Reserved:          message.GetReserved(),
+		LastGenerated:     message.GetLastGenerated(),
+		IsActive:          message.GetIsActive(),
+		Config:            sequenceConfigOf(message.GetConfig()),
+		ClusterHealthy:    message.GetClusterHealthy(),
+		ServedBy:          message.GetServedBy(),
+		LeaderID:          message.GetLeaderId(),
+		AppliedIndex:      message.GetAppliedIndex(),
+		Lag:               message.GetLag(),
+		Remaining:         message.Remaining,
+		Refusal:           message.GetRefusal(),
+		RefusalCode:       message.GetRefusalCode(),
+		UnfinishedImports: each(message.GetUnfinishedImports(), unfinishedImportOf),
 	}
 }
 
@@ -676,7 +708,8 @@ type ImportedNumbers struct {
 	TakenOver int64
 	Repeated  int64
 	Series    []ImportedSeries
-	// Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them.
+	// Listed documents that drew a number while the import was unfinished, or after a restore. Their listed numbers are
+	// imported without them.
 	DrawnMeanwhile []DrawnMeanwhile
 }
 
@@ -686,6 +719,20 @@ func importedNumbersOf(message *sequentialid.ImportNumbersResponse) ImportedNumb
 		Repeated:       message.GetRepeated(),
 		Series:         each(message.GetSeries(), importedSeriesOf),
 		DrawnMeanwhile: each(message.GetDrawnMeanwhile(), drawnMeanwhileOf),
+	}
+}
+
+// GivenUpImport is what GiveUpImport answers.
+type GivenUpImport struct {
+	Message string
+	// The id of the audit record.
+	MessageID string
+}
+
+func givenUpImportOf(message *sequentialid.GiveUpImportResponse) GivenUpImport {
+	return GivenUpImport{
+		Message:   message.GetMessage(),
+		MessageID: message.GetMessageId(),
 	}
 }
 

@@ -25,6 +25,7 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   definition: false,
   definitions: false,
   tenants: false,
+  unfinishedImports: false,
   keyHolders: false,
   document: false,
   number: false,

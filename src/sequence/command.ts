@@ -10,6 +10,7 @@ import { CORRECT_DATE } from "./commands/correct-date.js";
 import { DELETE } from "./commands/delete.js";
 import { DRAW } from "./commands/draw.js";
 import { EXPLAIN } from "./commands/explain.js";
+import { GIVE_UP_IMPORT } from "./commands/give-up-import.js";
 import { IMPORT } from "./commands/import.js";
 import { NOTE_BACKUP } from "./commands/note-backup.js";
 import { NOTE_MEMBER } from "./commands/note-member.js";
@@ -56,6 +57,7 @@ export const COMMANDS = {
   void: VOID,
   closePeriod: CLOSE_PERIOD,
   takeOver: IMPORT,
+  giveUpImport: GIVE_UP_IMPORT,
   changeKey: CHANGE_KEY,
   noteMember: NOTE_MEMBER,
   noteBackup: NOTE_BACKUP,

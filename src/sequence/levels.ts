@@ -135,6 +135,10 @@ const SINCE = {
   referenceChecks: 12,
   /** After a new series, the maximum of a sequence's only counter may be below the numbers of the old one. */
   maximumPerSeries: 12,
+  /** A listed document that drew after a restore doesn't get the list rejected. Its listed number is imported without it. */
+  importsAfterRetries: 12,
+  /** Noting a list's end leaves a record, which the gap names, and a command gives an end up. */
+  recordsListEnds: 12,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -110,13 +110,16 @@ export const MESSAGES = {
   importSecondNumber: "the document {documentRef} already has the number {other}, so it can't also have {number}",
   importedForOtherDocument: "{number} was already imported, but not for the document {documentRef}",
   importAfterDraw: "{prefix} has already drawn {number}: import old numbers before the first draw",
+  noListEnd: "no unfinished import of {prefix} ends at {number}",
+  listEndSkipped: "{prefix} has already skipped past {number}, so it's too late to give that import up: the skipped numbers stay a gap unless you import them",
+  listEndRestored: "the data that a restore lost may have skipped past {number}: import the lost numbers, and end the skipping before you give that import up",
 
   // Resets, deletions, dates and closed periods
   invalidNewValue: "newValue must be an integer from 0 to {maximum}",
   cannotReset: "the counter can't be reset",
   noPeriods: "{period} is not a valid period: {prefix} never restarts, so it has no periods",
   otherPeriods: "{period} is not a valid period: {prefix} has {resetRule} periods",
-  resetBelowList: "an unfinished import lists numbers up to {last}: run it again to finish it, or pass force to give it up and reset to {newValue}",
+  resetBelowList: "an unfinished import lists numbers up to {last}: run it again to finish it, give it up, or pass force to reset to {newValue} anyway",
   resetBelowDeleted: "{prefix} had issued numbers up to {last} before it was deleted: reset it to {last} to continue after them, or pass force to repeat some of them",
   resetNeedsForce: "numbers up to {guard} were already issued: a reset to {newValue} would repeat some of them, so it requires force",
   cannotDelete: "{prefix} can't be deleted, not even with force",

@@ -15,9 +15,19 @@ import type { Calendar } from "./report/calendar.js";
 import type { ReportLists } from "./report/report.js";
 import type { KeyHolder } from "./state/api-keys.js";
 import type { Drawn } from "./state/draw-request.js";
+import type { EndNote, Series } from "./state/series.js";
 import type { SlotState } from "./state/slot-states.js";
 
 export type { AuditKind, AuditRecord } from "./audit-trail.js";
+
+/** Where the list of an unfinished import ends in a series. */
+export interface UnfinishedImport extends Pick<Series, "prefix" | "period" | "scopeKey"> {
+  readonly counter: number;
+  readonly fullNumber: string;
+  /** The series has passed the end, so the missing numbers are a gap. */
+  readonly isSkipped: boolean;
+  readonly note: EndNote | undefined;
+}
 
 export type QueryKind = keyof Queries;
 
@@ -123,6 +133,21 @@ interface Queries {
       /** Pass as `after` for the following page; undefined at the end. A page can be short or empty before the end. */
       next: string | undefined;
     }
+  >;
+
+  /** The imports that haven't reached the end of their list, by sequence and series. */
+  unfinishedImports: Kind<
+    {
+      /** A prefix or a pattern; undefined: all sequences. */
+      prefix: string | undefined;
+      /** Only imports whose missing numbers may belong to this period. */
+      period?: string | undefined;
+      /** Only the import that ends at this number. */
+      fullNumber?: string | undefined;
+      /** Ends from before `recordsListEnds` aren't indexed. This many of the last series are searched for them. */
+      seriesMax: number;
+    },
+    { imports: readonly UnfinishedImport[]; isMore: boolean }
   >;
 
   /** The callers that have API keys stored in the cluster. */

@@ -43,6 +43,7 @@ const CALLS: Readonly<Record<string, readonly Parameter[]>> = {
   suspendTenant: ["text!", shapes.ChangeTenantOptions],
   resumeTenant: ["text!", shapes.ChangeTenantOptions],
   closePeriod: ["text!", "text!", shapes.ClosingOptions],
+  giveUpImport: ["text!", "text!", shapes.GiveUpImportOptions],
   explain: ["text!", shapes.ExplainOptions],
   correctDate: ["text!", "text!", shapes.CorrectDateOptions],
   closings: ["text!", shapes.CallOptions],

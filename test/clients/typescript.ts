@@ -91,10 +91,17 @@ export function typescriptDriver(t: Test, open = overGrpc): Driver {
     }
     if (call === "find") return renamed(await client?.find(String(prefix), String(fields["document_ref"])), snakeCase);
     if (call === "export_records") return taken(client?.exportRecords(String(prefix), options as ExportOptions));
-    const { numbers, tenant, ...named } = options;
-    const asked = [prefix, tenant, numbers, period, count, renamed(change, camelCase), new_value].filter(
-      (value) => value !== undefined,
-    );
+    const { numbers, tenant, lastFullNumber, ...named } = options;
+    const asked = [
+      prefix,
+      tenant,
+      numbers,
+      lastFullNumber,
+      period,
+      count,
+      renamed(change, camelCase),
+      new_value,
+    ].filter((value) => value !== undefined);
     const method: unknown = Reflect.get(client ?? {}, camelCase(call));
     if (typeof method !== "function") throw new Error(`there is no call ${call}`);
     return renamed(await Reflect.apply(method, client, [...asked, named]), snakeCase);

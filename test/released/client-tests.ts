@@ -28,7 +28,10 @@ const MOVED: Readonly<Record<string, string>> = {
 };
 
 /** Some tests assert that they make every call of the client. They can't know those that were added later. */
-const ADDED_CALLS = [{ level: 11, calls: ["tenants", "addTenant", "suspendTenant", "resumeTenant"] }];
+const ADDED_CALLS = [
+  { level: 11, calls: ["tenants", "addTenant", "suspendTenant", "resumeTenant"] },
+  { level: 12, calls: ["giveUpImport"] },
+];
 
 function adapted(source: string, commit: string): string {
   const released = RELEASED_LEVELS.find((release) => release.commit === commit)?.level ?? 0;

@@ -75,6 +75,9 @@ type SequentialIDServiceClient interface {
 	// Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
 	// nothing.
 	ImportNumbers(ctx context.Context, in *ImportNumbersRequest, opts ...grpc.CallOption) (*ImportNumbersResponse, error)
+	// Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
+	// It is rejected once a draw has skipped.
+	GiveUpImport(ctx context.Context, in *GiveUpImportRequest, opts ...grpc.CallOption) (*GiveUpImportResponse, error)
 	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
 	// resume on any node from the last `next`.
 	ExportRecords(ctx context.Context, in *ExportRecordsRequest, opts ...grpc.CallOption) (SequentialIDService_ExportRecordsClient, error)
@@ -360,6 +363,15 @@ func (c *sequentialIDServiceClient) ImportNumbers(ctx context.Context, in *Impor
 	return out, nil
 }
 
+func (c *sequentialIDServiceClient) GiveUpImport(ctx context.Context, in *GiveUpImportRequest, opts ...grpc.CallOption) (*GiveUpImportResponse, error) {
+	out := new(GiveUpImportResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/GiveUpImport", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) ExportRecords(ctx context.Context, in *ExportRecordsRequest, opts ...grpc.CallOption) (SequentialIDService_ExportRecordsClient, error) {
 	stream, err := c.cc.NewStream(ctx, &_SequentialIDService_serviceDesc.Streams[1], "/sequentialid.SequentialIDService/ExportRecords", opts...)
 	if err != nil {
@@ -504,6 +516,9 @@ type SequentialIDServiceServer interface {
 	// Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
 	// nothing.
 	ImportNumbers(context.Context, *ImportNumbersRequest) (*ImportNumbersResponse, error)
+	// Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
+	// It is rejected once a draw has skipped.
+	GiveUpImport(context.Context, *GiveUpImportRequest) (*GiveUpImportResponse, error)
 	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
 	// resume on any node from the last `next`.
 	ExportRecords(*ExportRecordsRequest, SequentialIDService_ExportRecordsServer) error
@@ -601,6 +616,9 @@ func (UnimplementedSequentialIDServiceServer) CorrectDate(context.Context, *Corr
 }
 func (UnimplementedSequentialIDServiceServer) ImportNumbers(context.Context, *ImportNumbersRequest) (*ImportNumbersResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ImportNumbers not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) GiveUpImport(context.Context, *GiveUpImportRequest) (*GiveUpImportResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method GiveUpImport not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) ExportRecords(*ExportRecordsRequest, SequentialIDService_ExportRecordsServer) error {
 	return status.Errorf(codes.Unimplemented, "method ExportRecords not implemented")
@@ -1121,6 +1139,24 @@ func _SequentialIDService_ImportNumbers_Handler(srv interface{}, ctx context.Con
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequentialIDService_GiveUpImport_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GiveUpImportRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).GiveUpImport(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/GiveUpImport",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).GiveUpImport(ctx, req.(*GiveUpImportRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_ExportRecords_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(ExportRecordsRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -1306,6 +1342,10 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ImportNumbers",
 			Handler:    _SequentialIDService_ImportNumbers_Handler,
+		},
+		{
+			MethodName: "GiveUpImport",
+			Handler:    _SequentialIDService_GiveUpImport_Handler,
 		},
 		{
 			MethodName: "ListCheckpoints",

@@ -117,7 +117,7 @@ const response = Type.Object({
       Type.Object({ document_ref: Type.String(), listed_number: Type.String(), drawn_number: Type.String() }),
       {
         description:
-          "Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. Absent if there are none",
+          "Listed documents that drew a number while the import was unfinished, or after a restore. Their listed numbers are imported without them. Absent if there are none",
       },
     ),
   ),

@@ -3,6 +3,12 @@ import { instantText } from "../../lib/time.js";
 import type { NextRefusal } from "../../sequence/query.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
+import {
+  unfinishedImportSchema,
+  unfinishedImportsOf,
+  unfinishedJson,
+  unfinishedMessage,
+} from "../import/unfinished.js";
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField } from "../schema/fields.js";
@@ -66,6 +72,11 @@ export const GET_STATUS = defineEndpoint({
     lag: Type.Integer({
       description: "The number of log entries that this node knows are committed but has not applied yet",
     }),
+    unfinished_imports: Type.Optional(
+      Type.Array(unfinishedImportSchema, {
+        description: "The imports that haven't reached the end of their list, in any series. Absent if there are none",
+      }),
+    ),
     // Fields that callers of an older service read.
     redis_healthy: Type.Boolean(replicatedLog),
     queue_healthy: Type.Boolean(replicatedLog),
@@ -79,6 +90,7 @@ export const GET_STATUS = defineEndpoint({
   handler: async (fields, { backend }) => {
     const { status, reading: result } = await readStatus(backend, fields);
     const { definition } = status;
+    const unfinished = await unfinishedImportsOf(backend, definition.prefix);
     return {
       prefix: definition.prefix,
       current_counter: status.currentCounter,
@@ -98,6 +110,7 @@ export const GET_STATUS = defineEndpoint({
       leader_id: result.leaderId ?? null,
       applied_index: result.appliedIndex,
       lag: result.lag,
+      ...(unfinished.length > 0 && { unfinished_imports: unfinished.map(unfinishedJson) }),
       redis_healthy: result.clusterHealthy,
       queue_healthy: result.clusterHealthy,
       database_healthy: result.clusterHealthy,
@@ -133,6 +146,7 @@ export const GET_STATUS_RPC = defineEndpoint({
       lag: BigInt(result.lag),
       released: BigInt(status.released),
       reserved: BigInt(status.reserved),
+      unfinishedImports: (await unfinishedImportsOf(backend, definition.prefix)).map(unfinishedMessage),
       remaining: remaining === undefined ? undefined : BigInt(remaining),
     };
   },

@@ -5,6 +5,7 @@ import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
+import { unfinishedImportsOf } from "../import/unfinished.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
 
@@ -58,8 +59,10 @@ export const CLOSE_PERIOD = defineEndpoint({
     const effective = isStillHard ? "hard" : isInFuture ? "soft" : mode;
     const message = `${firstDay} to ${isInFuture ? lastDay : hardUntil}: ${EFFECTS[effective]}`;
     const later = `. A hard close only extends to today: the remaining days up to ${lastDay} are soft-closed and can be reopened`;
+    const [end] = mode === "open" ? [] : await unfinishedImportsOf(backend, prefix, period);
+    const unfinished = end === undefined ? "" : `. The import of a list up to ${end.fullNumber} is unfinished`;
     return {
-      message: hardUntil < lastDay ? message + later : message,
+      message: (hardUntil < lastDay ? message + later : message) + unfinished,
       period,
       mode: effective,
       first_day: firstDay,

@@ -18,6 +18,7 @@ import {
   type DrawOptions,
   type ExplainOptions,
   type GapOptions,
+  type GiveUpImportOptions,
   type NumberName,
   type ReleaseOptions,
   type ReserveOptions,
@@ -50,6 +51,7 @@ import {
   type DrawnNumber,
   type ExplainedRecords,
   type GapPage,
+  type GivenUpImport,
   type NodeHealth,
   type Reservation,
   type ResetOutcome,
@@ -233,6 +235,17 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     documentDate = checkText(documentDate, "documentDate");
     options = checkObject(options, shapes.CorrectDateOptions);
     return toNumbers(await this.caller.run("correctDate", { ...options, prefix: prefix, documentDate: documentDate, dryRun: options.dryRun ?? false }, onceCall(options)));
+  }
+
+  /**
+   * Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators). It is
+   * rejected once a draw has skipped.
+   */
+  async giveUpImport(prefix: string, lastFullNumber: string, options: GiveUpImportOptions): Promise<GivenUpImport> {
+    prefix = checkText(prefix);
+    lastFullNumber = checkText(lastFullNumber, "lastFullNumber");
+    options = checkObject(options, shapes.GiveUpImportOptions);
+    return toNumbers(await this.caller.run("giveUpImport", { ...options, prefix: prefix, lastFullNumber: lastFullNumber }, onceCall(options)));
   }
 
   /** Lists the closed days, ascending. */

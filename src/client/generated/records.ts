@@ -119,6 +119,23 @@ export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
   };
 }
 
+/** Where the list of an unfinished import ends in a series. */
+export interface UnfinishedImport {
+  readonly prefix: string;
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly lastCounter: number;
+  readonly lastFullNumber: string;
+  /** The counter has already passed that number, so the missing ones are a gap until they are imported. */
+  readonly skipped: boolean;
+  /** Who noted the end, when (RFC 3339), and in which audit record. Empty if that was below level 12. */
+  readonly notedBy: string;
+  readonly notedAt: string;
+  readonly messageId: string;
+}
+
+export const unfinishedImportOf: (message: wire.UnfinishedImport) => UnfinishedImport = toNumbers;
+
 export interface SequenceStatus {
   readonly prefix: string;
   /** Before the first draw: start - step, which may be below 0. */
@@ -149,6 +166,8 @@ export interface SequenceStatus {
   readonly refusal: string | undefined;
   /** The code of that error, such as EXHAUSTED. */
   readonly refusalCode: string | undefined;
+  /** The imports that haven't reached the end of their list, in any series of the sequence. */
+  readonly unfinishedImports: readonly UnfinishedImport[];
 }
 
 export function sequenceStatusOf(message: wire.GetStatusResponse): SequenceStatus {
@@ -423,7 +442,10 @@ export interface ImportedNumbers {
   readonly takenOver: number;
   readonly repeated: number;
   readonly series: readonly ImportedSeries[];
-  /** Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. */
+  /**
+   * Listed documents that drew a number while the import was unfinished, or after a restore. Their listed numbers are imported
+   * without them.
+   */
   readonly drawnMeanwhile: readonly DrawnMeanwhile[];
 }
 
@@ -431,6 +453,14 @@ export function importedNumbersOf(message: wire.ImportNumbersResponse): Imported
   const { prefix: _prefix, ...fields } = toNumbers(message);
   return fields;
 }
+
+export interface GivenUpImport {
+  readonly message: string;
+  /** The id of the audit record. */
+  readonly messageId: string;
+}
+
+export const givenUpImportOf: (message: wire.GiveUpImportResponse) => GivenUpImport = toNumbers;
 
 export interface Checkpoint {
   readonly clusterId: string;

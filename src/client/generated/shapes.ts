@@ -40,6 +40,7 @@ export const shapes = {
   ClosingOptions: callShape(`mode* reason* ${WHO}`),
   OldNumber: parseShape(`${NUMBER}* count# ${DOCUMENT} documentDate`),
   ImportOptions: callShape(`reason* dryRun? ${WHO}`),
+  GiveUpImportOptions: callShape(`reason* ${WHO}`),
   ExportOptions: callShape(`fromTime toTime period`),
   AuditOptions: callShape(`${PAGE} newestFirst? prefix kind site ${DOCUMENT} ${WHO} fromTime toTime`),
   EventsOptions: callShape(`after prefix kind site ${DOCUMENT} ${WHO} expand? signal:signal`),

@@ -165,6 +165,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
       same("POST import/:prefix", { drawnMeanwhile: [] })({ ...request, numbers: numbers.map(toJson), ...more }, ask);
     return withLastNumbers(ends, send);
   },
+  giveUpImport: same("POST import/:prefix/give-up"),
   resetCounter: ({ scope, ...request }, ask) =>
     ask("POST reset", { ...request, ...toJson(scope) }).then(
       (done) => toMessage(omit(done, /^reset_id$/)),
@@ -185,7 +186,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
       omit(await ask("GET status/:prefix", request), /^(version|last_audit|redis|queue|database)/),
     );
     const config = await ask("GET config/:prefix", consistency === "local" ? { prefix, consistency } : { prefix });
-    return { ...status, config: toConfig(config) };
+    return { unfinishedImports: [], ...status, config: toConfig(config) };
   },
   updateConfig,
   audit: async ({ limit, newest_first, from_time: from, to_time: to, ...filter }, ask) => {

@@ -456,6 +456,8 @@ export interface GetStatusResponse {
   /** How many numbers of the series are released, and how many are reserved. */
   released: bigint;
   reserved: bigint;
+  /** The imports that haven't reached the end of their list, in any series of the sequence. */
+  unfinishedImports: UnfinishedImport[];
   /** How many numbers can still be drawn; absent if there is no practical limit. */
   remaining?:
     | bigint
@@ -768,7 +770,10 @@ export interface ImportNumbersResponse {
   takenOver: bigint;
   repeated: bigint;
   series: ImportedSeries[];
-  /** Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without them. */
+  /**
+   * Listed documents that drew a number while the import was unfinished, or after a restore. Their listed numbers are
+   * imported without them.
+   */
   drawnMeanwhile: DrawnMeanwhile[];
 }
 
@@ -788,6 +793,37 @@ export interface ImportedSeries {
   count: bigint;
   /** How many numbers before and between them remain gaps. */
   missing: bigint;
+}
+
+/** Where the list of an unfinished import ends in a series. */
+export interface UnfinishedImport {
+  prefix: string;
+  period: string;
+  scopeKey: string;
+  lastCounter: bigint;
+  lastFullNumber: string;
+  /** The counter has already passed that number, so the missing ones are a gap until they are imported. */
+  skipped: boolean;
+  /** Who noted the end, when (RFC 3339), and in which audit record. Empty if that was below level 12. */
+  notedBy: string;
+  notedAt: string;
+  messageId: string;
+}
+
+export interface GiveUpImportRequest {
+  prefix: string;
+  /** The end of the list, as the sequence's status names it. */
+  lastFullNumber: string;
+  reason: string;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface GiveUpImportResponse {
+  message: string;
+  /** The id of the audit record. */
+  messageId: string;
 }
 
 export interface ExportRecordsRequest {
@@ -5299,6 +5335,7 @@ function createBaseGetStatusResponse(): GetStatusResponse {
     lag: 0n,
     released: 0n,
     reserved: 0n,
+    unfinishedImports: [],
     remaining: undefined,
     refusal: "",
     refusalCode: "",
@@ -5381,6 +5418,9 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
         throw new globalThis.Error("value provided for field message.reserved of type int64 too large");
       }
       writer.uint32(328).int64(message.reserved);
+    }
+    for (const v of message.unfinishedImports) {
+      UnfinishedImport.encode(v!, writer.uint32(482).fork()).join();
     }
     if (message.remaining !== undefined) {
       if (BigInt.asIntN(64, message.remaining) !== message.remaining) {
@@ -5538,6 +5578,14 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
             message.reserved = reader.int64() as bigint;
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.unfinishedImports.push(UnfinishedImport.decode(reader, reader.uint32()));
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -5605,6 +5653,7 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     message.lag = (object.lag !== undefined && object.lag !== null) ? BigInt(object.lag) : 0n;
     message.released = (object.released !== undefined && object.released !== null) ? BigInt(object.released) : 0n;
     message.reserved = (object.reserved !== undefined && object.reserved !== null) ? BigInt(object.reserved) : 0n;
+    message.unfinishedImports = object.unfinishedImports?.map((e) => UnfinishedImport.fromPartial(e)) || [];
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
@@ -8630,6 +8679,354 @@ export const ImportedSeries: MessageFns<ImportedSeries> = {
   },
 };
 
+function createBaseUnfinishedImport(): UnfinishedImport {
+  return {
+    prefix: "",
+    period: "",
+    scopeKey: "",
+    lastCounter: 0n,
+    lastFullNumber: "",
+    skipped: false,
+    notedBy: "",
+    notedAt: "",
+    messageId: "",
+  };
+}
+
+export const UnfinishedImport: MessageFns<UnfinishedImport> = {
+  encode(message: UnfinishedImport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.period !== "") {
+      writer.uint32(18).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(26).string(message.scopeKey);
+    }
+    if (message.lastCounter !== 0n) {
+      if (BigInt.asIntN(64, message.lastCounter) !== message.lastCounter) {
+        throw new globalThis.Error("value provided for field message.lastCounter of type int64 too large");
+      }
+      writer.uint32(32).int64(message.lastCounter);
+    }
+    if (message.lastFullNumber !== "") {
+      writer.uint32(42).string(message.lastFullNumber);
+    }
+    if (message.skipped !== false) {
+      writer.uint32(48).bool(message.skipped);
+    }
+    if (message.notedBy !== "") {
+      writer.uint32(58).string(message.notedBy);
+    }
+    if (message.notedAt !== "") {
+      writer.uint32(66).string(message.notedAt);
+    }
+    if (message.messageId !== "") {
+      writer.uint32(74).string(message.messageId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnfinishedImport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnfinishedImport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.lastCounter = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.lastFullNumber = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.skipped = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.notedBy = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.notedAt = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UnfinishedImport>): UnfinishedImport {
+    return UnfinishedImport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UnfinishedImport>): UnfinishedImport {
+    const message = createBaseUnfinishedImport();
+    message.prefix = object.prefix ?? "";
+    message.period = object.period ?? "";
+    message.scopeKey = object.scopeKey ?? "";
+    message.lastCounter = (object.lastCounter !== undefined && object.lastCounter !== null)
+      ? BigInt(object.lastCounter)
+      : 0n;
+    message.lastFullNumber = object.lastFullNumber ?? "";
+    message.skipped = object.skipped ?? false;
+    message.notedBy = object.notedBy ?? "";
+    message.notedAt = object.notedAt ?? "";
+    message.messageId = object.messageId ?? "";
+    return message;
+  },
+};
+
+function createBaseGiveUpImportRequest(): GiveUpImportRequest {
+  return { prefix: "", lastFullNumber: "", reason: "", clientId: "", correlationId: "", generatedBy: "" };
+}
+
+export const GiveUpImportRequest: MessageFns<GiveUpImportRequest> = {
+  encode(message: GiveUpImportRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.lastFullNumber !== "") {
+      writer.uint32(18).string(message.lastFullNumber);
+    }
+    if (message.reason !== "") {
+      writer.uint32(26).string(message.reason);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(34).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(42).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(50).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GiveUpImportRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGiveUpImportRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.lastFullNumber = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GiveUpImportRequest>): GiveUpImportRequest {
+    return GiveUpImportRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GiveUpImportRequest>): GiveUpImportRequest {
+    const message = createBaseGiveUpImportRequest();
+    message.prefix = object.prefix ?? "";
+    message.lastFullNumber = object.lastFullNumber ?? "";
+    message.reason = object.reason ?? "";
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseGiveUpImportResponse(): GiveUpImportResponse {
+  return { message: "", messageId: "" };
+}
+
+export const GiveUpImportResponse: MessageFns<GiveUpImportResponse> = {
+  encode(message: GiveUpImportResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.message !== "") {
+      writer.uint32(10).string(message.message);
+    }
+    if (message.messageId !== "") {
+      writer.uint32(18).string(message.messageId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GiveUpImportResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGiveUpImportResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GiveUpImportResponse>): GiveUpImportResponse {
+    return GiveUpImportResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GiveUpImportResponse>): GiveUpImportResponse {
+    const message = createBaseGiveUpImportResponse();
+    message.message = object.message ?? "";
+    message.messageId = object.messageId ?? "";
+    return message;
+  },
+};
+
 function createBaseExportRecordsRequest(): ExportRecordsRequest {
   return { prefix: "", fromTime: "", toTime: "", period: "", after: "" };
 }
@@ -10682,6 +11079,20 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): ImportNumbersResponse => ImportNumbersResponse.decode(value),
   },
   /**
+   * Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
+   * It is rejected once a draw has skipped.
+   */
+  giveUpImport: {
+    path: "/sequentialid.SequentialIDService/GiveUpImport" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GiveUpImportRequest): Buffer => Buffer.from(GiveUpImportRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GiveUpImportRequest => GiveUpImportRequest.decode(value),
+    responseSerialize: (value: GiveUpImportResponse): Buffer =>
+      Buffer.from(GiveUpImportResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GiveUpImportResponse => GiveUpImportResponse.decode(value),
+  },
+  /**
    * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
    * resume on any node from the last `next`.
    */
@@ -10797,6 +11208,11 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
    * nothing.
    */
   importNumbers: handleUnaryCall<ImportNumbersRequest, ImportNumbersResponse>;
+  /**
+   * Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
+   * It is rejected once a draw has skipped.
+   */
+  giveUpImport: handleUnaryCall<GiveUpImportRequest, GiveUpImportResponse>;
   /**
    * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
    * resume on any node from the last `next`.
@@ -11246,6 +11662,25 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ImportNumbersResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
+   * It is rejected once a draw has skipped.
+   */
+  giveUpImport(
+    request: GiveUpImportRequest,
+    callback: (error: ServiceError | null, response: GiveUpImportResponse) => void,
+  ): ClientUnaryCall;
+  giveUpImport(
+    request: GiveUpImportRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GiveUpImportResponse) => void,
+  ): ClientUnaryCall;
+  giveUpImport(
+    request: GiveUpImportRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GiveUpImportResponse) => void,
   ): ClientUnaryCall;
   /**
    * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,

@@ -147,6 +147,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
     reused: reused as LastChange[],
     skipped: skippedRange(skipped),
     isSkipListed: skipped?.isListed,
+    skippedEnd: skipped?.end,
   }),
   fromRecord: (record, draw, place, history) => {
     const { period, epoch, ranges, replayOf, replayTime, created, definitionVersion, scope = draw.scope } = record;

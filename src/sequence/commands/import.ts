@@ -81,16 +81,21 @@ export interface Imported extends Omit<Drawn, "kind" | "replayed" | "reused" | "
   readonly listed?: NumberRange;
   /** Some of the numbers filled skipped slots. */
   readonly filled?: true;
-  /** The number that the document drew while the import was unfinished. The listed numbers are imported without it. */
+  /** The number that the document drew during the import or after a restore. The listed numbers are imported without it. */
   readonly drawnNumber?: string;
+  /** The full numbers of the ends that this command noted. */
+  readonly notedEnds?: readonly string[];
 }
 
 function applyImport(state: SequenceState, given: Import, context: CommandContext): Imported | Refused {
   if ((given.ends?.length ?? 0) > ENDS_MAX) return invalid("ends", "tooManyEnds", { max: ENDS_MAX });
   const result = checkAndImport(state, given, context);
   const sequence = result.kind === "refused" ? undefined : state.sequence(given.prefix);
-  if (sequence !== undefined) noteEnds(state, sequence, given, context);
-  return result;
+  if (result.kind === "refused" || sequence === undefined) return result;
+  const notedEnds = noteEnds(state, sequence, given, context);
+  if (notedEnds.length === 0) return result;
+  indexInAudit(state, sequence, context.index);
+  return { ...result, notedEnds };
 }
 
 /** Numbers that the series has already are left alone, so sending a command again changes nothing. */
@@ -213,7 +218,7 @@ function importNumbers(
   series.lastGenerated = time;
   series.lastDay = lastDay;
   series.recentDays = NO_DAYS;
-  advanceToEnd(series, range);
+  advanceToEnd(state, series, range);
   const stored = storedCase(normalizedDocument(given, context.rules), context.rules);
   if (old.drawnNumber !== undefined) state.putLeftOut(series, range, stored);
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
@@ -274,7 +279,24 @@ const AUDIT_FIELDS = {
   filled: "flag",
   step: "integer",
   reason: "text",
+  lastNumbers: "text",
 } as const;
+
+/** The record of a command that only noted ends. */
+const NO_NUMBERS = {
+  period: undefined,
+  epoch: undefined,
+  scopeKey: undefined,
+  ranges: [],
+  firstFullNumber: undefined,
+  lastFullNumber: undefined,
+  count: 0,
+  documentRef: undefined,
+  documentDate: undefined,
+  skipped: undefined,
+  filled: undefined,
+  step: undefined,
+};
 
 export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
   result: "takenOver",
@@ -302,8 +324,9 @@ export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
   }),
   apply: applyImport,
-  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped, drawnNumber = "" }) => ({
-    drawnNumber,
+  toRecord: ({ period, epoch, ranges, listed, filled, definition, scope, repeated, skipped, ...rare }) => ({
+    drawnNumber: rare.drawnNumber ?? "",
+    notedEnds: [...(rare.notedEnds ?? [])],
     period,
     epoch,
     range: listed ?? ranges[0],
@@ -331,6 +354,7 @@ export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
       time,
       messageId: messageIdOf(place),
       ...(record.drawnNumber !== "" && { drawnNumber: record.drawnNumber }),
+      ...(record.notedEnds.length > 0 && { notedEnds: record.notedEnds }),
     };
     return { kind: "takenOver", prefix, ...taken, created: false, repeated, skipped };
   },
@@ -338,7 +362,8 @@ export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
     fields: AUDIT_FIELDS,
     detailsOf: (record, { prefix, documentRef: listedFor, documentDate, reason }, place, history) => {
       const { period, epoch, scopeKey, range, repeated, skipped, definitionVersion, scope = EMPTY_SCOPE } = record;
-      if (repeated) return undefined;
+      const lastNumbers = record.notedEnds.join(", ") || undefined;
+      if (repeated) return lastNumbers === undefined ? undefined : { ...NO_NUMBERS, reason, lastNumbers };
       const definition = history.definitionVersion(prefix, definitionVersion);
       const date = dateOf(definition, documentDate, place.time);
       invariant(date !== undefined && range !== undefined, "imported numbers must have a date");
@@ -349,7 +374,7 @@ export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
       const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
       const step = recordedStep(definition);
       const documentRef = record.drawnNumber === "" ? listedFor : "";
-      return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason };
+      return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason, lastNumbers };
     },
   },
 };

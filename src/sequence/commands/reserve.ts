@@ -227,6 +227,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     reused: [...reused],
     skipped: skippedRange(skipped),
     isSkipListed: skipped?.isListed,
+    skippedEnd: skipped?.end,
     scope: presentScope(scope),
     replayOf: replayed ? messageId : "",
     replayTime: replayed ? time : 0,
@@ -262,7 +263,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (
-      { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf, skipped, isSkipListed },
+      { period, epoch, scopeKey, ranges, reused, scope, definitionVersion, replayOf, ...skip },
       { prefix, count, late, limitMs, documentDate },
       _place,
       history,
@@ -276,8 +277,8 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         ...givenScope(scope ?? EMPTY_SCOPE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
-        skipped,
-        reason: skipReason({ skipped, isSkipListed }),
+        skipped: skip.skipped,
+        reason: skipReason(skip),
         step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
         count,
         late,

@@ -11,7 +11,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
-import { openEnd } from "../draws/list-ends.js";
+import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
 import { waiveSkipIfForced } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
@@ -110,7 +110,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   applyFloor(series, floor, ledger.floor.generation);
   if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
   const reached = Math.min(series.current, newValue);
-  giveUpList(series, reset);
+  giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
@@ -169,10 +169,10 @@ function repeatRefusal(
 }
 
 /** Going back gives an unfinished import up. Call it before the counter moves. */
-function giveUpList(series: Series, { newValue, force, mayBeIssued }: Reset): void {
+function giveUpList(state: SequenceState, series: Series, { newValue, force, mayBeIssued }: Reset): void {
   const { listEnd, guard } = series;
   if (listEnd === undefined || mayBeIssued === true) return;
-  if (newValue < guard || (force && newValue < listEnd.counter)) series.listEnd = undefined;
+  if (newValue < guard || (force && newValue < listEnd.counter)) forgetEnd(state, series);
 }
 
 function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {

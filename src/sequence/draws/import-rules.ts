@@ -42,7 +42,7 @@ export interface ImportRequest {
   readonly documentRef: string;
   readonly range: NumberRange;
   readonly found: Series | undefined;
-  /** An earlier run imported these numbers without this document, which had drawn during the import. */
+  /** An earlier run imported these numbers without this document, which had drawn another one. */
   readonly wasLeftOut: boolean;
 }
 
@@ -74,8 +74,8 @@ export function importParts(state: SequenceState, old: ImportRequest, context: C
 }
 
 /**
- * The number that the listed document drew after the import began, if it did. It then has two, which nothing can undo, so
- * the rest of the list must not depend on it.
+ * The number that the listed document drew after the import began or after a restore, if it did. It then has two, which
+ * nothing can undo, so the rest of the list must not depend on it.
  */
 export function drawnMeanwhile(state: SequenceState, old: ImportRequest, rules: Rules): string | undefined {
   const { given, documentRef, range, wasLeftOut } = old;
@@ -87,17 +87,26 @@ export function drawnMeanwhile(state: SequenceState, old: ImportRequest, rules: 
   return firstNumberOf(document);
 }
 
-/** Whether the document drew during an unfinished import that has yet to reach these numbers. */
+/** Whether the document drew while these numbers were waiting to be imported: during an import, or after a restore. */
 function drewBeforeItsRow(state: SequenceState, old: ImportRequest, rules: Rules): boolean {
   const { sequence, documentRef, range, found } = old;
   const { prefix, step } = sequence.definition;
   const listEnd = found === undefined ? state.listEnd({ prefix, ...old.place }) : found.listEnd;
-  if (listEnd === undefined || range.last > listEnd.counter) return false;
+  const listedSince = listEnd === undefined || range.last > listEnd.counter ? NEVER : listEnd.since;
+  const since = Math.min(listedSince, rules.importsAfterRetries ? restoredSince(state, found) : NEVER);
+  if (since === NEVER) return false;
   const own = state.documentDraw(prefix, documentRef);
   const record = currentRecord(state, { prefix, documentRef, scope: EMPTY_SCOPE }, own, rules);
-  if (record === undefined || numberedIn(record) < listEnd.since) return false;
+  if (record === undefined || numberedIn(record) < since) return false;
   // A number that the series has already may be another document's.
   return found === undefined || splitIntoParts(state, found, { ...range, step }, rules).known.length === 0;
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** The first entry after the oldest restore whose lists may still be missing. Once skipping has ended, only the series knows. */
+function restoredSince(state: SequenceState, series: Series | undefined): number {
+  return Math.min(state.restore()?.skips.at(-1)?.since ?? NEVER, series?.restoredIndex || NEVER);
 }
 
 function wasImported(state: SequenceState, { prefix, period, epoch, definition, scope, ranges }: Drawn): boolean {

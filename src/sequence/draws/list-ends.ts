@@ -3,7 +3,9 @@ import { isHardClosed } from "../definition/closed-periods.js";
 import { periodEndDays, periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
+import { numberRenderer } from "../format/render.js";
 import { keyRefusal } from "../state/api-keys.js";
+import { messageIdOf } from "../state/idempotency-record.js";
 import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
 import { normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
@@ -26,14 +28,19 @@ export interface LastListed {
 /** A call's own series, and as many from the rest of its list. */
 export const ENDS_MAX = 2000;
 
-/** Notes each end that an import could reach. The others are left out, because the import will be rejected there. */
+/**
+ * Notes each end that an import could reach. The others are left out, because the import will be rejected there.
+ * @returns the full numbers for the audit record
+ */
 export function noteEnds(
   state: SequenceState,
   sequence: Sequence,
-  { ends = [], provenance: { keyId } }: { readonly ends?: readonly LastListed[]; readonly provenance: Provenance },
+  { ends = [], provenance }: { readonly ends?: readonly LastListed[]; readonly provenance: Provenance },
   context: CommandContext,
-): void {
-  if (!context.rules.notesListEnds) return;
+): readonly string[] {
+  if (!context.rules.notesListEnds) return [];
+  const { keyId, principal } = provenance;
+  const noted: string[] = [];
   const { ledger } = sequence;
   const { prefix } = sequence.definition;
   for (const end of ends) {
@@ -42,9 +49,15 @@ export function noteEnds(
     const { counter } = end;
     const name = { prefix, period: place.period, scopeKey: place.scopeKey };
     const series = state.series(prefix, name.period, name.scopeKey);
-    const earlier = series === undefined ? state.listEnd(name) : series.listEnd;
+    const earlier = endOf(state, name, series);
     if (counter <= Math.max(series?.guard ?? NO_FLOOR, earlier?.counter ?? NO_FLOOR) || isDrawing(series)) continue;
-    const listEnd: ListEnd = { since: context.index, ...earlier, counter };
+    let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined };
+    if (context.rules.recordsListEnds) {
+      const fullNumber = numberRenderer(sequence.definition, place.date, normalizedScope(end, context.rules))(counter);
+      listEnd = { ...listEnd, note: { messageId: messageIdOf(context), principal, time: context.time, fullNumber } };
+      state.indexUnfinished(name, true);
+      noted.push(fullNumber);
+    }
     if (series === undefined) state.putListEnd(name, listEnd);
     else state.putSeries(Object.assign(series, { listEnd }));
     // The old system has issued these texts, so a change of the definition must not produce them either.
@@ -52,6 +65,7 @@ export function noteEnds(
     recordReach(ledger, { last: counter, day: place.day });
     state.putLedger(sequence);
   }
+  return noted;
 }
 
 /** @returns undefined if the caller couldn't import this number */
@@ -83,8 +97,23 @@ function isDrawing(series: Series | undefined): boolean {
 }
 
 /** Forgets the end once it is imported. The caller puts the series. */
-export function advanceToEnd(series: Series, imported: NumberRange): void {
-  if (series.listEnd !== undefined && imported.last >= series.listEnd.counter) series.listEnd = undefined;
+export function advanceToEnd(state: SequenceState, series: Series, imported: NumberRange): void {
+  if (series.listEnd !== undefined && imported.last >= series.listEnd.counter) forgetEnd(state, series);
+}
+
+/** The caller puts the series. */
+export function forgetEnd(state: SequenceState, series: Series): void {
+  if (series.listEnd?.note !== undefined) state.indexUnfinished(series, false);
+  series.listEnd = undefined;
+}
+
+/** The end that no import has reached yet. A draw may have skipped past it. */
+export function endOf(
+  state: Pick<SequenceState, "listEnd">,
+  name: Pick<Series, "prefix" | "period" | "scopeKey">,
+  series: Series | undefined,
+): ListEnd | undefined {
+  return series === undefined ? state.listEnd(name) : series.listEnd;
 }
 
 /** The end that the series has yet to pass for good; NO_FLOOR if it has none. */
@@ -94,6 +123,6 @@ export function openEnd(
   { period, scopeKey }: Pick<Series, "period" | "scopeKey">,
   series: Series | undefined,
 ): number {
-  const end = series === undefined ? state.listEnd({ prefix, period, scopeKey }) : series.listEnd;
+  const end = endOf(state, { prefix, period, scopeKey }, series);
   return end !== undefined && end.counter > (series?.guard ?? NO_FLOOR) ? end.counter : NO_FLOOR;
 }

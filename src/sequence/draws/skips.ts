@@ -1,6 +1,7 @@
 import type { Definition } from "../definition/definition.js";
 import {
   type DrawSkip,
+  type ListEnd,
   NO_FLOOR,
   type NumberRange,
   nextCounter,
@@ -9,14 +10,14 @@ import {
   type SeriesReset,
 } from "../state/series.js";
 import type { Restore, SequenceState } from "../state/state.js";
-import { openEnd } from "./list-ends.js";
+import { endOf, openEnd } from "./list-ends.js";
 
 // A restore can only advance the series that it knows, under today's definitions. The lost data may have had others, or
 // a higher maximum, so each of those series skips the safety distance at its next draw, until an administrator ends that.
 
 /** The reasons in the audit record of a draw that skipped. They are hashed, so they must never change. */
 const RESTORE_REASON = "safety distance of a restore: the lost data may have used these numbers";
-const IMPORT_REASON = "unfinished import: the previous system may have used these numbers";
+export const IMPORT_REASON = "unfinished import: the previous system may have used these numbers";
 
 export function isSkipping(restore: Restore | undefined): restore is Restore {
   return restore !== undefined && restore.skips.length > 0;
@@ -72,6 +73,12 @@ function pendingSkip(
   return skipPast(definition, nextCounter(definition, series?.current, floor), Math.max(highest, listed), distance);
 }
 
+/** Whether a restore lost data in which the series may have drawn after this entry, and has yet to skip for it. */
+export function awaitsRestoreSkip(state: SequenceState, series: Series | undefined, index: number): boolean {
+  const [newest] = state.restore()?.skips ?? [];
+  return newest !== undefined && newest.since > Math.max(index, series?.restoredIndex ?? 0);
+}
+
 /** Plans the slots that the next draw skips: a restore's safety distance, the rest of an unfinished import, or both. */
 export function skipBeforeDraw(
   state: Pick<SequenceState, "restore" | "listEnd">,
@@ -86,7 +93,8 @@ export function skipBeforeDraw(
   const restored = pendingSkip(state, definition, series, floor, listed);
   if (restored !== undefined || listed === NO_FLOOR) return restored;
   const { slots, range } = skipPast(definition, nextCounter(definition, series?.current, floor), listed, 0);
-  return range && { slots, range: { ...range, isListed: true } };
+  const noted = endOf(state, { ...place, prefix: definition.prefix }, series);
+  return range && { slots, range: { ...range, isListed: true, ...(noted?.note && { end: noted }) } };
 }
 
 /** The slots from `first` up to `highest`, and the distance after them. */
@@ -102,16 +110,21 @@ function skipPast(definition: Definition, first: number | undefined, highest: nu
 interface RecordedSkip {
   readonly skipped?: NumberRange | undefined;
   readonly isSkipListed?: boolean | undefined;
+  readonly skippedEnd?: ListEnd | undefined;
 }
 
 export function skippedRange(skip: DrawSkip | undefined): NumberRange | undefined {
   return skip && { first: skip.first, last: skip.last };
 }
 
-export function skipOf({ skipped, isSkipListed }: RecordedSkip): DrawSkip | undefined {
-  return skipped && isSkipListed ? { ...skipped, isListed: true } : skipped;
+export function skipOf({ skipped, isSkipListed, skippedEnd: end }: RecordedSkip): DrawSkip | undefined {
+  return skipped && isSkipListed ? { ...skipped, isListed: true, ...(end && { end }) } : skipped;
 }
 
-export function skipReason({ skipped, isSkipListed }: RecordedSkip): string | undefined {
+export function skipReason({ skipped, isSkipListed, skippedEnd }: RecordedSkip): string | undefined {
+  const note = skippedEnd?.note;
+  // Reports keep this reason for the holes of a finished list, so it doesn't call the import unfinished.
+  if (note !== undefined)
+    return `skipped for an import up to ${note.fullNumber}, noted by ${note.principal} in ${note.messageId}`;
   return skipped && (isSkipListed ? IMPORT_REASON : RESTORE_REASON);
 }

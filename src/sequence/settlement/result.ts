@@ -39,6 +39,7 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
     ...settlement,
     skipped: skippedRange(settlement.skipped),
     isSkipListed: settlement.skipped?.isListed,
+    skippedEnd: settlement.skipped?.end,
     isClosed: settlement.isClosed === true,
     ranges: [...ranges],
     earlier: [...earlier],
@@ -49,8 +50,9 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {
-  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, skipped: range, isSkipListed, ...rest } = record;
-  const skipped = skipOf({ skipped: range, isSkipListed });
+  const { skipped: range, isSkipListed, skippedEnd, ...unskipped } = record;
+  const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, ...rest } = unskipped;
+  const skipped = skipOf({ skipped: range, isSkipListed, skippedEnd });
   const settlement = { ...rest, ...(isClosed && { isClosed }), ...(skipped && { skipped }) };
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);

@@ -74,12 +74,25 @@ export interface ListEnd {
   readonly counter: number;
   /** The entry in which the import began. */
   readonly since: number;
+  /** undefined if it was noted before `recordsListEnds`. */
+  readonly note: EndNote | undefined;
+}
+
+/** The audit record that noted an end. */
+export interface EndNote {
+  readonly messageId: string;
+  readonly principal: string;
+  /** Entry time, ms. */
+  readonly time: number;
+  readonly fullNumber: string;
 }
 
 /** The slots that a draw skipped before its own numbers. */
 export interface DrawSkip extends NumberRange {
   /** They belong to an unfinished import, and not to a restore's safety distance. */
   readonly isListed?: boolean | undefined;
+  /** The end of that import, if it has a note. */
+  readonly end?: ListEnd | undefined;
 }
 
 /** How many numbers are dated on a day. */

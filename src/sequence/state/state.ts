@@ -99,8 +99,10 @@ export interface SequenceState {
   listEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
   /** Like `listEnd`, but also finds what a deleted sequence left behind. */
   storedListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
-  putListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">, end: ListEnd): void;
-  /** Whether these numbers were imported without this document, because it had drawn during the import. */
+  putListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">, end: ListEnd | undefined): void;
+  /** Adds the series to the index of unfinished imports, or removes it. */
+  indexUnfinished(series: Pick<Series, "prefix" | "period" | "scopeKey">, isUnfinished: boolean): void;
+  /** Whether these numbers were imported without this document, because it had drawn another one. */
   wasLeftOut(series: Series, range: NumberRange, documentRef: string): boolean;
   putLeftOut(series: Series, range: NumberRange, documentRef: string): void;
   /** An epoch of the series whose numbers are still valid: the current one, or one that a new series ended. */

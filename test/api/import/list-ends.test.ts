@@ -68,7 +68,7 @@ t.test("an undisturbed import leaves the same gaps, totals and response as at le
     const rows = [await world.scan("m1/listed/", "m1/listed0"), await world.scan("m1/s/", "m1/s0")];
     return JSON.stringify([bodies, rows], (name, value) => (name === "request_id" ? undefined : value));
   };
-  t.equal(await play(11), await play(10));
+  for (const level of [11, 12]) t.equal(await play(level), await play(10), `level ${level}`);
 });
 
 t.test("a rejected or previewed list, or one that goes beyond Folio's draws, moves no counter", async (t) => {

@@ -152,6 +152,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     sharedVersion: optional(number),
     ends: optional(fc.array(fc.record({ counter: number, scope, documentDate: text }), { minLength: 1 })),
   }),
+  giveUpImport: fc.record({ prefix, period: text, scopeKey: text, counter: number, fullNumber: text, reason: text }),
   correctDate: fc.record({ ...named, counter: number, documentDate: text, reason: text }),
   explain: fc.record({
     prefix,

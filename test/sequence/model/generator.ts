@@ -6,6 +6,7 @@ import fc from "fast-check";
 import type { Command, Draw, Provenance, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import * as build from "../world.js";
+import { giveUpImport, importAgain, importAround, importForDrawn } from "./import-steps.js";
 import { type Books, type Call, findSeries, NEW_SERIES_LEVEL, type Series } from "./ledger/books.js";
 import { DAY_MS, periodName } from "./ledger/calendar.js";
 import { lacksScope, numberFormat, scopeName } from "./ledger/formats.js";
@@ -169,15 +170,9 @@ const SEQUENCE_STEPS = {
       });
     },
   ),
-  importAround: kind(5, { back: recent }, ({ back }, fields, scene) => {
-    const { prefix, provenance, scope } = requestOf(fields, scene);
-    const { settings, version, holdings } = scene.books.sequenceOrNew(prefix);
-    const { counter = 0, date = "" } = newest(holdings, back) ?? {};
-    const first = counter - Math.floor(settings.step / 2);
-    if (first < 0 || first === counter) return undefined;
-    const more = { provenance, scope, count: 2, documentDate: date, expectedVersion: version };
-    return build.importing(prefix, first, more);
-  }),
+  importAround: kind(5, { back: recent }, ({ back }, fields, scene) =>
+    importAround(scene.books, requestOf(fields, scene), back),
+  ),
   reset: kind(
     8,
     {
@@ -239,14 +234,15 @@ const CLUSTER_STEPS = {
   rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
   limit: kind(1, { change: pick(...LIMITS), ifAbsent: pick(false), version }, configureOf),
   share: kind(1, { change: pick({ perTenant: true }), ifAbsent: pick(false), version }, configureOf),
-  importAgain: kind(1, { back: recent }, ({ back }, fields, scene) => {
-    const { prefix, provenance, scope, documentDate } = requestOf(fields, scene);
-    const { settings, version, holdings } = scene.books.sequenceOrNew(prefix);
-    const imported = holdings.filter(({ issuedBy }) => issuedBy === "takeOver");
-    // Without one so far, the counter below the start is free, even after draws.
-    const { counter = Math.max(0, settings.start - settings.step) } = newest(imported, back) ?? {};
-    return build.importing(prefix, counter, { provenance, scope, documentDate, expectedVersion: version });
-  }),
+  importAgain: kind(1, { back: recent }, ({ back }, fields, scene) =>
+    importAgain(scene.books, requestOf(fields, scene), back),
+  ),
+  importForDrawn: kind(2, { back: recent }, ({ back }, fields, scene) =>
+    importForDrawn(scene.books, requestOf(fields, scene), back),
+  ),
+  giveUpImport: kind(6, { back: recent, isStale: rarely(false, true) }, ({ back, isStale }, fields, scene) =>
+    giveUpImport(scene, requestOf(fields, scene), back, isStale),
+  ),
   startOver: kind(1, { back: recent, force: pick(false, false, true) }, ({ back, force }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
     const { series, scope } = newest(scene.books.sequenceOrNew(prefix).holdings, back) ?? {};
@@ -404,6 +400,7 @@ const counterStep: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps({
     reset: { ...SEQUENCE_STEPS.reset, weight: 12 },
     import: { ...SEQUENCE_STEPS.import, weight: 8 },
+    giveUpImport: CLUSTER_STEPS.giveUpImport,
     draw: { ...SEQUENCE_STEPS.draw, weight: 5 },
     release: { ...SEQUENCE_STEPS.release, weight: 3 },
     configure: kind(6, { change: pick(...COUNTING), ifAbsent: pick(false), version }, configureOf),
@@ -455,6 +452,7 @@ const lostStep: fc.Arbitrary<Step> = fc.oneof(
       settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
       import: { ...SEQUENCE_STEPS.import, weight: 2 },
       reset: { ...SEQUENCE_STEPS.reset, weight: 2 },
+      giveUpImport: CLUSTER_STEPS.giveUpImport,
       startOver: CLUSTER_STEPS.startOver,
       delete: SEQUENCE_STEPS.delete,
     },

@@ -314,7 +314,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "a draw repeats a number of an unfinished import",
     "commands/import",
     "noteEnds(state, sequence, given, context)",
-    "undefined",
+    "[]",
   ),
   mutant(
     "blocked-rerun",
@@ -322,6 +322,20 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "commands/import",
     "drawnMeanwhile(state, listed, context.rules)",
     "undefined",
+  ),
+  mutant(
+    "early-retry",
+    "a document that drew after a restore blocks its list",
+    "levels",
+    "importsAfterRetries: 12",
+    "importsAfterRetries: 99",
+  ),
+  mutant(
+    "kept-end",
+    "a draw skips to an end that was given up",
+    "commands/give-up-import",
+    "forgetEnd(state, series);",
+    "",
   ),
   mutant(
     "lost-explanation",

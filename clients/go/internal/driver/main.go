@@ -187,6 +187,9 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 		return client.DeleteSequence(ctx, prefix, rest[folio.DeleteOptions](given))
 	case "explain":
 		return client.Explain(ctx, prefix, rest[folio.ExplainOptions](given))
+	case "give_up_import":
+		last := take[string](given, "last_full_number")
+		return client.GiveUpImport(ctx, prefix, last, rest[folio.GiveUpImportOptions](given))
 	case "tenants":
 		return client.Tenants(ctx, rest[folio.TenantsOptions](given))
 	case "add_tenant":

@@ -253,6 +253,12 @@ class ImportOptions(CallOptions, total=False):
     generated_by: Optional[str]
 
 
+class GiveUpImportOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
 class ExportOptions(CallOptions, total=False):
     #: RFC 3339, inclusive.
     from_time: Optional[str]

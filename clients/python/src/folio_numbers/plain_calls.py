@@ -149,6 +149,15 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "document_date": document_date, "reason": reason, **given}
         return self._run(calls.change("CorrectDate", wire.CorrectDateRequest(), fields, records.corrected_date_of))
 
+    def give_up_import(
+        self, prefix: str, last_full_number: str, *, reason: str, **given: Unpack[options.GiveUpImportOptions]
+    ) -> records.GivenUpImport:
+        """Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list
+        (operators). It is rejected once a draw has skipped.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "last_full_number": last_full_number, "reason": reason, **given}
+        return self._run(calls.change("GiveUpImport", wire.GiveUpImportRequest(), fields, records.given_up_import_of))
+
     def closings(self, prefix: str, **given: Unpack[options.CallOptions]) -> tuple[records.Closing, ...]:
         """Lists the closed days, ascending."""
         fields: dict[str, object] = {"prefix": prefix, **given}
@@ -306,6 +315,15 @@ class AsyncPlainCalls:
         """
         fields: dict[str, object] = {"prefix": prefix, "document_date": document_date, "reason": reason, **given}
         return await self._run(calls.change("CorrectDate", wire.CorrectDateRequest(), fields, records.corrected_date_of))
+
+    async def give_up_import(
+        self, prefix: str, last_full_number: str, *, reason: str, **given: Unpack[options.GiveUpImportOptions]
+    ) -> records.GivenUpImport:
+        """Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list
+        (operators). It is rejected once a draw has skipped.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "last_full_number": last_full_number, "reason": reason, **given}
+        return await self._run(calls.change("GiveUpImport", wire.GiveUpImportRequest(), fields, records.given_up_import_of))
 
     async def closings(self, prefix: str, **given: Unpack[options.CallOptions]) -> tuple[records.Closing, ...]:
         """Lists the closed days, ascending."""

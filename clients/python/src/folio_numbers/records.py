@@ -179,6 +179,36 @@ def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
 
 
 @dataclass(frozen=True)
+class UnfinishedImport:
+    """Where the list of an unfinished import ends in a series."""
+    prefix: str
+    period: str
+    scope_key: str
+    last_counter: int
+    last_full_number: str
+    #: The counter has already passed that number, so the missing ones are a gap until they are imported.
+    skipped: bool
+    #: Who noted the end, when (RFC 3339), and in which audit record. Empty if that was below level 12.
+    noted_by: str
+    noted_at: str
+    message_id: str
+
+
+def unfinished_import_of(message: wire.UnfinishedImport) -> UnfinishedImport:
+    return UnfinishedImport(
+        prefix=message.prefix,
+        period=message.period,
+        scope_key=message.scope_key,
+        last_counter=message.last_counter,
+        last_full_number=message.last_full_number,
+        skipped=message.skipped,
+        noted_by=message.noted_by,
+        noted_at=message.noted_at,
+        message_id=message.message_id,
+    )
+
+
+@dataclass(frozen=True)
 class SequenceStatus:
     prefix: str
     #: Before the first draw: start - step, which may be below 0.
@@ -210,6 +240,8 @@ class SequenceStatus:
     refusal: Optional[str] = ""
     #: The code of that error, such as EXHAUSTED.
     refusal_code: Optional[str] = ""
+    #: The imports that haven't reached the end of their list, in any series of the sequence.
+    unfinished_imports: tuple[UnfinishedImport, ...] = ()
 
 
 def sequence_status_of(message: wire.GetStatusResponse) -> SequenceStatus:
@@ -233,6 +265,7 @@ def sequence_status_of(message: wire.GetStatusResponse) -> SequenceStatus:
         remaining=message.remaining if message.HasField("remaining") else None,
         refusal=message.refusal or None,
         refusal_code=message.refusal_code or None,
+        unfinished_imports=tuple(map(unfinished_import_of, message.unfinished_imports)),
     )
 
 
@@ -686,8 +719,8 @@ class ImportedNumbers:
     taken_over: int
     repeated: int
     series: tuple[ImportedSeries, ...]
-    #: Listed documents that drew a number while the import was unfinished. Their listed numbers are imported without
-    #: them.
+    #: Listed documents that drew a number while the import was unfinished, or after a restore. Their listed numbers are
+    #: imported without them.
     drawn_meanwhile: tuple[DrawnMeanwhile, ...] = ()
 
 
@@ -697,6 +730,20 @@ def imported_numbers_of(message: wire.ImportNumbersResponse) -> ImportedNumbers:
         repeated=message.repeated,
         series=tuple(map(imported_series_of, message.series)),
         drawn_meanwhile=tuple(map(drawn_meanwhile_of, message.drawn_meanwhile)),
+    )
+
+
+@dataclass(frozen=True)
+class GivenUpImport:
+    message: str
+    #: The id of the audit record.
+    message_id: str
+
+
+def given_up_import_of(message: wire.GiveUpImportResponse) -> GivenUpImport:
+    return GivenUpImport(
+        message=message.message,
+        message_id=message.message_id,
     )
 
 

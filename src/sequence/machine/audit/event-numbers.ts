@@ -93,8 +93,9 @@ function handedOutBy(outcome: CommandResult): HandedOut | undefined {
   switch (outcome.kind) {
     case "drawn":
     case "reserved":
-    case "takenOver":
       return outcome;
+    case "takenOver":
+      return outcome.repeated ? undefined : outcome;
     case "confirmed":
       return outcome.drawn && outcome.written !== undefined
         ? { ...outcome.written, ranges: outcome.ranges }

@@ -22,6 +22,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/x/prefix | StoredFormerSequence: what a later sequence of a deleted one's name continues from |
  * | m1/s/prefix/period/scope | StoredSeries |
  * | m1/listed/prefix/period/scope | StoredListEnd of a series that doesn't exist yet |
+ * | m1/unfinished/prefix/period/scope | StoredUnfinished: the series has a list's end, or had one when its sequence was deleted |
  * | m1/left/prefix/period/scope/epoch/first/last/document | empty: these numbers were imported without their listed document |
  * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that a new series ended |
  * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
@@ -141,14 +142,30 @@ export function listEndKey(series: SeriesRef): string {
   return `m1/listed/${seriesPath(series)}`;
 }
 
+export function unfinishedKey(series: SeriesRef): string {
+  return `m1/unfinished/${seriesPath(series)}`;
+}
+
+/** The rows of one sequence, or of all, in a table that is keyed by series. */
+export function rangeBySeries(table: "s" | "listed" | "unfinished", prefix: string | undefined): RowRange {
+  const path = prefix === undefined ? `m1/${table}` : `m1/${table}/${prefix}`;
+  return { gte: `${path}/`, lt: `${path}0` };
+}
+
+/** The series in a key of such a table. A long scope key comes back as its hash. */
+export function seriesOfKey(key: string): SeriesRef {
+  const [, , prefix = "", period = "", scope = ""] = key.split("/");
+  return { prefix, period, scopeKey: decodeURIComponent(scope) };
+}
+
 export function leftOutKey(series: Series, { first, last }: NumberRange, documentRef: string): string {
   return `m1/left/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}/${fixed(last)}/${escapePart(documentRef)}`;
 }
 
-export const ALL_SERIES: RowRange = { gte: "m1/s/", lt: "m1/s0" };
+export const ALL_SERIES: RowRange = rangeBySeries("s", undefined);
 
 export function seriesRange(prefix: string): RowRange {
-  return { gte: `m1/s/${prefix}/`, lt: `m1/s/${prefix}0` };
+  return rangeBySeries("s", prefix);
 }
 
 export function endedEpochKey(series: SeriesRef, epoch: number): string {

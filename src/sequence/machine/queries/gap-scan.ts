@@ -104,7 +104,7 @@ export class GapScan {
       ...slots,
       numbers: undefined,
       draw: undefined,
-      changes: passing === undefined ? [] : [passing],
+      changes: passing === undefined ? [] : [await this.#lives.causeOf(series, passing)],
     };
     if (mark === undefined && !isDeclared) return unwritten;
     const use = await (mark === undefined ? this.#importAfter(series, first) : this.latestUse(series, first));

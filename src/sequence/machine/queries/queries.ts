@@ -42,6 +42,7 @@ import { SlotHistory } from "./slot-history.js";
 import { listTenants } from "./tenant-list.js";
 import { TextChecks } from "./text-checks.js";
 import { UnconfirmedScan } from "./unconfirmed-scan.js";
+import { listUnfinishedImports } from "./unfinished-imports.js";
 
 /** The context of a query: its time, the level's rules, and how it yields. */
 interface Reading {
@@ -123,6 +124,7 @@ export class SequenceQueries {
       this.#tables.writeBack();
       return listTenants(this.#state, query, pause);
     },
+    unfinishedImports: (query, { pause }) => listUnfinishedImports(this.#state, this.#tables, query, pause),
     keyHolders: ({ kind }) => ({ kind, holders: this.#tables.keyRing().holders }),
     document: this.#ofSequence((_, query, { rules }) => ({
       kind: "document",

@@ -7,6 +7,7 @@ import type { ScopeValues } from "../../definition/template/template.js";
 import type { AuditRecord } from "../../query.js";
 import type { NumberRange } from "../../result.js";
 import type { ChangePosition, LastChange } from "../../slots/slots.js";
+import type { DrawSkip } from "../../state/series.js";
 import type { SlotRange } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
 import { auditRecord } from "../audit/record.js";
@@ -22,7 +23,7 @@ export interface SlotEvent {
   /** The previous change of each slot that the command didn't draw for the first time. */
   readonly earlier: readonly LastChange[];
   /** The slots that the command skipped. */
-  readonly skipped: SlotRange | undefined;
+  readonly skipped: (SlotRange & DrawSkip) | undefined;
 }
 
 export interface DrawnNumbers {
@@ -149,7 +150,7 @@ export class SlotEvents {
     return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome) };
   }
 
-  #skippedBy(outcome: CommandResult): SlotRange | undefined {
+  #skippedBy(outcome: CommandResult): SlotEvent["skipped"] {
     if (!("skipped" in outcome) || outcome.skipped === undefined) return undefined;
     const { skipped, prefix } = outcome;
     if (outcome.kind !== "reset") return { ...skipped, step: drawnNumbers(outcome)?.definition.step ?? 1 };
@@ -183,7 +184,7 @@ function drawnNumbers(outcome: CommandResult): DrawnNumbers | undefined {
     case "reserved":
       return { ...outcome, reused: outcome.reused ?? [] };
     case "takenOver":
-      return { ...outcome, reused: [] };
+      return outcome.repeated ? undefined : { ...outcome, reused: [] };
     case "confirmed": {
       const { written, drawn } = outcome;
       return drawn && written !== undefined ? { ...outcome, ...written, reused: [] } : undefined;

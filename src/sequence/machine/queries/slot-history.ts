@@ -3,12 +3,13 @@ import { eachRow, type StateRange, type StateRow, type StateStore, scanRows } fr
 import { type CivilDate, parseCivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";
+import { IMPORT_REASON } from "../../draws/skips.js";
 import type { NumberSlot } from "../../format/parse.js";
 import { type Rules, rulesAt } from "../../levels.js";
 import type { AuditRecord, FoundNumber } from "../../query.js";
 import { compareMessageIds, positionOf } from "../../report/records.js";
 import type { NumberRange } from "../../result.js";
-import { type ChangePosition, hasSlot, markOf } from "../../slots/slots.js";
+import { type ChangePosition, hasSlot, isImportedSlot, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
@@ -133,6 +134,18 @@ export class SlotHistory {
       const part = within(slots, hole);
       return part === undefined ? [] : { ...part, record: slots.record };
     });
+  }
+
+  /**
+   * The record that explains skipped slots. A draw that skipped for an import didn't cause the gap: the import did. What is
+   * left once it has finished are the holes in its list.
+   */
+  async causeOf(series: Series, passing: AuditRecord): Promise<AuditRecord> {
+    const end = (await this.#entries.at(positionOf(passing.messageId)))?.skipped?.end;
+    const noting = end?.note && (await this.#entries.at(positionOf(end.note.messageId)))?.record;
+    if (end === undefined || noting === undefined) return passing;
+    const isFinished = isImportedSlot(this.#machine.tables, series, end.counter);
+    return { ...noting, time: passing.time, ...(!isFinished && { reason: IMPORT_REASON }) };
   }
 
   /** Lists the commands that skipped slots of the hole or went back over them, oldest first. */

@@ -10,6 +10,7 @@ import {
   Segment as StoredRun,
   StoredSettings,
   StoredSlotIndex,
+  StoredUnfinished,
 } from "../../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../../lib/assert.js";
 import { WireWriter } from "../../../lib/protobuf-writer.js";
@@ -65,6 +66,7 @@ import {
   type SeriesRef,
   slotKey,
   suspensionKey,
+  unfinishedKey,
   versionKey,
 } from "../codec/row-keys.js";
 import {
@@ -362,10 +364,16 @@ export class SequenceTables implements SequenceState {
     return bytes && StoredListEnd.decode(bytes).end;
   }
 
-  putListEnd(series: SeriesRef, end: ListEnd): void {
+  putListEnd(series: SeriesRef, end: ListEnd | undefined): void {
     const generation = this.#sequences.get(series.prefix)?.ledger.firstGeneration;
     invariant(generation !== undefined, "a list's end must belong to a sequence");
-    this.#state.put(listEndKey(series), StoredListEnd.encode({ end, generation }, this.#writer).finish());
+    if (end === undefined) this.#state.delete(listEndKey(series));
+    else this.#state.put(listEndKey(series), StoredListEnd.encode({ end, generation }, this.#writer).finish());
+  }
+
+  indexUnfinished(series: SeriesRef, isUnfinished: boolean): void {
+    if (isUnfinished) this.#state.put(unfinishedKey(series), StoredUnfinished.encode(series, this.#writer).finish());
+    else this.#state.delete(unfinishedKey(series));
   }
 
   wasLeftOut(series: Series, range: NumberRange, documentRef: string): boolean {

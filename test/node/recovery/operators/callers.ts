@@ -24,9 +24,9 @@ async function define(cluster: Cluster, series: Series): Promise<void> {
 }
 
 /** @returns the last counter, and the texts */
-export async function draw(cluster: Cluster, series: Series, count: number) {
+export async function draw(cluster: Cluster, series: Series, count: number, documentRef = "") {
   await define(cluster, series);
-  const command = batch(series.prefix, count, { scope: { ...NOWHERE, site: series.site } });
+  const command = batch(series.prefix, count, { documentRef, scope: { ...NOWHERE, site: series.site } });
   const drawn = await cluster.run(command, (result) => {
     if (result.kind !== "drawn") return {};
     const all = counters(result);
@@ -34,7 +34,11 @@ export async function draw(cluster: Cluster, series: Series, count: number) {
   });
   if (drawn.kind !== "drawn") throw new Error(`a draw was rejected: ${JSON.stringify(drawn)}`);
   const texts = fullNumbers(drawn);
-  return { last: counters(drawn).at(-1) ?? 0, line: `draws ${texts[0]}${count > 1 ? ` to ${texts.at(-1)}` : ""}` };
+  return {
+    last: counters(drawn).at(-1) ?? 0,
+    texts,
+    line: `draws ${texts[0]}${count > 1 ? ` to ${texts.at(-1)}` : ""}`,
+  };
 }
 
 async function change(cluster: Cluster, command: Command, facts: Change): Promise<string> {

@@ -64,6 +64,11 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     "if (true)",
   ),
   {
+    bug: "early-retry",
+    name: "one early retry costs every lost document its number",
+    patches: [{ file: "src/sequence/levels.js", find: "importsAfterRetries: 12", replace: "importsAfterRetries: 99" }],
+  },
+  {
     bug: "lone-stop",
     name: "an overtaken leader only stops itself",
     patches: [

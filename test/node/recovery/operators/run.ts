@@ -4,6 +4,7 @@ import { draw, meetOldNumbers, SERIES } from "./callers.js";
 import { CLOCK_STEPS, NODE_STEPS } from "./clock-steps.js";
 import { Unavailable } from "./cluster.js";
 import { Company } from "./company.js";
+import { importLostDocuments } from "./lost-documents.js";
 import { Violation } from "./oracle.js";
 import { STEPS, type Step } from "./steps.js";
 import { answerAlert, CHECK_MS, followManual, requireRestorable } from "./ways-out.js";
@@ -80,6 +81,8 @@ async function finish(company: Company, random: Random): Promise<void> {
   company.did(cluster, (await draw(cluster, random.pick(SERIES), 1)).line);
   await company.time.pass(3000);
   await requireRestorable(company);
+  company.note("clients retry, and the operator imports the lost numbers");
+  await importLostDocuments(company, cluster, random);
   company.note("production draws until it meets the old numbers");
   await meetOldNumbers(cluster, [...company.oracle.draws], company.note);
   if (company.violation !== undefined) throw company.violation;

@@ -156,6 +156,8 @@ export interface ListEnd {
   counter: number;
   /** The entry in which the import began. */
   readonly since: number;
+  /** The call that noted it; undefined below level 12. */
+  readonly notedBy: Call | undefined;
 }
 
 export interface Sequence {

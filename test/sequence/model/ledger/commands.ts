@@ -23,7 +23,7 @@ import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodNa
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve } from "./draws.js";
 import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
-import { judgeImport } from "./imports.js";
+import { judgeGiveUp, judgeImport } from "./imports.js";
 import {
   countersBetween,
   findTarget,
@@ -51,6 +51,7 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   void: judgeSettlement,
   correctDate: judgeCorrection,
   takeOver: judgeImport,
+  giveUpImport: judgeGiveUp,
   configure: judgeConfigure,
   reset: judgeReset,
   delete: judgeDelete,

@@ -1,13 +1,14 @@
 /** Imports (docs/taking-over.md). */
 
 import { isDeepStrictEqual } from "node:util";
-import type { Import } from "../../../../src/sequence/command.js";
+import type { Command, Import } from "../../../../src/sequence/command.js";
 import {
   type Books,
   type Call,
   entryIndex,
   expectSame,
   type Form,
+  findSeries,
   gapDate,
   type Holding,
   hasHardClose,
@@ -82,7 +83,7 @@ export function planImport(books: Books, given: Import) {
   return { command, drawn, target, added, known, otherText, must, may };
 }
 
-/** The number that a listed document drew after its import had begun. The list is then imported without the document. */
+/** The number that a listed document drew after its import had begun, or after a restore. The list is then imported without the document. */
 function drawnMeanwhile(books: Books, command: Import, target: Target) {
   const { prefix, documentRef, first, count } = command;
   const end = listEndOf(target);
@@ -91,8 +92,10 @@ function drawnMeanwhile(books: Books, command: Import, target: Target) {
   const { sequence, series } = target;
   const last = first + (count - 1) * sequence.settings.step;
   const isNew = !countersFrom(first, count, sequence.settings.step).some((counter) => series?.slots.has(counter));
-  const isAwaited =
-    isNew && end !== undefined && last <= end.counter && (books.grantedIn.get(document) ?? 0) >= end.since;
+  const drawnIn = books.grantedIn.get(document) ?? 0;
+  const restores = [...books.skips.map(({ since }) => since), ...(series?.restoredIndex ? [series.restoredIndex] : [])];
+  const isRetry = books.level >= 12 && restores.some((since) => drawnIn >= since);
+  const isAwaited = isNew && (isRetry || (end !== undefined && last <= end.counter && drawnIn >= end.since));
   if (!isAwaited && !(series && sequence.leftOut.has(entryName(series, command)))) return undefined;
   const [head, ...rest] = books.held(document) as [Holding, ...Holding[]];
   if (head.series.imported.has(head.counter)) return undefined;
@@ -110,6 +113,7 @@ function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count
 /** An accepted import notes where its list ends, in each series where it could be imported. */
 function noteEnds(books: Books, call: Call<Import>): void {
   const { prefix, ends = [] } = call.command;
+  const noted: string[] = [];
   for (const { counter, scope, documentDate } of ends) {
     const target = findTarget(books, { prefix, scope, documentDate });
     const { sequence, series, date, days } = target;
@@ -126,13 +130,30 @@ function noteEnds(books: Books, call: Call<Import>): void {
     const earlier = listEndOf(target);
     const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
     if (isInvalid || isDrawing || counter <= Math.max(series?.guard ?? -1, earlier?.counter ?? -1)) continue;
-    const end = { since: entryIndex(call), ...earlier, counter };
+    const end = { since: entryIndex(call), ...earlier, counter, notedBy: call.level >= 12 ? call : undefined };
+    if (end.notedBy) noted.push(numberFormat(prefix, settings, date, scope)(counter));
     sequence.listEnds.set(`${target.period}/${target.scopeKey}`, end);
     const form = sequence.forms.at(-1) as Form;
     form.highest = Math.max(form.highest, counter);
     sequence.highest = Math.max(sequence.highest, counter);
     if (date > sequence.lastDate) sequence.lastDate = date;
   }
+  expectSame(call, "noted ends", Object(call.result).notedEnds ?? [], noted);
+}
+
+/** Giving up forgets the end and nothing else, which the later draws show. */
+export function judgeGiveUp(books: Books, call: Call<Extract<Command, { readonly kind: "giveUpImport" }>>): void {
+  const { prefix, period, scopeKey, counter } = call.command;
+  const sequence = books.sequence(prefix);
+  const end = sequence?.listEnds.get(`${period}/${scopeKey}`);
+  const series = sequence && findSeries(sequence, period, scopeKey);
+  const since = Math.max(end?.since ?? 0, series?.restoredIndex ?? 0);
+  const must: Reasons = {
+    "NOT_FOUND: no list ends there": end?.counter !== counter,
+    "CONFLICT: the counter has passed the end": counter <= (series?.guard ?? -1),
+    "CONFLICT: lost draws may have passed the end": books.skips.some((skip) => skip.since > since),
+  };
+  if (books.wasAccepted(call, must)) sequence?.listEnds.delete(`${period}/${scopeKey}`);
 }
 
 function isParsedOtherwise(books: Books, { prefix, sharedVersion }: Import): boolean {

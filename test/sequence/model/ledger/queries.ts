@@ -20,6 +20,7 @@ import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
 import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
 import { planCorrection } from "./settlements.js";
+import { judgeUnfinishedImports } from "./unfinished-imports.js";
 
 /** A query without a judge doesn't compile. */
 export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
@@ -51,6 +52,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   events: judgeEvents,
   export: judgeExport,
   checkpoints: judgeCheckpoints,
+  unfinishedImports: judgeUnfinishedImports,
   keyHolders: async (books, folio) => {
     const { holders } = await read(folio, { kind: "keyHolders" });
     const names = holders.map(({ name }) => name);

@@ -8,6 +8,7 @@ import { exportLines, type Folio, read } from "./reader.js";
 /** The judges of the commands have checked each of these flags. */
 function hasRecord({ result }: Call): boolean {
   if (result.kind === "dateCorrected") return result.earlier.length > 0;
+  if (result.kind === "takenOver" && result.notedEnds !== undefined) return true;
   const isRetry = ("replayed" in result && result.replayed) || ("repeated" in result && result.repeated);
   return result.kind !== "refused" && !isRetry && !("changed" in result && result.changed === false);
 }

@@ -22,6 +22,7 @@ export interface Command {
     | { $case: "closePeriod"; value: ClosePeriod }
     | { $case: "correctDate"; value: CorrectDate }
     | { $case: "takeOver"; value: TakeOver }
+    | { $case: "giveUpImport"; value: GiveUpImport }
     | { $case: "changeKey"; value: ChangeKey }
     | { $case: "noteMember"; value: NoteMember }
     | { $case: "noteBackup"; value: NoteBackup }
@@ -368,6 +369,16 @@ export interface LastListed {
   documentDate: string;
 }
 
+/** Level 12: forgets where the list of an unfinished import ends in one series. */
+export interface GiveUpImport {
+  prefix: string;
+  period: string;
+  scopeKey: string;
+  counter: number;
+  fullNumber: string;
+  reason: string;
+}
+
 /** Changes a caller's API keys. */
 export interface ChangeKey {
   /** make, rotate, change or end. Field 1 is reserved for a prefix in all commands. */
@@ -419,6 +430,7 @@ export interface Result {
     | { $case: "periodClosed"; value: PeriodClosed }
     | { $case: "dateCorrected"; value: DateCorrected }
     | { $case: "takenOver"; value: TakenOver }
+    | { $case: "importGivenUp"; value: ImportGivenUp }
     | { $case: "keyChanged"; value: KeyChanged }
     | { $case: "memberChanged"; value: MemberChanged }
     | { $case: "backupNoted"; value: BackupNoted }
@@ -460,7 +472,11 @@ export interface Drawn {
     | Range
     | undefined;
   /** Level 11: the skipped slots belong to an unfinished import, and not to a restore's safety distance. */
-  isSkipListed?: boolean | undefined;
+  isSkipListed?:
+    | boolean
+    | undefined;
+  /** Level 12: the end of that import. */
+  skippedEnd: ListEnd | undefined;
 }
 
 /** A range of slots and the command that last changed them; index 0 if that was their first draw. */
@@ -488,8 +504,16 @@ export interface TakenOver {
   added: Range[];
   /** Level 6: the counter had passed some of the new numbers. */
   filled: boolean;
-  /** Level 11: the number that the document drew during the import. The listed numbers are imported without it. */
+  /**
+   * Level 11: the number that the document drew during the import or, from level 12, after a restore. The listed numbers
+   * are imported without it.
+   */
   drawnNumber: string;
+  /** Level 12: the full numbers of the list's ends that this command noted. */
+  notedEnds: string[];
+}
+
+export interface ImportGivenUp {
 }
 
 export interface Reserved {
@@ -512,7 +536,11 @@ export interface Reserved {
     | Range
     | undefined;
   /** Level 11: the skipped slots belong to an unfinished import, and not to a restore's safety distance. */
-  isSkipListed?: boolean | undefined;
+  isSkipListed?:
+    | boolean
+    | undefined;
+  /** Level 12: the end of that import. */
+  skippedEnd: ListEnd | undefined;
 }
 
 /** Numbers that were confirmed, released or voided. */
@@ -540,7 +568,11 @@ export interface Settled {
     | Range
     | undefined;
   /** Level 11: the skipped slots belong to an unfinished import, and not to a restore's safety distance. */
-  isSkipListed?: boolean | undefined;
+  isSkipListed?:
+    | boolean
+    | undefined;
+  /** Level 12: the end of that import. */
+  skippedEnd: ListEnd | undefined;
 }
 
 export interface Refused {
@@ -793,6 +825,23 @@ export interface ListEnd {
   counter: number;
   /** The entry in which the import began. */
   since: number;
+  /** Level 12. */
+  note: EndNote | undefined;
+}
+
+/** The audit record that noted a ListEnd. */
+export interface EndNote {
+  messageId: string;
+  principal: string;
+  /** Milliseconds since the epoch. */
+  time: number;
+  fullNumber: string;
+}
+
+/** Marks a series that has a ListEnd with a note. */
+export interface StoredUnfinished {
+  /** The full scope key. The row's key only has a hash of a long one. */
+  scopeKey: string;
 }
 
 /** The ListEnd of a series that doesn't exist yet. */
@@ -1152,6 +1201,9 @@ export const Command: MessageFns<Command> = {
       case "takeOver":
         TakeOver.encode(message.body.value, writer.uint32(802).fork()).join();
         break;
+      case "giveUpImport":
+        GiveUpImport.encode(message.body.value, writer.uint32(810).fork()).join();
+        break;
       case "changeKey":
         ChangeKey.encode(message.body.value, writer.uint32(882).fork()).join();
         break;
@@ -1300,6 +1352,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "takeOver", value: TakeOver.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 101: {
+            if (tag !== 810) {
+              break;
+            }
+
+            message.body = { $case: "giveUpImport", value: GiveUpImport.decode(reader, reader.uint32()) };
             continue;
           }
           case 110: {
@@ -4195,6 +4255,107 @@ export const LastListed: MessageFns<LastListed> = {
   },
 };
 
+function createBaseGiveUpImport(): GiveUpImport {
+  return { prefix: "", period: "", scopeKey: "", counter: 0, fullNumber: "", reason: "" };
+}
+
+export const GiveUpImport: MessageFns<GiveUpImport> = {
+  encode(message: GiveUpImport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.period !== "") {
+      writer.uint32(18).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(26).string(message.scopeKey);
+    }
+    if (message.counter !== 0) {
+      writer.uint32(32).uint64(message.counter);
+    }
+    if (message.fullNumber !== "") {
+      writer.uint32(42).string(message.fullNumber);
+    }
+    if (message.reason !== "") {
+      writer.uint32(50).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GiveUpImport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGiveUpImport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseChangeKey(): ChangeKey {
   return { action: "", name: "", digest: "", overlapMs: 0, newName: undefined, role: undefined, limits: undefined };
 }
@@ -4538,6 +4699,9 @@ export const Result: MessageFns<Result> = {
       case "takenOver":
         TakenOver.encode(message.body.value, writer.uint32(802).fork()).join();
         break;
+      case "importGivenUp":
+        ImportGivenUp.encode(message.body.value, writer.uint32(810).fork()).join();
+        break;
       case "keyChanged":
         KeyChanged.encode(message.body.value, writer.uint32(882).fork()).join();
         break;
@@ -4688,6 +4852,14 @@ export const Result: MessageFns<Result> = {
             message.body = { $case: "takenOver", value: TakenOver.decode(reader, reader.uint32()) };
             continue;
           }
+          case 101: {
+            if (tag !== 810) {
+              break;
+            }
+
+            message.body = { $case: "importGivenUp", value: ImportGivenUp.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 110: {
             if (tag !== 882) {
               break;
@@ -4829,6 +5001,7 @@ function createBaseDrawn(): Drawn {
     reused: [],
     skipped: undefined,
     isSkipListed: undefined,
+    skippedEnd: undefined,
   };
 }
 
@@ -4872,6 +5045,9 @@ export const Drawn: MessageFns<Drawn> = {
     }
     if (message.isSkipListed !== undefined) {
       writer.uint32(328).bool(message.isSkipListed);
+    }
+    if (message.skippedEnd !== undefined) {
+      ListEnd.encode(message.skippedEnd, writer.uint32(338).fork()).join();
     }
     return writer;
   },
@@ -4993,6 +5169,14 @@ export const Drawn: MessageFns<Drawn> = {
             message.isSkipListed = reader.bool();
             continue;
           }
+          case 42: {
+            if (tag !== 338) {
+              break;
+            }
+
+            message.skippedEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5098,6 +5282,7 @@ function createBaseTakenOver(): TakenOver {
     added: [],
     filled: false,
     drawnNumber: "",
+    notedEnds: [],
   };
 }
 
@@ -5135,6 +5320,9 @@ export const TakenOver: MessageFns<TakenOver> = {
     }
     if (message.drawnNumber !== "") {
       writer.uint32(90).string(message.drawnNumber);
+    }
+    for (const v of message.notedEnds) {
+      writer.uint32(98).string(v!);
     }
     return writer;
   },
@@ -5240,6 +5428,49 @@ export const TakenOver: MessageFns<TakenOver> = {
             message.drawnNumber = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.notedEnds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseImportGivenUp(): ImportGivenUp {
+  return {};
+}
+
+export const ImportGivenUp: MessageFns<ImportGivenUp> = {
+  encode(_: ImportGivenUp, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ImportGivenUp {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseImportGivenUp();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5267,6 +5498,7 @@ function createBaseReserved(): Reserved {
     replayTime: 0,
     skipped: undefined,
     isSkipListed: undefined,
+    skippedEnd: undefined,
   };
 }
 
@@ -5307,6 +5539,9 @@ export const Reserved: MessageFns<Reserved> = {
     }
     if (message.isSkipListed !== undefined) {
       writer.uint32(328).bool(message.isSkipListed);
+    }
+    if (message.skippedEnd !== undefined) {
+      ListEnd.encode(message.skippedEnd, writer.uint32(338).fork()).join();
     }
     return writer;
   },
@@ -5420,6 +5655,14 @@ export const Reserved: MessageFns<Reserved> = {
             message.isSkipListed = reader.bool();
             continue;
           }
+          case 42: {
+            if (tag !== 338) {
+              break;
+            }
+
+            message.skippedEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5449,6 +5692,7 @@ function createBaseSettled(): Settled {
     isClosed: false,
     skipped: undefined,
     isSkipListed: undefined,
+    skippedEnd: undefined,
   };
 }
 
@@ -5495,6 +5739,9 @@ export const Settled: MessageFns<Settled> = {
     }
     if (message.isSkipListed !== undefined) {
       writer.uint32(328).bool(message.isSkipListed);
+    }
+    if (message.skippedEnd !== undefined) {
+      ListEnd.encode(message.skippedEnd, writer.uint32(338).fork()).join();
     }
     return writer;
   },
@@ -5622,6 +5869,14 @@ export const Settled: MessageFns<Settled> = {
             }
 
             message.isSkipListed = reader.bool();
+            continue;
+          }
+          case 42: {
+            if (tag !== 338) {
+              break;
+            }
+
+            message.skippedEnd = ListEnd.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -7902,7 +8157,7 @@ export const StoredSeries: MessageFns<StoredSeries> = {
 };
 
 function createBaseListEnd(): ListEnd {
-  return { counter: 0, since: 0 };
+  return { counter: 0, since: 0, note: undefined };
 }
 
 export const ListEnd: MessageFns<ListEnd> = {
@@ -7912,6 +8167,9 @@ export const ListEnd: MessageFns<ListEnd> = {
     }
     if (message.since !== 0) {
       writer.uint32(16).uint64(message.since);
+    }
+    if (message.note !== undefined) {
+      EndNote.encode(message.note, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -7943,6 +8201,139 @@ export const ListEnd: MessageFns<ListEnd> = {
             }
 
             message.since = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.note = EndNote.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseEndNote(): EndNote {
+  return { messageId: "", principal: "", time: 0, fullNumber: "" };
+}
+
+export const EndNote: MessageFns<EndNote> = {
+  encode(message: EndNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.messageId !== "") {
+      writer.uint32(10).string(message.messageId);
+    }
+    if (message.principal !== "") {
+      writer.uint32(18).string(message.principal);
+    }
+    if (message.time !== 0) {
+      writer.uint32(24).int64(message.time);
+    }
+    if (message.fullNumber !== "") {
+      writer.uint32(34).string(message.fullNumber);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EndNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEndNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.time = longToNumber(reader.int64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredUnfinished(): StoredUnfinished {
+  return { scopeKey: "" };
+}
+
+export const StoredUnfinished: MessageFns<StoredUnfinished> = {
+  encode(message: StoredUnfinished, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.scopeKey !== "") {
+      writer.uint32(10).string(message.scopeKey);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredUnfinished {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredUnfinished();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
             continue;
           }
         }

@@ -624,7 +624,7 @@ class GetStatusRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., consistency: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ...) -> None: ...
 
 class GetStatusResponse(_message.Message):
-    __slots__ = ["applied_index", "cluster_healthy", "config", "current_counter", "is_active", "lag", "last_generated", "leader_id", "next_counter", "next_full_number", "period", "prefix", "refusal", "refusal_code", "released", "remaining", "reserved", "served_by", "total_generated"]
+    __slots__ = ["applied_index", "cluster_healthy", "config", "current_counter", "is_active", "lag", "last_generated", "leader_id", "next_counter", "next_full_number", "period", "prefix", "refusal", "refusal_code", "released", "remaining", "reserved", "served_by", "total_generated", "unfinished_imports"]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_HEALTHY_FIELD_NUMBER: _ClassVar[int]
     CONFIG_FIELD_NUMBER: _ClassVar[int]
@@ -644,6 +644,7 @@ class GetStatusResponse(_message.Message):
     RESERVED_FIELD_NUMBER: _ClassVar[int]
     SERVED_BY_FIELD_NUMBER: _ClassVar[int]
     TOTAL_GENERATED_FIELD_NUMBER: _ClassVar[int]
+    UNFINISHED_IMPORTS_FIELD_NUMBER: _ClassVar[int]
     applied_index: int
     cluster_healthy: bool
     config: ConfigInfo
@@ -663,7 +664,32 @@ class GetStatusResponse(_message.Message):
     reserved: int
     served_by: int
     total_generated: int
-    def __init__(self, prefix: _Optional[str] = ..., current_counter: _Optional[int] = ..., is_active: bool = ..., last_generated: _Optional[str] = ..., total_generated: _Optional[int] = ..., config: _Optional[_Union[ConfigInfo, _Mapping]] = ..., next_counter: _Optional[int] = ..., next_full_number: _Optional[str] = ..., period: _Optional[str] = ..., cluster_healthy: bool = ..., served_by: _Optional[int] = ..., leader_id: _Optional[int] = ..., applied_index: _Optional[int] = ..., lag: _Optional[int] = ..., released: _Optional[int] = ..., reserved: _Optional[int] = ..., remaining: _Optional[int] = ..., refusal: _Optional[str] = ..., refusal_code: _Optional[str] = ...) -> None: ...
+    unfinished_imports: _containers.RepeatedCompositeFieldContainer[UnfinishedImport]
+    def __init__(self, prefix: _Optional[str] = ..., current_counter: _Optional[int] = ..., is_active: bool = ..., last_generated: _Optional[str] = ..., total_generated: _Optional[int] = ..., config: _Optional[_Union[ConfigInfo, _Mapping]] = ..., next_counter: _Optional[int] = ..., next_full_number: _Optional[str] = ..., period: _Optional[str] = ..., cluster_healthy: bool = ..., served_by: _Optional[int] = ..., leader_id: _Optional[int] = ..., applied_index: _Optional[int] = ..., lag: _Optional[int] = ..., released: _Optional[int] = ..., reserved: _Optional[int] = ..., unfinished_imports: _Optional[_Iterable[_Union[UnfinishedImport, _Mapping]]] = ..., remaining: _Optional[int] = ..., refusal: _Optional[str] = ..., refusal_code: _Optional[str] = ...) -> None: ...
+
+class GiveUpImportRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "last_full_number", "prefix", "reason"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    last_full_number: str
+    prefix: str
+    reason: str
+    def __init__(self, prefix: _Optional[str] = ..., last_full_number: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class GiveUpImportResponse(_message.Message):
+    __slots__ = ["message", "message_id"]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    message: str
+    message_id: str
+    def __init__(self, message: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
 
 class HealthRequest(_message.Message):
     __slots__ = []
@@ -1132,6 +1158,28 @@ class UnconfirmedNumbers(_message.Message):
     principal: str
     scope_key: str
     def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., prefix: _Optional[str] = ..., document_date: _Optional[str] = ...) -> None: ...
+
+class UnfinishedImport(_message.Message):
+    __slots__ = ["last_counter", "last_full_number", "message_id", "noted_at", "noted_by", "period", "prefix", "scope_key", "skipped"]
+    LAST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    NOTED_AT_FIELD_NUMBER: _ClassVar[int]
+    NOTED_BY_FIELD_NUMBER: _ClassVar[int]
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_FIELD_NUMBER: _ClassVar[int]
+    last_counter: int
+    last_full_number: str
+    message_id: str
+    noted_at: str
+    noted_by: str
+    period: str
+    prefix: str
+    scope_key: str
+    skipped: bool
+    def __init__(self, prefix: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., last_counter: _Optional[int] = ..., last_full_number: _Optional[str] = ..., skipped: bool = ..., noted_by: _Optional[str] = ..., noted_at: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
 
 class UpdateConfigRequest(_message.Message):
     __slots__ = ["allow_overlap", "client_id", "config", "correlation_id"]

@@ -149,6 +149,11 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.ImportNumbersRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.ImportNumbersResponse.FromString,
                 )
+        self.GiveUpImport = channel.unary_unary(
+                '/sequentialid.SequentialIDService/GiveUpImport',
+                request_serializer=sequentialid_dot_sequential__id__pb2.GiveUpImportRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.GiveUpImportResponse.FromString,
+                )
         self.ExportRecords = channel.unary_stream(
                 '/sequentialid.SequentialIDService/ExportRecords',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ExportRecordsRequest.SerializeToString,
@@ -367,6 +372,14 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GiveUpImport(self, request, context):
+        """Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
+        It is rejected once a draw has skipped.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ExportRecords(self, request, context):
         """Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
         resume on any node from the last `next`.
@@ -534,6 +547,11 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     servicer.ImportNumbers,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ImportNumbersRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.ImportNumbersResponse.SerializeToString,
+            ),
+            'GiveUpImport': grpc.unary_unary_rpc_method_handler(
+                    servicer.GiveUpImport,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.GiveUpImportRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.GiveUpImportResponse.SerializeToString,
             ),
             'ExportRecords': grpc.unary_stream_rpc_method_handler(
                     servicer.ExportRecords,
@@ -1021,6 +1039,23 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ImportNumbers',
             sequentialid_dot_sequential__id__pb2.ImportNumbersRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.ImportNumbersResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GiveUpImport(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/GiveUpImport',
+            sequentialid_dot_sequential__id__pb2.GiveUpImportRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.GiveUpImportResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

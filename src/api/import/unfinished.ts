@@ -1,0 +1,136 @@
+import { type Static, Type } from "typebox";
+import { instantText } from "../../lib/time.js";
+import type { UnfinishedImport } from "../../sequence/query.js";
+import { refused } from "../../sequence/refusal.js";
+import { isPattern } from "../../sequence/tenants.js";
+import type { Backend } from "../backend.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { queryExisting } from "../endpoint/results.js";
+import { closedPeriodField, fullNumberField, patternField, prefixField, reasonField } from "../schema/fields.js";
+import { refusalProblem } from "../schema/problem.js";
+import { authorProperties } from "../schema/requests.js";
+
+/** How many series are searched for ends from before level 12, where a search of all could take too long. */
+const STATUS_SERIES_MAX = 100;
+const PATTERN_SERIES_MAX = 2000;
+
+export const unfinishedImportSchema = Type.Object({
+  prefix: Type.String(),
+  period: Type.String(),
+  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+  last_counter: Type.Integer(),
+  last_full_number: Type.String({ description: "Where the list ends in this series" }),
+  skipped: Type.Boolean({
+    description: "The counter has already passed that number, so the missing ones are a gap until they are imported",
+  }),
+  noted_by: Type.String({ description: "Empty, like noted_at and message_id, if the end was noted below level 12" }),
+  noted_at: Type.String(),
+  message_id: Type.String({ description: "The audit record that noted the end" }),
+});
+
+export function unfinishedJson({ note, ...end }: UnfinishedImport): Static<typeof unfinishedImportSchema> {
+  return {
+    prefix: end.prefix,
+    period: end.period,
+    scope_key: end.scopeKey,
+    last_counter: end.counter,
+    last_full_number: end.fullNumber,
+    skipped: end.isSkipped,
+    noted_by: note?.principal ?? "",
+    noted_at: note === undefined ? "" : instantText(note.time),
+    message_id: note?.messageId ?? "",
+  };
+}
+
+export function unfinishedMessage({ note, counter, fullNumber, isSkipped, ...series }: UnfinishedImport) {
+  return {
+    ...series,
+    lastCounter: BigInt(counter),
+    lastFullNumber: fullNumber,
+    skipped: isSkipped,
+    notedBy: note?.principal ?? "",
+    notedAt: note === undefined ? "" : instantText(note.time),
+    messageId: note?.messageId ?? "",
+  };
+}
+
+/** A sequence's unfinished imports, for the response to a call that has just read or changed it. */
+export async function unfinishedImportsOf(backend: Backend, prefix: string, period?: string) {
+  const query = { kind: "unfinishedImports", prefix, period, seriesMax: STATUS_SERIES_MAX } as const;
+  return (await backend.query(query, "local")).answer.imports;
+}
+
+export const LIST_UNFINISHED_IMPORTS = defineEndpoint({
+  name: "listUnfinishedImports",
+  route: "GET /imports",
+  access: "reader",
+  tag: "administration",
+  summary: "List the imports that haven't reached the end of their list",
+  request: { prefix: Type.Optional(patternField), period: Type.Optional(closedPeriodField) },
+  response: Type.Object({
+    imports: Type.Array(unfinishedImportSchema),
+    more: Type.Boolean({ description: "There are more than the 1000 that are listed" }),
+  }),
+  example: {
+    response: {
+      imports: [
+        {
+          prefix: "INV",
+          period: "2025",
+          scope_key: "",
+          last_counter: 500,
+          last_full_number: "INV2025-0500",
+          skipped: false,
+          noted_by: "admin",
+          noted_at: "2026-11-20T09:30:00.000Z",
+          message_id: "57-0",
+        },
+      ],
+      more: false,
+    },
+  },
+  handler: async ({ prefix, period }, { backend, readOptions }) => {
+    const isOne = prefix !== undefined && !isPattern(prefix);
+    if (isOne) await queryExisting(backend, { kind: "definition", prefix, orShared: true }, "linearizable");
+    const seriesMax = isOne ? Number.MAX_SAFE_INTEGER : PATTERN_SERIES_MAX;
+    const query = { kind: "unfinishedImports", prefix, period, seriesMax } as const;
+    const { imports, isMore } = (await backend.query(query, "linearizable", readOptions)).answer;
+    return { imports: imports.map(unfinishedJson), more: isMore };
+  },
+});
+
+export const GIVE_UP_IMPORT = defineEndpoint({
+  name: "giveUpImport",
+  route: "POST /import/:prefix/give-up",
+  rpc: "giveUpImport",
+  access: "operator",
+  tag: "administration",
+  summary: "Give up the rest of an unfinished import in one series, so that draws don't skip to the end of its list",
+  request: { prefix: prefixField, last_full_number: fullNumberField, reason: reasonField, ...authorProperties },
+  response: Type.Object({
+    message: Type.String(),
+    message_id: Type.String({ description: "The id of the audit record" }),
+  }),
+  example: {
+    request: { last_full_number: "INV2025-9999999", reason: "a typo in the list" },
+    response: { message: "INV no longer skips to INV2025-9999999", message_id: "58-0" },
+  },
+  handler: async ({ prefix, last_full_number: given, reason }, { backend, propose, readOptions }) => {
+    const fullNumber = given.normalize("NFC");
+    await queryExisting(backend, { kind: "definition", prefix }, "linearizable");
+    const query = { kind: "unfinishedImports", prefix, fullNumber, seriesMax: Number.MAX_SAFE_INTEGER } as const;
+    const { imports } = (await backend.query(query, "local", readOptions)).answer;
+    const end = imports.find(({ isSkipped }) => !isSkipped) ?? imports[0];
+    if (end === undefined) {
+      throw refusalProblem(refused("NOT_FOUND", "fullNumber", "noListEnd", { prefix, number: given }), fieldName);
+    }
+    const { period, scopeKey, counter } = end;
+    const command = { kind: "giveUpImport", prefix, period, scopeKey, counter, fullNumber, reason } as const;
+    const { messageId } = await propose(command, "importGivenUp", fieldName);
+    return { message: `${prefix} no longer skips to ${fullNumber}`, message_id: messageId };
+  },
+});
+
+function fieldName(field: string): string {
+  return field === "fullNumber" ? "last_full_number" : field;
+}

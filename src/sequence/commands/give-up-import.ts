@@ -1,0 +1,74 @@
+import type { CommandContext } from "../apply-context.js";
+import type { CommandKind } from "../command-kind.js";
+import { indexInAudit } from "../draws/allocate.js";
+import { endOf, forgetEnd, openEnd } from "../draws/list-ends.js";
+import { awaitsRestoreSkip } from "../draws/skips.js";
+import { type Refused, refused } from "../refusal.js";
+import { messageIdOf } from "../state/idempotency-record.js";
+import type { Provenance } from "../state/provenance.js";
+import type { SequenceState } from "../state/state.js";
+
+/** Forgets where an unfinished import ends in one series, so that no draw skips to it. It moves no counter. */
+export interface GiveUpImport {
+  readonly kind: "giveUpImport";
+  readonly provenance: Provenance;
+  readonly prefix: string;
+  readonly period: string;
+  readonly scopeKey: string;
+  /** The end that the caller has seen. Another import may have raised it since. */
+  readonly counter: number;
+  readonly fullNumber: string;
+  readonly reason: string;
+}
+
+export interface ImportGivenUp {
+  readonly kind: "importGivenUp";
+  /** The record's message id. */
+  readonly messageId: string;
+}
+
+function applyGiveUp(state: SequenceState, command: GiveUpImport, context: CommandContext): ImportGivenUp | Refused {
+  const { prefix, period, scopeKey, counter, fullNumber: number } = command;
+  const sequence = state.sequence(prefix);
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const series = state.series(prefix, period, scopeKey);
+  const end = endOf(state, command, series);
+  if (end?.counter !== counter) return refused("NOT_FOUND", "fullNumber", "noListEnd", { prefix, number });
+  if (openEnd(state, prefix, command, series) !== counter) {
+    return refused("CONFLICT", "fullNumber", "listEndSkipped", { prefix, number });
+  }
+  // A lost draw would have continued after the end, and the safety distance only covers it from there.
+  if (awaitsRestoreSkip(state, series, end.since)) {
+    return refused("CONFLICT", "fullNumber", "listEndRestored", { number });
+  }
+  if (series === undefined) {
+    state.putListEnd(command, undefined);
+    state.indexUnfinished(command, false);
+  } else {
+    forgetEnd(state, series);
+    state.putSeries(series);
+  }
+  indexInAudit(state, sequence, context.index);
+  return { kind: "importGivenUp", messageId: messageIdOf(context) };
+}
+
+const AUDIT_FIELDS = { period: "text", scopeKey: "text", lastNumbers: "text", reason: "text" } as const;
+
+export const GIVE_UP_IMPORT: CommandKind<GiveUpImport, ImportGivenUp, typeof AUDIT_FIELDS> = {
+  result: "importGivenUp",
+  needs: "recordsListEnds",
+  toMessage: (command) => command,
+  fromMessage: (message, provenance) => ({ kind: "giveUpImport", provenance, ...message }),
+  apply: applyGiveUp,
+  toRecord: () => ({}),
+  fromRecord: (_record, _command, place) => ({ kind: "importGivenUp", messageId: messageIdOf(place) }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: (_record, { period, scopeKey, fullNumber, reason }) => ({
+      period,
+      scopeKey,
+      lastNumbers: fullNumber,
+      reason,
+    }),
+  },
+};

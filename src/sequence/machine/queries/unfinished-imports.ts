@@ -1,0 +1,110 @@
+import { StoredUnfinished } from "../../../generated/folio/sequence/v1/sequence.js";
+import { eachRow, type StateStore, scanRows } from "../../../raft/machine.js";
+import { civilFromDays } from "../../definition/civil-date.js";
+import { ALL_DAYS, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
+import type { Definition } from "../../definition/definition.js";
+import { dayOfPeriod, periodEndDays, periodStartDays } from "../../definition/period.js";
+import { endOf, openEnd } from "../../draws/list-ends.js";
+import { dateRefusal, scopeRefusal } from "../../draws/select-series.js";
+import { numberRenderer } from "../../format/render.js";
+import type { Found, Query, UnfinishedImport } from "../../query.js";
+import type { Sequence } from "../../state/ledger.js";
+import type { Series } from "../../state/series.js";
+import { scopeValuesOf } from "../../state/series-identity.js";
+import { isPattern, selects } from "../../tenants.js";
+import type { Pause } from "../audit/reader.js";
+import { rangeBySeries, type SeriesRef, seriesKey, seriesOfKey } from "../codec/row-keys.js";
+import { seriesOfRow } from "../codec/rows.js";
+import type { SequenceTables } from "../tables/tables.js";
+
+const IMPORTS_MAX = 1000;
+const ROWS_PER_SCAN = 100;
+
+export async function listUnfinishedImports(
+  state: StateStore,
+  tables: SequenceTables,
+  query: Query<"unfinishedImports">,
+  pause: Pause,
+): Promise<Found<"unfinishedImports">> {
+  const { kind, prefix, fullNumber } = query;
+  const found = new Map<string, UnfinishedImport>();
+  for await (const name of candidates(state, tables, query, pause)) {
+    if (prefix !== undefined && !selects(prefix, name.prefix)) continue;
+    const unfinished = importIn(tables, name, query.period);
+    if (unfinished === undefined || (fullNumber !== undefined && unfinished.fullNumber !== fullNumber)) continue;
+    found.set(seriesKey(name), unfinished);
+    if (found.size > IMPORTS_MAX) break;
+  }
+  const imports = [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, unfinished]) => unfinished);
+  return { kind, imports: imports.slice(0, IMPORTS_MAX), isMore: imports.length > IMPORTS_MAX };
+}
+
+/** The series that may have an end. Some come twice, and some belong to a deleted sequence. */
+async function* candidates(
+  state: StateStore,
+  tables: SequenceTables,
+  { prefix, seriesMax }: Query<"unfinishedImports">,
+  pause: Pause,
+): AsyncGenerator<SeriesRef> {
+  const only = prefix === undefined || isPattern(prefix) ? undefined : prefix;
+  const rowsOf = (table: "unfinished" | "listed") =>
+    eachRow(state, { ...rangeBySeries(table, only), limit: ROWS_PER_SCAN }, pause);
+  for await (const { key, value } of rowsOf("unfinished")) {
+    yield { ...seriesOfKey(key), ...StoredUnfinished.decode(value) };
+  }
+  // The rest finds the ends that were noted before `recordsListEnds`.
+  for await (const { key } of rowsOf("listed")) yield seriesOfKey(key);
+  // Frequently changed state only becomes rows when it is written back.
+  tables.writeBack();
+  let range = rangeBySeries("s", only);
+  for (let left = seriesMax; left > 0; left -= ROWS_PER_SCAN) {
+    const rows = await scanRows(state, { ...range, limit: ROWS_PER_SCAN, reverse: true });
+    yield* rows.map(seriesOfRow).filter(({ listEnd }) => listEnd !== undefined);
+    const last = rows[ROWS_PER_SCAN - 1];
+    if (last === undefined) return;
+    range = { ...range, lt: last.key };
+    await pause();
+  }
+}
+
+function importIn(tables: SequenceTables, name: SeriesRef, asked: string | undefined): UnfinishedImport | undefined {
+  const { prefix, period, scopeKey } = name;
+  const sequence = tables.sequence(prefix);
+  const series = tables.series(prefix, period, scopeKey);
+  const end = endOf(tables, name, series);
+  if (sequence === undefined || end === undefined) return undefined;
+  const { counter, note } = end;
+  const days = asked === undefined ? undefined : daysOfPeriod(sequence.definition, asked);
+  if (days !== undefined) {
+    const { first, last } = daysOfSeries(sequence.definition, period);
+    // Once a draw has skipped them, the missing numbers are older than its gap.
+    const gap = series && tables.dates.skipped(series).findLast((skipped) => skipped.first <= counter);
+    const lastDay = gap !== undefined && gap.last >= counter ? Math.min(last, gap.day) : last;
+    if (first > days.last || lastDay < days.first) return undefined;
+  }
+  const fullNumber = note?.fullNumber ?? writtenToday(sequence, name, series, counter);
+  const isSkipped = openEnd(tables, prefix, name, series) !== counter;
+  return { prefix, period, scopeKey, counter, fullNumber, isSkipped, note };
+}
+
+function daysOfSeries(definition: Definition, period: string): Days {
+  const day = period === "" ? undefined : dayOfPeriod(period, definition);
+  return day === undefined
+    ? ALL_DAYS
+    : { first: periodStartDays(day, definition), last: periodEndDays(day, definition) };
+}
+
+/** An end without a note has no text. It gets today's format, or stays a bare counter if that needs more than the series knows. */
+function writtenToday(
+  sequence: Sequence,
+  { period, scopeKey }: SeriesRef,
+  series: Series | undefined,
+  counter: number,
+) {
+  const { definition, template, ledger } = sequence;
+  const date = period === "" ? civilFromDays(series?.lastDay ?? ledger.latestDay) : dayOfPeriod(period, definition);
+  const scope = scopeValuesOf(definition.scope, scopeKey);
+  if (date === undefined || scope === undefined) return String(counter);
+  const refusal = dateRefusal(definition, template, date) ?? scopeRefusal(template, scope);
+  return refusal === undefined ? numberRenderer(definition, date, scope)(counter) : String(counter);
+}

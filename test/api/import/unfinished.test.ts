@@ -1,0 +1,156 @@
+import t, { type Test } from "tap";
+import type { Command } from "../../../src/sequence/command.js";
+import { reset } from "../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
+
+async function desk(t: Test, settings: object = {}) {
+  const node = await startServerWithKeys(t);
+  const { world, asked } = node;
+  world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly", ...settings });
+  const send = (texts: readonly string[], more: object = {}, key?: string) => {
+    const numbers = texts
+      .map((text) => text.split(" "))
+      .map(([full_number, document_ref]) => ({ full_number, document_ref }));
+    return asked("POST", "/import/INV", { numbers, reason: "old", ...more }, key);
+  };
+  const giveUp = (number: string, key?: string) =>
+    asked("POST", "/import/INV/give-up", { last_full_number: number, reason: "a typo" }, key);
+  const { provenance } = reset("INV", 0);
+  const run = (command: Command) => node.backend.propose(command);
+  /** What a restore does for the series that it doesn't know. */
+  const noteRestore = async () => {
+    const { answer } = await node.backend.query(
+      { kind: "audit", after: "", limit: 1, newestFirst: true, filter: {} },
+      "local",
+    );
+    const since = Number.parseInt(Object(answer).records[0].messageId, 10) + 1;
+    await run({
+      kind: "noteRestore",
+      provenance,
+      predecessors: [],
+      skip: { since, distance: 100, lost: [] },
+      reason: "lost",
+    });
+  };
+  const endSkipping = () => run({ kind: "endSkipping", provenance, reason: "imported" });
+  const ends = async (query = "") => {
+    const { body } = await asked("GET", `/imports${query}`);
+    return (body["imports"] as { last_full_number: string }[]).map((end) => end.last_full_number);
+  };
+  return { ...node, send, giveUp, noteRestore, endSkipping, ends };
+}
+
+t.test("a document that retried after a restore doesn't cost the others their numbers", async (t) => {
+  const { send, world, noteRestore, endSkipping } = await desk(t);
+  world.number("INV", { documentRef: "a" });
+  await noteRestore();
+  t.equal(world.number("INV", { documentRef: "b" }), "2026-102");
+  const list = ["2026-1 a", "2026-2 b", "2026-3 c"];
+  world.level = 11;
+  t.match(await send(list), { status: 409 }, "level 11 rejects the list");
+  world.level = 12;
+  const named = { drawn_meanwhile: [{ document_ref: "b", listed_number: "2026-2", drawn_number: "2026-102" }] };
+  t.match((await send(list, { dry_run: true })).body, { ...named, taken_over: 2 });
+  t.match((await send(list)).body, { ...named, taken_over: 2 });
+  t.match((await send(list)).body, { ...named, taken_over: 0 });
+  t.same(
+    ["b", "c"].map((documentRef) => world.number("INV", { documentRef })),
+    ["2026-102", "2026-3"],
+  );
+  t.match(await send(["2026-4 a"]), { status: 409 }, "a drew before the restore");
+  t.match(await send(["2026-4 c"]), { status: 409 }, "c has an imported number");
+  world.number("INV", { documentRef: "d" });
+  t.match(await send(["2026-102 d"]), { status: 409 }, "Folio has drawn that number again");
+  await endSkipping();
+  t.match((await send(["2026-4 d"])).body, { taken_over: 1 }, "a list can come after the skipping has ended");
+});
+
+t.test("an early retry can land in another year than the lost number", async (t) => {
+  const { send, world, noteRestore } = await desk(t);
+  await noteRestore();
+  world.number("INV", { documentRef: "b" });
+  t.match((await send(["2025-1 b", "2025-2 c"])).body, { drawn_meanwhile: [{ drawn_number: "2026-101" }] });
+});
+
+t.test("noting an end leaves a record, which the gap names", async (t) => {
+  const { send, asked, make } = await desk(t);
+  await send(["2026-1"]);
+  const key = await make("migration", "operator");
+  for (const _ of [1, 2]) await send(["2026-1"], { last_numbers: ["2026-9"], reason: "the long list" }, key);
+  const records = (await asked("GET", "/audit/INV?kind=takenOver")).body["records"] as { message_id: string }[];
+  t.match(records, [{ count: 1 }, { count: 0, ranges: [], principal: "migration", last_numbers: "2026-9" }]);
+  const noted = { principal: "migration", message_id: records[1]?.message_id };
+  await asked("POST", "/next", { prefix: "INV" });
+  t.match((await asked("GET", "/gaps/INV")).body["gaps"], [{ ...noted, reason: /^unfinished import/ }]);
+  const reason = `skipped for an import up to 2026-9, noted by migration in ${noted.message_id}`;
+  t.match((await asked("GET", "/periods/INV/report?period=2026")).body["gaps"], [{ reason }]);
+  await send(["2026-2", "2026-9"]);
+  t.match((await asked("GET", "/gaps/INV")).body["gaps"], [{ ...noted, count: 6, reason: "the long list" }]);
+});
+
+t.test("a status shows the ends of every year until they are imported, whichever level noted them", async (t) => {
+  for (const level of [11, 12]) {
+    const { send, world, asked, ends, giveUp } = await desk(t);
+    world.level = level;
+    await send(["2025-1"], { last_numbers: ["2025-500", "2026-7", "2027-4001"] });
+    world.level = 12;
+    world.number("INV");
+    const { body } = await asked("GET", "/status/INV");
+    t.match(body["unfinished_imports"], [
+      { period: "2025", last_counter: 500, last_full_number: "2025-500", skipped: false },
+      { last_full_number: "2026-7", skipped: true },
+      { last_full_number: "2027-4001", skipped: false, noted_by: level === 12 ? /./ : /^$/ },
+    ]);
+    t.same(await ends("?prefix=INV&period=2025-12"), ["2025-500"]);
+    t.same(await ends("?period=2026-12"), [], "the numbers that a draw skipped are older than that draw");
+    await send(["2026-7"]);
+    for (const number of ["2025-500", "2027-4001"]) t.match(await giveUp(number), { status: 200 });
+    t.same(await ends(), []);
+    t.same(await world.scan("m1/unfinished/", "m1/unfinished0"), []);
+    t.equal(world.number("INV", { documentDate: "2027-01-02" }), "2027-1");
+  }
+});
+
+t.test("giving up an end works under a profile, moves no counter, and is audited", async (t) => {
+  const { send, world, asked, giveUp } = await desk(t, { profile: "france", chronological: true });
+  await send(["2026-1", "2026-2"], { last_numbers: ["2026-9999999"] });
+  t.match(await giveUp("2026-2"), { status: 404, body: { errors: [{ field: "last_full_number" }] } });
+  t.match(await asked("POST", "/import/INV/give-up", { last_full_number: "2026-9999999" }), { status: 400 });
+  const { body } = await giveUp("2026-9999999");
+  const record = { message_id: body["message_id"], last_numbers: "2026-9999999", reason: "a typo" };
+  t.match((await asked("GET", "/audit/INV?kind=importGivenUp")).body["records"], [record]);
+  t.equal(world.number("INV"), "2026-3");
+  t.same((await asked("GET", "/gaps/INV")).body["gaps"], []);
+});
+
+t.test("an end can't be given up once a draw has skipped, or a lost draw may have", async (t) => {
+  const { send, world, giveUp, noteRestore, endSkipping } = await desk(t);
+  await send(["2026-1"], { last_numbers: ["2026-9", "2027-5000"] });
+  world.number("INV");
+  t.match(await giveUp("2026-9"), { status: 409, body: { detail: /already skipped past 2026-9/ } });
+  await noteRestore();
+  t.match(await giveUp("2027-5000"), { status: 409, body: { detail: /a restore lost/ } });
+  await endSkipping();
+  t.match(await giveUp("2027-5000"), { status: 200 });
+});
+
+t.test("a key only gives up the ends of its own sites, and only as an operator", async (t) => {
+  const { send, giveUp, make } = await desk(t, { template: "{SITE}/{YYYY}-{SEQ}", scope: "site" });
+  await send(["A/2026-1"], { last_numbers: ["A/2026-9", "B/2026-9"] });
+  const [till, shop] = [await make("till", "drawer"), await make("shop", "operator", { sites: ["A"] })];
+  t.match(await giveUp("A/2026-9", till), { status: 403 });
+  t.match(await giveUp("B/2026-9", shop), { status: 403 });
+  t.match(await giveUp("A/2026-9", shop), { status: 200 });
+});
+
+t.test("a close names an unfinished import of its period, and a deletion forgets it", async (t) => {
+  const { send, asked, ends } = await desk(t);
+  await send(["2025-1"], { last_numbers: ["2025-500"] });
+  const close = async (period: string) =>
+    (await asked("POST", "/periods/INV/close", { period, mode: "soft", reason: "audited" })).body["message"];
+  t.match(await close("2025"), /list up to 2025-500 is unfinished/);
+  t.notMatch(await close("2024"), /unfinished/);
+  await asked("DELETE", "/sequences/INV?force=true&reason=trial");
+  t.same(await ends(), []);
+  t.match(await asked("GET", "/imports?prefix=INV"), { status: 404 });
+});
