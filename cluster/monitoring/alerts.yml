@@ -2,8 +2,22 @@
 groups:
   - name: folio
     rules:
+      # It starts from the targets of the last hour, so nodes that are down or no longer discovered count too. Nodes
+      # before 0.12.0 have no draws_possible. Scraping and evaluating leave half a minute until two minutes are up.
+      - alert: FolioDrawsStopped
+        expr: >-
+          count by (cluster, namespace) (last_over_time(up{job="folio"}[1h]))
+          unless on (cluster, namespace) (raft_node_ready{job="folio"} == 1 unless draws_possible{job="folio"} == 0)
+          or absent_over_time(up{job="folio"}[1h])
+        for: 90s
+        labels: { severity: critical }
+        annotations:
+          summary: No node is ready to issue numbers
+          description: Run folio doctor for the cause and what to do.
+          runbook: docs/operations/alerts.md#foliodrawsstopped
+
       - alert: FolioNoLeader
-        expr: max(raft_cluster_healthy{job="folio"}) == 0 or absent(raft_cluster_healthy{job="folio"})
+        expr: max by (cluster, namespace) (raft_cluster_healthy{job="folio"}) == 0 or absent(raft_cluster_healthy{job="folio"})
         for: 30s
         labels: { severity: critical }
         annotations:

@@ -58,7 +58,13 @@ export interface ClusterView {
   readonly logBytes: number;
   readonly nodes: readonly MemberView[];
   /** A leader is known and a quorum was reachable recently, as far as this node can tell. */
+  readonly hasQuorum: boolean;
+  /** Some node can issue numbers, as far as this node can tell. */
   readonly healthy: boolean;
+  /** Why a draw that reached this node now would fail, in a sentence; "" if it wouldn't. */
+  readonly refusal: string;
+  /** What to do about a lost majority, which `refusal` ends with; absent or "" if there is no such advice. */
+  readonly remedy?: string;
   /** This node serves requests: it belongs to a cluster, has a session, knows a leader, and isn't stopping. */
   readonly ready: boolean;
   /** Why the node isn't ready, in a sentence; "" if it is. */

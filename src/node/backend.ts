@@ -202,9 +202,9 @@ export class NodeBackend implements Backend {
     // The state cannot be older than its newest entry, whatever this node's clock says.
     const pause = pauseWhile(this.#queries.pause, options?.isAborted);
     const answer = await this.#queries.run(query, Math.max(this.#wall(), appliedTime), level, pause);
-    const { leader, commitIndex, healthy } = this.#replica.view();
+    const { leader, commitIndex, executesCommands: clusterHealthy } = this.#replica.view();
     const lag = Math.max(0, commitIndex - appliedIndex);
-    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy: healthy };
+    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy };
   }
 
   #caughtUp(deadlineMs = this.#requestDeadlineMs): Promise<void> {
@@ -237,7 +237,10 @@ export class NodeBackend implements Backend {
       logEntries: view.logEntries,
       logBytes: view.logBytes,
       nodes: view.members.map((member) => memberView(member, lastIndex)),
-      healthy: view.healthy,
+      hasQuorum: view.healthy,
+      healthy: view.executesCommands && !this.#isSeeding,
+      refusal: adviceHere(view.refusal) || (this.#isSeeding ? SEEDING : ""),
+      remedy: adviceHere(view.remedy),
       ready: view.ready && !this.#isSeeding,
       reason: view.ready && this.#isSeeding ? SEEDING : adviceHere(view.reason),
       timeAheadMs: view.timeAheadMs,

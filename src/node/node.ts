@@ -22,6 +22,7 @@ import { hostOptions, type NodeOptions, type SecuredOptions } from "./options.js
 import { PLUGINS } from "./plugins/registry.js";
 import { Archiver } from "./recovery/archive/archiver.js";
 import { openTarget } from "./recovery/archive/target.js";
+import { lostMajorityAdvice } from "./recovery/lost-majority.js";
 import { fillPlaceholders } from "./recovery/placeholders.js";
 import { logSecurityWarnings } from "./security-warnings.js";
 import { buildServers, type Servers } from "./servers.js";
@@ -99,6 +100,8 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     sequencesHash: beginning.hash,
     memberChangeStarted: (change) => noteMemberChange(change, inner, logger),
     bootstrapVeto: () => archiver?.bootstrapVeto() ?? "",
+    lostMajorityAdvice: (lost) =>
+      archiver?.lostMajorityAdvice(lost) ?? lostMajorityAdvice(lost, config.nodeId, undefined),
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({

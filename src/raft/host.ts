@@ -12,7 +12,7 @@ export { ReplicaHost } from "./host/replica-host.js";
 export { claimIdentity } from "./host/startup.js";
 export type { MemberReport } from "./replica/health/report.js";
 export { STOPPING } from "./replica/lifecycle.js";
-export type { StartedMemberChange } from "./replica/ports.js";
+export type { LostMajority, StartedMemberChange } from "./replica/ports.js";
 export type { Replica } from "./replica/replica.js";
 export type { Closure } from "./replica/requests/gate.js";
 export type { ProposedCommand } from "./replica/requests/proposals.js";

@@ -1,16 +1,10 @@
 import { isLoopback } from "../../lib/net/loopback.js";
 import type { Cluster, Member } from "../responses.js";
-import { type FullReport, hasCluster, type NodeReport } from "./node-report.js";
+import type { Finding } from "./finding.js";
+import { describeNode, type FullReport, hasCluster, type NodeReport } from "./node-report.js";
+import { explainOutage, isExplained, issuesNumbers, mergeNodes, SEE_REASONS } from "./outage.js";
 
-export interface Finding {
-  /** The subject: "the cluster", a node or a sequence. */
-  readonly about: string;
-  readonly problem: string;
-  /** What the operator should do. */
-  readonly remedy: string;
-  /** The alert of docs/operations/alerts.md that explains more. */
-  readonly alert?: string;
-}
+export type { Finding };
 
 const DAY_SECONDS = 86_400;
 const BACKUP_SECONDS_MAX = 2 * DAY_SECONDS;
@@ -33,20 +27,26 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
   const unresponsive = reports.filter(({ cluster, isDiscovered }) => cluster === undefined && !isDiscovered);
   // A serving node knows more than one that is waiting to join.
   const [best] = responding.toSorted((left, right) => rank(right) - rank(left));
-  if (best === undefined) return unresponsive.map(reportUnreachable);
+  if (best === undefined) return reportAllUnreachable(unresponsive);
   const { cluster } = best;
   const nodes = cluster.nodes;
   // A node that its peers can't reach either is reported only once.
   const missed = nodes.filter((node) => !node.reachable).map((node) => node.rest_address);
   const certificates = responding.flatMap((report) => checkCertificates(report, now / 1000));
-  const findings = [
+  const first = [
     ...checkClusterIds(responding),
     // Nodes that reject each other's expired certificates look as if they were down.
     ...certificates.filter(({ hasExpired }) => hasExpired).map(({ finding }) => finding),
-    ...checkMajority(cluster),
-    ...responding.flatMap(checkReadiness),
+  ];
+  // A frozen node keeps its connections for a while, so in an outage, discovered nodes count too.
+  const silent = reports.filter((report) => !hasCluster(report) && !missed.includes(report.address));
+  if (!issuesNumbers(responding)) return [...first, ...diagnoseOutage(responding, best, silent)];
+  const findings = [
+    ...first,
+    ...mergeNodes(responding.flatMap(checkReadiness)),
+    ...responding.flatMap(checkWarning),
     ...nodes.flatMap(checkMember),
-    ...unresponsive.filter(({ address }) => !missed.includes(address)).map(reportUnreachable),
+    ...silent.filter(({ isDiscovered }) => !isDiscovered).map(reportUnreachable),
     ...checkVoters(nodes),
     ...checkVersions(cluster),
     ...checkIdempotencyKeys(best),
@@ -62,12 +62,34 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
 }
 
-function rank({ cluster }: FullReport): number {
-  return (cluster.healthy ? 2 : 0) + (cluster.ready ? 1 : 0);
+/** The alerts whose findings may explain an outage, or prolong it. */
+const RELEVANT_IN_OUTAGE: readonly (string | undefined)[] = ["FolioArchiveProblem", "FolioDiskFull"];
+
+/** Leaves out what can wait, since most of those remedies need a working cluster. */
+function diagnoseOutage(
+  reports: readonly FullReport[],
+  best: FullReport,
+  silent: readonly NodeReport[],
+): readonly Finding[] {
+  const causes = explainOutage(reports);
+  const { nodes } = best.cluster;
+  const voters = nodes.filter(({ kind }) => kind === "voter");
+  // Without a majority, the first cause names the missing nodes.
+  const hasMajority = 2 * voters.filter(({ reachable }) => reachable).length > voters.length;
+  const down = nodes.filter(({ reachable }) => hasMajority && !reachable).flatMap(checkMember);
+  const related = [...checkArchive(reports), ...reports.flatMap(checkMetrics)].filter(
+    ({ alert, problem }) => RELEVANT_IN_OUTAGE.includes(alert) && !isExplained(problem, causes),
+  );
+  return [
+    ...causes,
+    ...mergeNodes(down.map((finding) => ({ ...finding, remedy: "start the node" }))),
+    ...(hasMajority || voters.length === 0 ? reportAllUnreachable(silent) : []),
+    ...mergeNodes([...reports.flatMap(checkWarning), ...related]),
+  ];
 }
 
-function describeNode({ cluster, address }: FullReport): string {
-  return `node ${cluster.node_id} (${address})`;
+function rank({ cluster }: FullReport): number {
+  return (cluster.healthy ? 4 : 0) + (cluster.ready ? 2 : 0) + (cluster.nodes.length > 0 ? 1 : 0);
 }
 
 const RENEW_CERTIFICATE = "run folio certs again, and copy the new files over the old ones";
@@ -95,6 +117,13 @@ function reportUnreachable({ address, failure }: NodeReport): Finding {
   return { about: address, problem: `status request failed: ${failure}`, remedy };
 }
 
+/** Network errors repeat the address, which isn't part of the cause. */
+function reportAllUnreachable(reports: readonly NodeReport[]): readonly Finding[] {
+  if (reports.length < 2) return reports.map(reportUnreachable);
+  const plain = reports.map((report) => ({ ...report, failure: report.failure.replace(` ${report.address}`, "") }));
+  return mergeNodes(plain.map(reportUnreachable));
+}
+
 function checkClusterIds(reports: readonly FullReport[]): readonly Finding[] {
   const ids = new Set(reports.map(({ cluster }) => cluster.cluster_id).filter((id) => id !== ""));
   if (ids.size < 2) return [];
@@ -102,41 +131,16 @@ function checkClusterIds(reports: readonly FullReport[]): readonly Finding[] {
   return [{ about: CLUSTER, problem: `the nodes belong to ${ids.size} different clusters`, remedy }];
 }
 
-function checkMajority(cluster: Cluster): readonly Finding[] {
-  if (cluster.healthy) return [];
-  const voters = cluster.nodes.filter((node) => node.kind === "voter");
-  if (2 * voters.filter((node) => node.reachable).length > voters.length) {
-    const problem = "a majority of nodes is up, but there is no leader, so all draws fail";
-    return [{ about: CLUSTER, problem, remedy: "see why each node is not serving requests", alert: "FolioNoLeader" }];
-  }
-  const down = cluster.nodes.filter((node) => !node.reachable);
-  const names = down.map((node) => `${node.id} (${node.address})`).join(", ");
-  const remedy = `start the nodes that are down${names === "" ? "" : `: ${names}`}, and check that they can reach each other`;
-  return [
-    {
-      about: CLUSTER,
-      problem: "a majority of nodes is unreachable, so all draws fail",
-      remedy,
-      alert: "FolioNoLeader",
-    },
-  ];
+function checkWarning(report: FullReport): readonly Finding[] {
+  const warning = report.health?.warning;
+  if (typeof warning !== "string" || warning === "") return [];
+  return [{ about: describeNode(report), problem: warning, remedy: "see docs/troubleshooting.md" }];
 }
 
 function checkReadiness(report: FullReport): readonly Finding[] {
-  const warning = report.health?.warning;
-  const hasWarning = typeof warning === "string" && warning !== "";
-  const warned = hasWarning
-    ? [{ about: describeNode(report), problem: warning, remedy: "see docs/troubleshooting.md" }]
-    : [];
-  if (report.cluster.ready) return warned;
+  if (report.cluster.ready) return [];
   const problem = `is not serving requests: ${report.cluster.reason}`;
-  if (report.cluster.reason.startsWith("This cluster started empty")) {
-    // Every node gives the same reason, so it is reported once.
-    const remedy = 'decide which data to keep: see "A node of another cluster" in docs/operations.md';
-    return [{ about: CLUSTER, problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
-  }
-  const remedy = 'see "A node runs and is not ready" in docs/troubleshooting.md';
-  return [{ about: describeNode(report), problem, remedy, alert: "FolioNodeNotReady" }, ...warned];
+  return [{ about: describeNode(report), problem, remedy: SEE_REASONS, alert: "FolioNodeNotReady" }];
 }
 
 function checkMember(node: Member): readonly Finding[] {

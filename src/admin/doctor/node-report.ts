@@ -24,3 +24,7 @@ export type FullReport = NodeReport & { readonly cluster: Cluster };
 export function hasCluster(report: NodeReport): report is FullReport {
   return report.cluster !== undefined;
 }
+
+export function describeNode({ cluster, address }: FullReport): string {
+  return `node ${cluster.node_id} (${address})`;
+}

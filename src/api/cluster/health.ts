@@ -44,7 +44,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   }
 
   const health = Type.Object({
-    status: Type.String({ description: "ok, degraded (serving, but no quorum is reachable) or unavailable" }),
+    status: Type.String({ description: "ok, degraded (ready, but no node can issue numbers) or unavailable" }),
     ready: Type.Boolean(),
     healthy: Type.Boolean({ description: "Same as ready" }),
     reason: Type.String(),

@@ -15,9 +15,13 @@ const response = Type.Object({
   }),
   commit_index: Type.Integer(),
   applied_index: Type.Integer(),
-  healthy: Type.Boolean(),
+  healthy: Type.Boolean({ description: "Whether any node can issue numbers, as far as this node knows" }),
   ready: Type.Boolean(),
   reason: Type.String(),
+  refusal: Type.Optional(
+    Type.String({ description: "Why a draw that reached this node now would fail; empty if it would succeed" }),
+  ),
+  remedy: Type.Optional(Type.String({ description: "What to do; only present while the majority is lost" })),
   time_zone: Type.String({
     description: "The default time zone for sequences; empty if none is set, which means UTC",
   }),
@@ -166,6 +170,8 @@ export const GET_CLUSTER = defineEndpoint({
       healthy: view.healthy,
       ready: view.ready,
       reason: view.reason,
+      refusal: view.refusal,
+      ...(view.remedy && { remedy: view.remedy }),
       time_zone: view.timeZone,
       last_backup: backupJson(view.lastBackup),
       ...(isOwner && view.archive && { archive: archiveJson(view.archive) }),

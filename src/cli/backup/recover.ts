@@ -47,8 +47,8 @@ export function recoverCommand(): Command {
 const HELP = `
 If a majority can come back, start it instead: nothing is lost. Otherwise run this on each survivor without confirming, and choose
 the one with the highest "log ends at entry". If the command fails or is interrupted, no node starts there until you run it again.
-It then resumes with the larger of both safety distances. If BACKUP_TO is set, it also skips the numbers in that archive, which it
-replays in TMPDIR.
+It then resumes with the larger of both safety distances. If BACKUP_TO is set, it says whether a restore would lose less. It also
+skips the numbers in that archive, which it replays in TMPDIR.
 
 Examples:
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
@@ -56,8 +56,9 @@ Examples:
 ${exitCodeHelp}`;
 
 /** Written to stderr: it is for the operator's decision, not part of the result. */
-function writeOutlook({ facts, losses, resumption }: Outlook): void {
+function writeOutlook({ facts, losses, alternative, resumption }: Outlook): void {
   const lines = [...facts, "", "What may be lost:", ...losses.map((loss) => `- ${loss}`), ""];
+  if (alternative !== undefined) lines.push(alternative, "");
   process.stderr.write(`${lines.join("\n")}\n`);
   if (resumption !== undefined) notice(resumption);
 }

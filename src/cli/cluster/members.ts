@@ -77,8 +77,8 @@ function writeNodes(body: Cluster): void {
   writeRows(nodes, columns);
   const unreachable = nodes.filter((node) => !node.reachable).map((node) => node.id);
   if (unreachable.length > 0) writeLine(`not reachable: node ${unreachable.join(", node ")}`);
-  if (body.ready) return;
-  writeLine(`node ${body.node_id} is not ready: ${body.reason}`);
+  if (!body.ready) writeLine(`node ${body.node_id} is not ready: ${body.reason}`);
+  else if (body.refusal) writeLine(`node ${body.node_id} can't issue numbers: ${body.refusal}`);
 }
 
 function addCommand(): Command {

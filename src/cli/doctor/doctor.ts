@@ -3,6 +3,7 @@ import { Command } from "commander";
 import { findTenants } from "../../admin/audit-reader.js";
 import { type Api, isUnsupported } from "../../admin/calls.js";
 import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
+import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
@@ -17,7 +18,7 @@ import { compareMessageIds } from "../../sequence/report/records.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
-import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
+import { addMonitoringKeyOption, onlyAt, type ProbeOptions, probeNodes } from "./probe-nodes.js";
 
 interface DoctorOptions extends ProbeOptions {
   readonly dataDir?: string;
@@ -45,10 +46,14 @@ export function doctorCommand(): Command {
       "after",
       "\nExit codes: 0 everything is fine, 1 the cluster has problems or is not safe, 6 no node responded.",
     )
-    .action(async ({ dataDir, ...options }: DoctorOptions) => {
-      const reports = await probeNodes(options);
+    .action(async ({ dataDir, ...given }: DoctorOptions) => {
+      const reports = await probeNodes(given);
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
-      const serves = reports.some(({ cluster }) => cluster?.healthy);
+      // A query at a closed node would only wait for its deadline.
+      const ready = readyAddresses(reports);
+      const serves = ready.length > 0;
+      const options = { ...given, ...onlyAt(given, ready) };
+      const verdict = outageVerdict(reports);
       const notes = [...archiveNotes(reports), ...(serves ? await tenantNotes(options) : [])];
       const numberFindings = serves
         ? [
@@ -61,10 +66,12 @@ export function doctorCommand(): Command {
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
       const safety = securityReport(reports);
       const isExposed = safety?.some((line) => line.is_exposed) === true;
-      writeListing(options.output, { answered, findings, safety, notes }, FINDINGS, () => {
+      writeListing(options.output, { verdict, answered, findings, safety, notes }, FINDINGS, () => {
+        if (verdict !== undefined) writeLine(verdict);
         writeFindings(answered, findings, isExposed);
         for (const note of notes) writeLine(`Note: ${note}`);
-        if (safety !== undefined) writeLine(formatSecurityReport(safety));
+        // During an outage, "safe? Yes" would read as an all-clear.
+        if (safety !== undefined && (verdict === undefined || isExposed)) writeLine(formatSecurityReport(safety));
       });
       const isWrong = findings.length > 0 || isExposed;
       if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;

@@ -5,6 +5,7 @@ import { originOf } from "../../client/rest/core.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
 import { plainText } from "../../node/config/parsers.js";
 import { type ConnectionOptions, resolveServers } from "../base/connection.js";
+import { localServers } from "../launcher/control.js";
 
 export interface ProbeOptions extends ConnectionOptions {
   /** Defaults to the API key. */
@@ -69,6 +70,17 @@ export async function probeNodes(
   return [...named, ...others];
 }
 
+/** The options that connect only to these probed nodes, with the same scheme and certificate authority as before. */
+export function onlyAt(options: ProbeOptions, addresses: readonly string[]): Pick<ProbeOptions, "server" | "ca"> {
+  const { servers, ca = options.ca } =
+    options.server === undefined ? localServers() : { servers: resolveServers(options).servers };
+  const origins = servers.map((server) => originOf(server));
+  const named = servers.filter((server) => addresses.includes(originOf(server).host));
+  const chosen =
+    named.length > 0 ? named : addresses.map((address) => `${origins[0]?.protocol ?? "http:"}//${address}`);
+  return { server: chosen.join(), ...(ca === undefined ? {} : { ca }) };
+}
+
 async function probe(
   origin: URL,
   isDiscovered: boolean,
@@ -76,8 +88,12 @@ async function probe(
 ): Promise<NodeReport> {
   const nothing = { address: origin.host, cluster: undefined, health: undefined, metrics: "", isDiscovered };
   try {
-    const cluster = await ask(origin, "/api/v1/cluster");
-    const [health, metrics] = await Promise.all([ask(origin, "/health"), ask(origin, "/metrics")]);
+    // At once, so that the two rounds of probes take two timeouts at most.
+    const [cluster, health, metrics] = await Promise.all([
+      ask(origin, "/api/v1/cluster"),
+      ask(origin, "/health"),
+      ask(origin, "/metrics"),
+    ]);
     const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsErrorStatus: metrics.status };
     const about = { ...nothing, health: parseJson<NodeReport["health"]>(health.text), ...read };
     const body = parseJson<Cluster & { readonly detail?: string }>(cluster.text);

@@ -126,7 +126,7 @@ export interface KnownMember {
 /** A node's view of its cluster. */
 export interface KnownCluster {
   readonly ready: boolean;
-  /** A leader is known, and is in contact with a quorum. */
+  /** Some node can issue numbers, so a leader is in contact with a quorum. */
   readonly healthy: boolean;
   readonly nodes: readonly KnownMember[];
 }

@@ -27,7 +27,9 @@ export function ClusterPage() {
         <AddNode />
       </div>
       {!cluster.healthy && (
-        <p class="failure">{cluster.reason || "A majority of nodes is unreachable, so all draws fail."}</p>
+        <p class="failure">
+          No node can issue numbers, according to node {cluster.node_id}. {cluster.refusal || cluster.reason}
+        </p>
       )}
       <ul class="nodes">
         {cluster.nodes.map((node) => (

@@ -1,10 +1,13 @@
+import { adviceHere } from "../../lib/advice.js";
+import { shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
 import { type NodeFolder, type RecoveryPlan, requireMember, type Survey, survey } from "../../raft/offline.js";
 import { allMachines } from "../state-machines.js";
+import { restoreAdvice } from "./lost-majority.js";
 import { describeNewCluster, type NewClusterReport } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";
 import { recoverNewCluster } from "./rebuild/force-new-cluster.js";
-import { readFromBackupTo } from "./source.js";
+import { openBackupTo, readFromBackupTo } from "./source.js";
 
 /** The options of `folio recover --new-cluster`. */
 export interface RecoveryOrder extends NodeFolder {
@@ -18,6 +21,8 @@ export interface Outlook {
   /** Sentences about the surviving node's data. */
   readonly facts: readonly string[];
   readonly losses: readonly string[];
+  /** Sentences about a restore that would lose less, or about an archive that wasn't compared. */
+  readonly alternative: string | undefined;
   /** A sentence about the interrupted run that this one resumes. */
   readonly resumption: string | undefined;
 }
@@ -45,6 +50,8 @@ export function recover(
     await confirm({
       facts: describeSurvey(known),
       losses: possibleLoss(known),
+      // An interrupted run has already added its own entries to the log.
+      alternative: interrupted === undefined ? await compareWithArchive(ports, known, order) : undefined,
       resumption: interrupted && describeResumption(interrupted, safetyDistance),
     });
     const point = { time: interrupted?.knownUntil ?? known.newestTime, index: known.logEnd.index };
@@ -60,6 +67,24 @@ export function recover(
       before: { cluster_id: configuration.clusterId, log_end: logEnd.index, applied: applied.index },
     };
   });
+}
+
+async function compareWithArchive(ports: RecoveryPorts, known: Survey, order: RecoveryOrder) {
+  const archive = await openBackupTo(ports);
+  if (archive === undefined)
+    return "BACKUP_TO isn't set. If the cluster has an archive, set it and run this again: a restore may lose less.";
+  archive.target.close();
+  const { nodeId: survivor, configuration, logEnd } = known;
+  const address = order.address === undefined ? "" : ` --address ${shellWord(order.address)}`;
+  const advice = restoreAdvice(
+    { clusterId: configuration.clusterId, survivor, lastIndex: logEnd.index },
+    archive.catalog,
+    {
+      archive: shellWord(archive.target.name),
+      node: `--data-dir ${shellWord(ports.files.absolute(order.dataDir))}${address}`,
+    },
+  );
+  return advice && adviceHere(`Instead of recovering, ${advice}`);
 }
 
 function describeSurvey({ nodeId, kind, configuration, term, logEnd, applied, newestTime }: Survey): readonly string[] {

@@ -96,12 +96,17 @@ function fileSource(ports: RecoveryPorts, file: string): Source {
 
 /** Reads what BACKUP_TO knows after a backup file or a surviving node. It has probably seen more numbers than they have. */
 export async function readFromBackupTo(ports: RecoveryPorts, loaded: LoadedState): Promise<LaterHistory | undefined> {
+  const backupTo = await openBackupTo(ports);
+  return backupTo && readArchives(ports, loaded, { source: undefined, backupTo });
+}
+
+/** The caller closes the target. @returns undefined if BACKUP_TO isn't set */
+export async function openBackupTo(ports: RecoveryPorts): Promise<Archive | undefined> {
   if (ports.backupTo === "") return undefined;
-  const backupTo = await openArchive(ports, ports.backupTo).catch((error: Error) => {
+  return openArchive(ports, ports.backupTo).catch((error: Error) => {
     error.message += ". To continue without it, unset BACKUP_TO";
     throw error;
   });
-  return readArchives(ports, loaded, { source: undefined, backupTo });
 }
 
 /** Closes BACKUP_TO afterwards. */

@@ -56,7 +56,7 @@ export interface HostOptions
 /** Optional callbacks for the replica's events, and conditions for creating a cluster. */
 export interface HostHooks
   extends Pick<ReplicaOptions, "sequencesHash">,
-    Pick<ReplicaPorts, "memberChangeStarted" | "bootstrapVeto"> {
+    Pick<ReplicaPorts, "memberChangeStarted" | "bootstrapVeto" | "lostMajorityAdvice"> {
   readonly metrics?: ReplicaEvents;
   /** Fills in placeholders, such as paths, that the log may show but responses must not. */
   readonly forLog?: (message: string) => string;

@@ -137,6 +137,7 @@ export class ReplicaHost {
         observer: new LoggingObserver(hooks.metrics, logger, hooks.forLog),
         memberChangeStarted,
         bootstrapVeto: () => replacedDataVeto(options.dataDir) || (bootstrapVeto?.() ?? ""),
+        lostMajorityAdvice: hooks.lostMajorityAdvice ?? (() => ""),
         fatal: options.fatal,
       },
     );

@@ -4,7 +4,7 @@ import type { Machine } from "../state-machine/state-machine.js";
 import type { LogStore, StorageFailure } from "../storage/log-store.js";
 import type { StateStore } from "../storage/state-store.js";
 import type { PeerAddress, Transport } from "../transport/transport.js";
-import type { ReplicaObserver, StartedMemberChange } from "./ports.js";
+import type { LostMajority, ReplicaObserver, StartedMemberChange } from "./ports.js";
 
 export interface ReplicaOptions {
   readonly nodeId: NodeId;
@@ -73,6 +73,8 @@ export interface ReplicaPorts {
   readonly memberChangeStarted?: (change: StartedMemberChange) => void;
   /** Why this node must not create a cluster, as a clause; "" if it may. It can still join one. Polled while it is empty. */
   readonly bootstrapVeto?: () => string;
+  /** What an operator should do, in sentences; "" for no advice. Polled while the majority is missing. */
+  readonly lostMajorityAdvice?: (lost: LostMajority) => string;
   /** The process must end: what is on disk can no longer be trusted or reached. */
   readonly fatal: (failure: StorageFailure | Error) => void;
 }
@@ -154,6 +156,8 @@ export const LIMITS = {
   replaceAfterSilenceMs: 10_000,
   /** How long a node waits for a missing voter, if a crash explains the dropped end of its log. */
   missingVoterMs: 60_000,
+  /** A majority must be missing this long before a node says what to do about it. Nodes rarely start together. */
+  lostMajorityMs: 5_000,
   /** The digests of this many of the newest entries can be compared. */
   recentDigestsKept: 1_024,
   /** For older versions and for peers that lag, `digestsKept` digests at multiples of this index are kept too. */

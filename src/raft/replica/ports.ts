@@ -33,6 +33,15 @@ export interface StartedMemberChange {
   readonly by: Asker | undefined;
 }
 
+/** Too few of a cluster's voters are reachable with their data. */
+export interface LostMajority {
+  readonly clusterId: string;
+  readonly missing: readonly NodeId[];
+  /** The reachable voter with the newest log, and that log's last entry. */
+  readonly survivor: NodeId;
+  readonly lastIndex: LogIndex;
+}
+
 /** Receives the replica's events. The replica itself neither counts nor logs. */
 export interface ReplicaObserver {
   transition(transition: Transition): void;

@@ -103,6 +103,8 @@ export interface PeerStatus {
   readonly stateReport?: StateReport;
   /** Older versions omit it. */
   readonly witness?: WitnessReport;
+  /** Why this leader gets no node's commands committed; absent if it does. Older versions omit it. */
+  readonly blockage?: string;
 }
 
 export type PeerMessage = RaftMessage | Hello | Forward | ForwardRejected | PeerStatus;

@@ -4,6 +4,7 @@ import { strFromU8, unzipSync } from "fflate";
 import t from "tap";
 import { diagnose, parseSamples } from "../../../src/admin/doctor/diagnose.js";
 import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
+import { outageVerdict } from "../../../src/admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../../src/admin/doctor/security-report.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/debug.js";
@@ -107,9 +108,27 @@ t.test("doctor reports each problem without duplicates and suggests a fix", asyn
   }
 });
 
+t.test("doctor only says that draws have stopped if the reports show it, also those of older nodes", async (t) => {
+  const closed = { ...well, leader_id: 1, ready: false, reason: "Closed." };
+  const all = (fields: object) => [1, 2, 3].map((id) => look({ ...fields, node_id: id }, { address: `n${id}` }));
+  t.match(outageVerdict(all(closed)), /^Draws have stopped/, "older nodes call a closed cluster healthy");
+  t.same(problems(all(closed)), ["node 1 (n1), node 2 (n2), node 3 (n3): is not serving requests: Closed."]);
+  t.equal(outageVerdict([look(closed)]), undefined, "the nodes that weren't heard may be serving");
+  t.equal(outageVerdict([look(closed), look({ ...well, node_id: 2 })]), undefined);
+  t.equal(outageVerdict([look(undefined, { failure: "it returned HTTP 401: no key" })]), undefined);
+  t.match(problems([look({ ...well, leader_id: 2, healthy: false })]), [/there is no leader/]);
+
+  const blocked = all({ ...well, leader_id: 1, healthy: false, refusal: "The leader is blocked." });
+  t.match(outageVerdict(blocked), /^Draws have stopped/, "ready nodes can refuse too");
+  t.match(problems(blocked), [/The leader is blocked/]);
+  const frozen = look(undefined, { address: "n3", failure: "timeout", isDiscovered: true });
+  t.match(problems([look({ ...well, healthy: false }), frozen]), [/no leader/, /^n3: status request failed/]);
+});
+
 t.test("every doctor finding links to a runbook section that exists", async (t) => {
   const runbook = readFileSync("docs/operations/alerts.md", "utf8");
-  const named = readFileSync("src/admin/doctor/diagnose.ts", "utf8").matchAll(/alert(?:: | = )"(\w+)"/g);
+  const sources = readdirSync("src/admin/doctor").map((name) => readFileSync(join("src/admin/doctor", name), "utf8"));
+  const named = sources.join().matchAll(/"(Folio[A-Z]\w+)"/g);
   const alerts = [...named].map(([, alert]) => alert);
   t.ok(alerts.length > 5);
   for (const alert of alerts) t.match(runbook, `## ${alert}\n`);

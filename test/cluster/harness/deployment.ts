@@ -1,4 +1,4 @@
-import { rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
@@ -15,6 +15,7 @@ interface View {
   readonly leader_id: number | null;
   readonly nodes: readonly {
     readonly id: number;
+    readonly address: string;
     readonly kind: string;
     readonly role: string;
     readonly reachable: boolean;
@@ -22,7 +23,7 @@ interface View {
 }
 
 /** Up to six nodes that share one environment, like the pods of a StatefulSet. */
-export async function deployment(t: Test, founders: readonly number[]) {
+export async function deployment(t: Test, founders: readonly number[], shared: NodeJS.ProcessEnv = {}) {
   const root = temporaryFolder(t);
   const ports = await freePorts(6, HOST);
   const running = new Map<number, InProcessNode>();
@@ -51,11 +52,14 @@ export async function deployment(t: Test, founders: readonly number[]) {
       LEARNER_EXPIRY_MS: "3000",
       PEERS: founders.map((id) => `${id}=${peer(id)}`).join(),
       JOIN: [4, 5].map(peer).join(),
+      ...shared,
       ...overrides,
     };
     running.set(slot, await InProcessNode.start({ id: slot, env, logPath: `${folder(slot)}.log` }));
   };
   return {
+    origin,
+    folder,
     start,
     stop,
     view,
@@ -65,6 +69,7 @@ export async function deployment(t: Test, founders: readonly number[]) {
       for (const slot of slots) await untilView(slot, ({ ready }) => ready);
     },
     wipe: (slot: number) => rm(folder(slot), { recursive: true }),
+    log: (slot: number) => readFile(`${folder(slot)}.log`, "utf8"),
     logged: (slot: number, line: RegExp) => {
       const lines = () => running.get(slot)?.lastLines() ?? [];
       return until(() => lines().some((logged) => line.test(logged)), { what: `node ${slot} to log ${line}` });

@@ -23,6 +23,7 @@ const WELL: Series = {
   'up{job="folio",instance="b"}': `1x${LOOKS}`,
   'raft_cluster_healthy{job="folio",instance="a"}': `1x${LOOKS}`,
   'raft_node_ready{job="folio",instance="a"}': `1x${LOOKS}`,
+  'raft_node_ready{job="folio",instance="b"}': `1x${LOOKS}`,
   'raft_term{job="folio",instance="a"}': `7x${LOOKS}`,
   'raft_member_lag_entries{job="folio",instance="a",member="2"}': `12x${LOOKS}`,
   'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0x${LOOKS}`,
@@ -55,6 +56,12 @@ const WELL: Series = {
 };
 
 const SITUATIONS: Readonly<Record<string, Situation>> = {
+  FolioDrawsStopped: {
+    series: {
+      'draws_possible{job="folio",instance="a"}': `1 0x${LOOKS}`,
+      'draws_possible{job="folio",instance="b"}': `1 0x${LOOKS}`,
+    },
+  },
   FolioNoLeader: { series: { 'raft_cluster_healthy{job="folio",instance="a"}': `1 0x${LOOKS}` } },
   FolioStateDiverged: {
     series: { 'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0 1x${LOOKS}` },

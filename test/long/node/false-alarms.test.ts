@@ -142,6 +142,30 @@ for (const third of ["is down", "has no archive"]) {
   });
 }
 
+t.test("a node without an archive advises a restart after the alarm's sender died, and that reopens it", async (t) => {
+  const { cluster } = await healthy(5);
+  const [wrong, without] = cluster.followers as [VirtualNode, VirtualNode];
+  await cluster.restart(without, undefined);
+  await cluster.restart(wrong, mount(await archiveOf(10_000, { size: 5 }), "/wrong"));
+  await elect(cluster, wrong);
+  await cluster.until(() => alarmed(cluster).includes(without.id));
+  await wrong.crash();
+  await servesEverything(
+    t,
+    cluster,
+    cluster.running.filter((node) => node !== without),
+  );
+  const view = without.replica?.view();
+  t.match(view, {
+    ready: false,
+    executesCommands: true,
+    reason: "If a node with an archive is ready, restart this node.",
+  });
+  t.notMatch(view?.reason, /own archive|folio restore/);
+  await cluster.restart(without, undefined);
+  await servesEverything(t, cluster);
+});
+
 t.test("removing a node ends its alarm", async (t) => {
   const { cluster } = await healthy();
   const [wrong, without] = cluster.followers as [VirtualNode, VirtualNode];

@@ -18,6 +18,9 @@ const VIEW = nonMemberView({
   level: 1,
   timeAheadMs: 0,
   warning: "",
+  blockage: "",
+  refusal: "",
+  remedy: "",
 });
 
 interface Situation {

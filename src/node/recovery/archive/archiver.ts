@@ -1,15 +1,16 @@
 import type { ArchiveView } from "../../../api/backend.js";
 import { invariant } from "../../../lib/assert.js";
 import type { Clock, Timer, Timers } from "../../../lib/clock.js";
-import type { Closure, Replica } from "../../../raft/host.js";
+import type { Closure, LostMajority, Replica } from "../../../raft/host.js";
 import type { StateStore } from "../../../raft/machine.js";
 import { type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
+import { lostMajorityAdvice } from "../lost-majority.js";
 import { ARCHIVE } from "../placeholders.js";
 import { AppliedTimes } from "./applied-times.js";
 import { Backoff } from "./backoff.js";
 import { type History, markLineage, type RestoreRecord } from "./histories.js";
 import { FULL_BACKUP_GONE } from "./inspector.js";
-import { type ArchivedCluster, type Catalog, describeFailure, hasEnd, prune, readCatalog } from "./layout.js";
+import { type ArchivedCluster, type Catalog, describeFailure, hasBase, hasEnd, prune, readCatalog } from "./layout.js";
 import { ARCHIVE_LIMITS, type ArchiveLimits } from "./limits.js";
 import type { Store } from "./store.js";
 import { WatchedStore } from "./watched-store.js";
@@ -86,6 +87,8 @@ export class Archiver {
   #term = { term: 0, index: 0, at: 0 };
   /** The last damage that was found; `at` is in monotonic ms. */
   #damage: { readonly message: string; readonly at: number } | undefined;
+  /** Since when and until when the node has asked for advice on a lost majority, in monotonic ms. */
+  #advising = { since: 0, until: Number.NEGATIVE_INFINITY };
   #logged = "";
   #writer: Writer | undefined;
 
@@ -166,6 +169,18 @@ export class Archiver {
     if (this.#seen !== undefined && failure === "") return bootstrapVeto(this.#seen.catalog);
     const why = failure === "" ? "has not responded yet" : `can't be read (${failure})`;
     return `the archive ${ARCHIVE} ${why}, and it may hold numbers that a new cluster would issue again`;
+  }
+
+  /** Polled while the majority is missing. Returns "" until the archive was read again: a follower rarely looks. */
+  lostMajorityAdvice(lost: LostMajority): string {
+    const now = this.#options.clock.monotonic();
+    const since = now > this.#advising.until ? now : this.#advising.since;
+    this.#advising = { since, until: now + this.#limits.holdMs };
+    if ((this.#seen?.at ?? Number.NEGATIVE_INFINITY) < since && this.#failure === "") return "";
+    const kind = this.#verdict()?.kind;
+    // Neither is about the majority, and each has its own advice.
+    if (kind === "forked" || kind === "foreign") return "";
+    return lostMajorityAdvice(lost, this.#options.nodeId, this.#seen?.catalog);
   }
 
   status(): ArchiveView {
@@ -390,6 +405,8 @@ export class Archiver {
     if (this.#steps.failure !== "" || age >= upkeepIntervalMs) return true;
     const alarmedAt = this.#replica?.alarm.heardAt;
     if (alarmedAt !== undefined && this.#requestedAt < alarmedAt) return true;
+    const { since, until } = this.#advising;
+    if (now <= until && (this.#requestedAt < since || age >= followIntervalMs)) return true;
     if (this.#agreedFor === "" || this.#closure() !== undefined || alarmedAt !== undefined) {
       return age >= Math.max(retryMs, Math.min((now - this.#openAt) * WAIT_PAUSE_SHARE, waitPauseMaxMs));
     }
@@ -521,12 +538,6 @@ export class Archiver {
         this.#pruneWork = undefined;
       });
   }
-}
-
-/** Whether the newest segments have a full backup to build on. */
-function hasBase({ fulls, lastSegment }: ArchivedCluster): boolean {
-  const full = fulls.at(-1);
-  return full !== undefined && (lastSegment?.base ?? 0) <= full.index;
 }
 
 /** Whether the catalog still lists one of the full backups that the cluster had, if it had any. */

@@ -92,6 +92,17 @@ const RETIRED = "retired-";
 const BACKUP_FILE = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
 const DAY_MS = 86_400_000;
 
+/** Whether the newest segments have a full backup to build on. */
+export function hasBase({ fulls, lastSegment }: ArchivedCluster): boolean {
+  const full = fulls.at(-1);
+  return full !== undefined && (lastSegment?.base ?? 0) <= full.index;
+}
+
+/** Where a plain restore of the cluster ends, as far as the newest names show; undefined if it would fail. */
+export function restorableEnd(cluster: ArchivedCluster): JournalMark | undefined {
+  return hasBase(cluster) ? cluster.end : undefined;
+}
+
 function formatMark({ index, time, journalHash, entryHash }: JournalMark): string {
   return `${indexKey(index)}-${time}-${journalHash}-${entryHash}`;
 }

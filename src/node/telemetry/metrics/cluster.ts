@@ -29,6 +29,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const voters = gauge("raft_voters", "Number of voting members.");
   const healthy = gauge("raft_cluster_healthy", "1 if a leader is known and a quorum responded recently.");
   const ready = gauge("raft_node_ready", "1 if this node is ready to serve requests.");
+  const draws = gauge("draws_possible", "1 if this node and its leader would execute a draw now.");
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
   const backup = gauge(
     "backup_timestamp_seconds",
@@ -53,8 +54,9 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     logEntries.set(cluster.logEntries);
     logBytes.set(cluster.logBytes);
     voters.set(cluster.nodes.filter(({ kind }) => kind === "voter").length);
-    healthy.set(cluster.healthy ? 1 : 0);
+    healthy.set(cluster.hasQuorum ? 1 : 0);
     ready.set(cluster.ready ? 1 : 0);
+    draws.set(Number(cluster.refusal === ""));
     timeAhead.set(cluster.timeAheadMs / 1000);
     backup.set((cluster.lastBackup?.time ?? 0) / 1000);
     archiveLag.set((cluster.archive?.lagMs ?? 0) / 1000);

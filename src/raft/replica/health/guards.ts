@@ -39,6 +39,11 @@ export class SkewGuard {
     this.#clocks = new ClockOffsets({ windowMs: options.windowMs });
   }
 
+  /** What `forbidsStamp` or `watch` last found. */
+  get isSkewed(): boolean {
+    return this.#isSkewed;
+  }
+
   /** @param peerWall the wall clock in the peer's frame */
   heard(peer: NodeId, now: number, peerWall: number): void {
     this.#clocks.sample(peer, now, peerWall);
@@ -376,5 +381,30 @@ export class DiskStall {
     this.#gate.set("disk", isStalled ? { scope: "writes", reason: STALLED } : undefined);
     if (isStalled) this.#observer.notice("warn", `${STALLED} The node is not ready until the write completes.`);
     else this.#observer.notice("info", "The node's disk is responding again.");
+  }
+}
+
+const UNCOMMITTED = `The leader has committed nothing for more than ${LIMITS.diskStallMs / 1000} s, although entries are waiting. Check the voters' disks.`;
+
+/** Detects a leader whose entries don't commit, whatever the cause. Voters with hanging disks keep it in office. */
+export class CommitStall {
+  /** The last entry that the leader could apply while later ones waited, and since when in monotonic ms. */
+  #waiting: { readonly index: LogIndex; readonly since: number } | undefined;
+  #watchedAt = 0;
+  #isStalled = false;
+
+  /** "" while entries commit. */
+  get reason(): string {
+    return this.#isStalled ? UNCOMMITTED : "";
+  }
+
+  /** Called periodically. */
+  watch({ roleName, commitIndex, durableIndex, lastIndex }: RaftCore, now: number): void {
+    const index = Math.min(commitIndex, durableIndex);
+    if (roleName !== "leader" || index >= lastIndex) this.#waiting = undefined;
+    else if (this.#waiting?.index !== index) this.#waiting = { index, since: now };
+    // The previous call's time, as in DiskStall.
+    this.#isStalled = this.#waiting !== undefined && this.#watchedAt - this.#waiting.since >= LIMITS.diskStallMs;
+    this.#watchedAt = now;
   }
 }

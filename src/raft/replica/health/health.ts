@@ -6,9 +6,11 @@ import type { PeerStatus } from "../../transport/transport.js";
 import { type ReplicaContext, STOPPING } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
+import { SKEW_MESSAGE, STOPPED_MESSAGE } from "../requests/dispatcher.js";
 import type { AppliedEntry, ApplyObserver } from "../storage/applier.js";
 import { DroppedEndGuard } from "./dropped-end.js";
-import { Abstention, ClockAhead, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
+import { Abstention, ClockAhead, CommitStall, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
+import { MajorityWatch } from "./lost-majority.js";
 import { buildStatus, buildView, nonMemberView, type ReplicaView, type SelfReport } from "./report.js";
 import { RollbackAlarm } from "./rollback-alarm.js";
 import { RowsDigest } from "./rows-digest.js";
@@ -16,6 +18,9 @@ import { StateCheck } from "./state-check.js";
 
 /** How long after an applied entry the status is sent more often, so that a lost message is soon repeated. */
 const BUSY_MS = 1000;
+const NO_LEADER = "No leader is known.";
+const EMPTY = "This node's data directory is empty, and its cluster has no majority that could take it back.";
+const AWAITS_VOTE = "The node has caught up, and is waiting to become a voter.";
 
 /** What the node's readiness depends on in other subsystems. */
 export interface Progress {
@@ -27,6 +32,7 @@ export interface Progress {
 export class Health implements ApplyObserver {
   isUnsaved = false;
   readonly alarm: RollbackAlarm;
+  readonly majority: MajorityWatch;
   /** Undefined unless the node started with a mark on its log. */
   readonly droppedEnd: DroppedEndGuard | undefined;
   readonly #context: ReplicaContext;
@@ -36,6 +42,7 @@ export class Health implements ApplyObserver {
   readonly #clockAhead: ClockAhead;
   readonly #slowDisk: DiskGuard;
   readonly #stalledDisk: DiskStall;
+  readonly #stalledCommit = new CommitStall();
   readonly #abstention: Abstention;
   #check: StateCheck;
   #statusSentAt = Number.NEGATIVE_INFINITY;
@@ -56,6 +63,7 @@ export class Health implements ApplyObserver {
     this.#stalledDisk = new DiskStall(observer, context.gate);
     this.#abstention = new Abstention(peers, observer, electionTimeoutMs);
     this.alarm = new RollbackAlarm(context, peers, () => this.#reportSoon());
+    this.majority = new MajorityWatch(context, membership);
     const { droppedEnd } = context.ports.log.recovery;
     this.droppedEnd = droppedEnd && new DroppedEndGuard(droppedEnd, context, membership);
   }
@@ -139,6 +147,7 @@ export class Health implements ApplyObserver {
   watch(core: RaftCore, now: number, progress: Progress): void {
     this.#skew.watch(core, { now, wall: this.#context.ports.clock.wall() });
     this.#slowDisk.watch(core, now);
+    this.#stalledCommit.watch(core, now);
     this.alarm.watch(core, now);
     this.#clockAhead.watch();
     this.#check.judge();
@@ -180,19 +189,45 @@ export class Health implements ApplyObserver {
     const current = this.#clockAhead.warning || membership.warning || skew;
     // A dropped end's warning lasts until the next start, so it must not hide another.
     const warning = [current, this.droppedEnd?.warning].filter(Boolean).join(" ");
-    const self = { ...this.#selfReport(progress), level: membership.level.current, timeAheadMs, warning };
+    const report = this.#selfReport(progress);
+    const self = {
+      ...report,
+      refusal: this.#refusal(report),
+      remedy: this.#remedy,
+      level: membership.level.current,
+      timeAheadMs,
+      warning,
+    };
     return membership.core === undefined ? nonMemberView(self) : buildView(membership.core, self, membership);
   }
 
   #selfReport(progress: Progress): SelfReport {
     const { nodeId, restAddress, grpcAddress } = this.#context.options;
     const appliedIndex = this.#context.replicated.applied.index;
-    return { nodeId, restAddress, grpcAddress, appliedIndex, reason: this.#unreadyReason(progress) };
+    const reason = this.#unreadyReason(progress);
+    return { nodeId, restAddress, grpcAddress, appliedIndex, reason, blockage: this.#blockage() };
+  }
+
+  /** Reads what the leader's dispatch reads. Other nodes go by the leader's status. */
+  #blockage(): string {
+    const { core, peers } = this.#membership;
+    if (core?.leader === undefined) return "";
+    if (core.leader !== core.id) return peers.statusOf(core.leader)?.blockage ?? "";
+    if (this.#context.gate.stopsPeers) return STOPPED_MESSAGE;
+    return this.#skew.isSkewed ? SKEW_MESSAGE : this.#stalledCommit.reason;
+  }
+
+  /** Readiness is for load balancers: a ready node may have a blocked leader, and a future voter already serves. */
+  #refusal({ reason, blockage }: SelfReport): string {
+    if (reason !== "" && reason !== AWAITS_VOTE) return reason;
+    const { core } = this.#membership;
+    return core?.leader !== undefined && core.hasQuorum ? blockage : NO_LEADER;
   }
 
   #unreadyReason({ isFetching, hasSession }: Progress): string {
     const { lifecycle, gate, options } = this.#context;
     if (!lifecycle.isServing) return STOPPING;
+    if (this.#remedy !== "") return `${this.#lostMajorityReason()} ${this.#remedy}`;
     const { core, reason } = this.#membership;
     if (reason !== "" || core === undefined) return reason;
     if (gate.rejection !== "") return gate.rejection;
@@ -204,7 +239,23 @@ export class Health implements ApplyObserver {
     if (!hasSession) return this.#noSessionReason(core);
     if (gate.unreadiness !== "") return gate.unreadiness;
     const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
-    return lacksVote ? "The node has caught up, and is waiting to become a voter." : "";
+    return lacksVote ? AWAITS_VOTE : "";
+  }
+
+  /** The advice is renewed periodically, but must end as soon as there is a leader. */
+  get #remedy(): string {
+    const { core } = this.#membership;
+    const isOver = core?.hasQuorum === true || !this.#context.lifecycle.isServing;
+    return isOver ? "" : this.majority.advice;
+  }
+
+  /** The usual reasons have their own advice, which assumes a majority. */
+  #lostMajorityReason(): string {
+    if (this.#membership.core === undefined) return EMPTY;
+    const { rejection, staleness } = this.#context.gate;
+    // The advice has compared this node with its own witness, but knows nothing of a leader's.
+    const isCovered = rejection === "" || (rejection === staleness && this.alarm.heardAt === undefined);
+    return isCovered ? NO_LEADER : rejection;
   }
 
   /** The node's session only opens once it has applied all the entries it missed. */
@@ -219,7 +270,7 @@ export class Health implements ApplyObserver {
     const { peersWithoutThisStore, rejoinAdvice } = this.#membership;
     const waiting = this.droppedEnd?.reason(core);
     if (waiting) return `No leader is known. ${waiting}`;
-    if (peersWithoutThisStore.length === 0) return "No leader is known.";
+    if (peersWithoutThisStore.length === 0) return NO_LEADER;
     const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
     return (
       "No leader is known, and this node is not in the configuration of " +

@@ -35,7 +35,14 @@ export interface ReplicaView {
   readonly logEntries: number;
   readonly logBytes: number;
   readonly members: readonly MemberReport[];
+  /** A leader is known, and is in contact with a quorum. */
   readonly healthy: boolean;
+  /** Some member gets its commands executed, as far as this node knows. */
+  readonly executesCommands: boolean;
+  /** Why a command that this node got now wouldn't be executed; "" if it would. */
+  readonly refusal: string;
+  /** The host's advice for a lost majority, with which `reason` ends; "" if there is none. */
+  readonly remedy: string;
   readonly ready: boolean;
   /** Why the node isn't ready; "" if it is. */
   readonly reason: string;
@@ -52,6 +59,8 @@ export interface SelfReport {
   readonly restAddress: string;
   readonly grpcAddress: string;
   readonly reason: string;
+  /** Why the leader gets no node's commands committed; "" if it does, or there is none. */
+  readonly blockage: string;
 }
 
 export function buildStatus(
@@ -77,16 +86,17 @@ export function buildStatus(
     restAddress,
     grpcAddress,
     ready: self.reason === "",
+    ...(role === "leader" && self.blockage !== "" && { blockage: self.blockage }),
     ...checks,
   };
 }
 
 /** The node's own status, with fields that peers don't get. */
-type OwnView = SelfReport & Pick<ReplicaView, "level" | "timeAheadMs" | "warning">;
+type OwnView = SelfReport & Pick<ReplicaView, "level" | "timeAheadMs" | "warning" | "refusal" | "remedy">;
 
 /** The view of a node that belongs to no cluster yet. */
 export function nonMemberView(self: OwnView): ReplicaView {
-  const { appliedIndex, reason, level, timeAheadMs, warning } = self;
+  const { appliedIndex, reason, refusal, remedy, level, timeAheadMs, warning } = self;
   const nothing = { clusterId: "", leader: undefined, term: 0, members: [], healthy: false, ready: false };
   return {
     ...nothing,
@@ -95,6 +105,9 @@ export function nonMemberView(self: OwnView): ReplicaView {
     appliedIndex,
     logEntries: 0,
     logBytes: 0,
+    executesCommands: false,
+    refusal,
+    remedy,
     reason,
     timeAheadMs,
     warning,
@@ -131,6 +144,8 @@ export function buildView(
       newestLevel: software?.level,
     };
   };
+  const healthy = core.leader !== undefined && core.hasQuorum;
+  const isPeerReady = core.configuration.members.some(({ id }) => peers.isReachable(id) && peers.statusOf(id)?.ready);
   return {
     clusterId: core.configuration.clusterId,
     leader: core.leader,
@@ -141,7 +156,10 @@ export function buildView(
     logEntries: core.entryCount,
     logBytes: core.logBytes,
     members: core.configuration.members.map(report),
-    healthy: core.leader !== undefined && core.hasQuorum,
+    healthy,
+    executesCommands: self.refusal === "" || (healthy && self.blockage === "" && isPeerReady),
+    refusal: self.refusal,
+    remedy: self.remedy,
     ready: self.reason === "",
     reason: self.reason,
     timeAheadMs: self.timeAheadMs,

@@ -16,6 +16,9 @@ const RESTORE =
 const MOUNT =
   "This node doesn't find them at the same location, so it issues no numbers. Check that the archive is mounted, and follow " +
   "that node's advice. If you deleted those entries on purpose, stop all nodes and then start them again.";
+const RESTART =
+  "This node has no BACKUP_TO to check that with, so it issues no numbers. If a node with an archive is ready, restart " +
+  "this node. Otherwise start the nodes that have an archive, and follow their advice.";
 
 /** Beyond every entry: a witness that has forked may end with the cluster's own entries when others read it. */
 const FORKED = Number.MAX_SAFE_INTEGER;
@@ -171,7 +174,8 @@ export class RollbackAlarm {
   #reason(leader: NodeId, { witness, heardAt }: Alarm): string {
     const own = this.#testimony;
     const isUnconvincing = own.finding === "agrees" && own.readAt >= heardAt && seesLess(own, witness);
-    return `As leader, node ${leader} found entries in its archive that the cluster lacks. ${isUnconvincing ? MOUNT : RESTORE}`;
+    const advice = own.name === "" ? RESTART : isUnconvincing ? MOUNT : RESTORE;
+    return `As leader, node ${leader} found entries in its archive that the cluster lacks. ${advice}`;
   }
 
   #setGate(): void {

@@ -26,7 +26,7 @@ const COUNTED: ReadonlySet<PeerMessage["type"]> = new Set(["voteReply", "appendR
 
 const WAITING_TO_REJOIN =
   "its data directory is empty, but the cluster already exists. It rejoins by itself once a majority of the voters is up. " +
-  "If a majority has lost its data, run `folio recover --new-cluster` on a survivor, or `folio restore`";
+  "If a majority has lost its data, see docs/operations/disasters.md";
 
 /** Whether the configuration has this id with this store. */
 export function isMemberStore(
@@ -256,7 +256,7 @@ export class Identities {
     return (
       `node ${nodeId} is registered with storage id ${member.storeId}, but this data directory has storage id ` +
       `${storeId}. It was wiped or replaced, so it has lost its earlier votes. Restore the original ` +
-      "directory, or stop the node and run `folio repair --rejoin`. If the original is in use elsewhere, two " +
+      "directory. Or, if a majority of the voters is up, stop the node and run `folio repair --rejoin`. If the original is in use elsewhere, two " +
       `processes are running as node ${nodeId}: stop this one, or give it its own NODE_ID`
     );
   }

@@ -15,8 +15,9 @@ import type { Proposals } from "./proposals.js";
 
 /** The attempt id of session registrations, which belong to no session. */
 const REGISTRATION_ATTEMPT = 0;
-const SKEW_MESSAGE = "The leader's clock is too far from the cluster's. No numbers are issued until it is corrected.";
-const STOPPED_MESSAGE =
+export const SKEW_MESSAGE =
+  "The leader's clock is too far from the cluster's. No numbers are issued until it is corrected.";
+export const STOPPED_MESSAGE =
   "The leader accepts no requests, because the cluster may lack entries that an archive has. The leader's /ready says what to do.";
 const RETRY_AFTER_MS = 1000;
 

@@ -126,12 +126,13 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
       return { type: "hello", ...body.value, configuration: known, level: levelOrFirst(body.value) };
     }
     case "status": {
-      const { stateDigest, rowsDigest, stateReport, witness, lastTerm, role, ...status } = body.value;
+      const { stateDigest, rowsDigest, stateReport, witness, lastTerm, blockage, role, ...status } = body.value;
       return {
         type: "status",
         ...status,
         role: roleFromWire(role),
         ...(lastTerm === undefined ? {} : { lastTerm }),
+        ...(blockage === undefined ? {} : { blockage }),
         ...(stateDigest === undefined ? {} : { stateDigest: ownDigest(stateDigest) }),
         ...(rowsDigest === undefined ? {} : { rowsDigest: ownDigest(rowsDigest) }),
         ...(stateReport === undefined ? {} : { stateReport: stateReportFromWire(stateReport) }),

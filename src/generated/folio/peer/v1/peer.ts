@@ -332,7 +332,11 @@ export interface NodeStatus {
     | WitnessReport
     | undefined;
   /** The term of the entry at last_index. Absent from versions before 0.12.0. */
-  lastTerm?: number | undefined;
+  lastTerm?:
+    | number
+    | undefined;
+  /** Only from a leader that gets no node's commands committed: the reason. Absent from versions before 0.12.0. */
+  blockage?: string | undefined;
 }
 
 export enum NodeStatus_Role {
@@ -2659,6 +2663,7 @@ function createBaseNodeStatus(): NodeStatus {
     stateReport: undefined,
     witness: undefined,
     lastTerm: undefined,
+    blockage: undefined,
   };
 }
 
@@ -2705,6 +2710,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.lastTerm !== undefined) {
       writer.uint32(112).uint64(message.lastTerm);
+    }
+    if (message.blockage !== undefined) {
+      writer.uint32(122).string(message.blockage);
     }
     return writer;
   },
@@ -2832,6 +2840,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.lastTerm = longToNumber(reader.uint64());
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.blockage = reader.string();
             continue;
           }
         }

@@ -1,0 +1,52 @@
+import type { LostMajority } from "../../raft/host.js";
+import { DATA_DIR } from "../../raft/offline.js";
+import { currentClusters, follows } from "./archive/histories.js";
+import { type Catalog, restorableEnd } from "./archive/layout.js";
+import { ARCHIVE } from "./placeholders.js";
+
+// The choice between a recovery and a restore. Survivors, empty nodes and `folio recover` all get it from here, and
+// `folio doctor` quotes the nodes.
+
+/** The words that differ between a response, a log and a terminal. They are quoted for a shell, or placeholders. */
+interface Words {
+  readonly archive: string;
+  /** The options that name the survivor's data. */
+  readonly node: string;
+}
+
+/** Why and how to restore instead of recovering; undefined unless the archive goes further than the survivor. */
+export function restoreAdvice(
+  { clusterId, survivor, lastIndex }: Omit<LostMajority, "missing">,
+  catalog: Catalog | undefined,
+  { archive, node }: Words,
+): string | undefined {
+  const current = catalog === undefined ? [] : currentClusters(catalog);
+  const own = current.find(({ id }) => id === clusterId);
+  const end = (own && restorableEnd(own))?.index ?? 0;
+  if (end <= lastIndex) return undefined;
+  const saved = end - lastIndex === 1 ? "1 entry" : `${end - lastIndex} entries`;
+  const choice = current.length > 1 ? ` --cluster ${clusterId}` : "";
+  return (
+    `stop all nodes, and run \`folio restore ${archive} --replace ${node}${choice} --safety-distance auto\` on node ${survivor}. ` +
+    `The archive extends to entry ${end}, and node ${survivor} only to entry ${lastIndex}, so a restore saves ${saved} that a recovery would lose.`
+  );
+}
+
+/**
+ * What a running node advises; "" if the archive shows that the cluster was already restored.
+ * @param catalog undefined if the node has no archive, or can't read it
+ */
+export function lostMajorityAdvice(lost: LostMajority, nodeId: number, catalog: Catalog | undefined): string {
+  const { clusterId, missing, survivor } = lost;
+  if (catalog !== undefined && currentClusters(catalog).some((other) => follows(other, clusterId))) return "";
+  // The log fills in this node's own folder, which is wrong for another node.
+  const node = `--data-dir ${survivor === nodeId ? DATA_DIR : "<its-data-dir>"}`;
+  const recovery =
+    `stop all nodes, and run \`folio recover --new-cluster ${node} --node-id ${survivor} --safety-distance <count>\` on node ${survivor}. ` +
+    "Keep BACKUP_TO set if the cluster has an archive, and choose a count above the draws that any sequence may have lost.";
+  const names = missing.map((id) => `node ${id}`).join(" and ");
+  return (
+    `Start ${names} on the same data, or check the connection. Nothing is lost if a majority comes back. ` +
+    `Only if that is impossible, ${restoreAdvice(lost, catalog, { archive: ARCHIVE, node }) ?? recovery}`
+  );
+}

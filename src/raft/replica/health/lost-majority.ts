@@ -1,0 +1,96 @@
+import { isVoter, majority, voterIds } from "../../core/quorum.js";
+import type { Configuration, NodeId } from "../../core/types.js";
+import type { PeerMessage, PeerStatus } from "../../transport/transport.js";
+import type { ReplicaContext } from "../lifecycle.js";
+import { isMemberStore } from "../membership/identities.js";
+import type { Membership } from "../membership/membership.js";
+import { LIMITS } from "../options.js";
+import type { LostMajority } from "../ports.js";
+
+type LogEnd = Pick<PeerStatus, "lastIndex" | "lastTerm">;
+
+/**
+ * Notices that too few voters are left, and asks the host what the operator should do. A voter and a node that has lost
+ * its data count the same voters, so they give the same advice. Nothing here affects consensus.
+ */
+export class MajorityWatch {
+  /** "" unless the majority has been missing for a while. */
+  advice = "";
+  readonly #context: ReplicaContext;
+  readonly #membership: Membership;
+  /** The logs of the peers that called while this node had no core. */
+  readonly #heardAsOutsider = new Map<NodeId, LogEnd>();
+  /** In monotonic ms. */
+  #missingSince: number | undefined;
+
+  constructor(context: ReplicaContext, membership: Membership) {
+    this.#context = context;
+    this.#membership = membership;
+  }
+
+  /** Takes a message that no core accepts. */
+  heardAsOutsider(from: NodeId, message: PeerMessage): void {
+    if (message.type === "status" && this.#membership.core === undefined) this.#heardAsOutsider.set(from, message);
+  }
+
+  /** Called periodically, also without a core. */
+  watch(now: number): void {
+    const { observer, lostMajorityAdvice } = this.#context.ports;
+    if (lostMajorityAdvice === undefined) return;
+    const lost = this.#membership.core === undefined ? this.#seenAsOutsider() : this.#seenAsVoter();
+    this.#missingSince = lost && (this.#missingSince ?? now);
+    const isDue = lost !== undefined && now - (this.#missingSince ?? now) >= LIMITS.lostMajorityMs;
+    const before = this.advice;
+    this.advice = isDue ? lostMajorityAdvice(lost) : "";
+    // Across a partition, the archive keeps growing. That is no news for the log.
+    const isNew = this.advice.replace(/\d/g, "") !== before.replace(/\d/g, "");
+    if (isNew && this.advice !== "") observer.notice("warn", this.advice);
+  }
+
+  #seenAsVoter(): LostMajority | undefined {
+    const { core, peers, reason } = this.#membership;
+    if (core === undefined || core.hasQuorum || !isVoter(core.configuration, core.id)) return undefined;
+    // A node that was removed, or has met another cluster, has its own advice.
+    if (reason !== "" || this.#membership.peersWithoutThisStore.length > 0) return undefined;
+    const own = { lastIndex: core.lastIndex, lastTerm: core.state.log.lastTerm };
+    return this.#count(core.configuration, (id) => {
+      return id === core.id ? own : this.#membership.counts(id) ? peers.statusOf(id) : undefined;
+    });
+  }
+
+  #seenAsOutsider(): LostMajority | undefined {
+    const membership = this.#membership;
+    if (membership.hello().configuration !== undefined) return undefined;
+    const hellos = membership.peers.connectedPeers.flatMap((peer) => membership.helloOf(peer) ?? []);
+    // A stale member may still list voters that were replaced, so any view with a majority counts.
+    const views = hellos.flatMap(({ configuration }) => configuration ?? []);
+    const counted = views.map((configuration) =>
+      this.#count(configuration, (id) => {
+        const isMember = hellos.some((hello) => hello.nodeId === id && isMemberStore(configuration, hello));
+        return isMember ? this.#heardAsOutsider.get(id) : undefined;
+      }),
+    );
+    return counted.includes(undefined) ? undefined : counted[0];
+  }
+
+  /** @param logOf undefined for a voter that is unreachable or has lost its data */
+  #count(configuration: Configuration, logOf: (voter: NodeId) => LogEnd | undefined): LostMajority | undefined {
+    const { clusterId } = configuration;
+    const voters = voterIds(configuration).toSorted((a, b) => a - b);
+    const present = voters.flatMap((id) => {
+      const log = logOf(id);
+      return log === undefined ? [] : [{ id, lastIndex: log.lastIndex, lastTerm: log.lastTerm }];
+    });
+    // Older versions don't report the term.
+    const hasTerms = present.every(({ lastTerm }) => lastTerm !== undefined);
+    const termOf = ({ lastTerm = 0 }: { readonly lastTerm: number | undefined }) => (hasTerms ? lastTerm : 0);
+    const [newest] = present.toSorted((a, b) => termOf(b) - termOf(a) || b.lastIndex - a.lastIndex);
+    if (clusterId === "" || newest === undefined || present.length >= majority(voters.length)) return undefined;
+    return {
+      clusterId,
+      missing: voters.filter((id) => logOf(id) === undefined),
+      survivor: newest.id,
+      lastIndex: newest.lastIndex,
+    };
+  }
+}

@@ -1,0 +1,89 @@
+import t, { type Test } from "tap";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
+
+const HOUR_MS = 3_600_000;
+
+/** Compares what each running node predicts with the command that it gets next. */
+function checkPredictions(t: Test, cluster: VirtualCluster, { executes }: { readonly executes: boolean }): void {
+  const running = cluster.nodes.filter(({ replica }) => replica !== undefined);
+  const views = running.map(({ replica }) => replica?.view());
+  const answers = running.map((node) => node.propose("draw", 2000));
+  cluster.time.until(() => answers.every(({ result, failure }) => result !== undefined || failure !== undefined));
+  const outcomes = answers.map(({ result }) => result !== undefined);
+  t.equal(outcomes.includes(true), executes);
+  t.same(
+    views.map((view) => view?.refusal === ""),
+    outcomes,
+    "each node predicts its own outcome",
+  );
+  t.same(
+    views.map((view) => view?.executesCommands),
+    running.map(() => executes),
+    "each node predicts the cluster's",
+  );
+}
+
+function hang(cluster: VirtualCluster, nodes: readonly VirtualNode[]): void {
+  for (const node of nodes) node.syncMs = 30_000;
+  cluster.leader.propose("hangs");
+  cluster.time.advance(8000);
+}
+
+t.test("a cluster executes commands with one node down, and none with two", async (t) => {
+  const cluster = await readyCluster(3);
+  checkPredictions(t, cluster, { executes: true });
+  for (const [place, node] of cluster.followers.entries()) {
+    await node.crash();
+    cluster.time.advance(2000);
+    checkPredictions(t, cluster, { executes: place === 0 });
+  }
+});
+
+t.test("a closed node knows that the others execute commands, until they close too", async (t) => {
+  const cluster = await readyCluster(3);
+  for (const [place, { replica }] of cluster.nodes.entries()) {
+    replica?.setGate("test", { scope: "writes", reason: "Closed." });
+    cluster.time.advance(2000);
+    checkPredictions(t, cluster, { executes: place < 2 });
+  }
+});
+
+t.test("ready followers know that their leader rejects their commands", async (t) => {
+  const cluster = await readyCluster(3);
+  cluster.leader.replica?.setGate("test", { scope: "writes", reason: "Closed.", stopsPeers: true });
+  cluster.time.advance(2000);
+  t.ok(cluster.followers.every(({ isReady }) => isReady));
+  checkPredictions(t, cluster, { executes: false });
+});
+
+t.test("ready nodes know that no leader trusts its clock", async (t) => {
+  const cluster = await readyCluster(3);
+  const [follower, stopped] = cluster.followers as [VirtualNode, VirtualNode];
+  await stopped.crash();
+  // Too far behind to take over.
+  follower.syncMs = 4000;
+  cluster.leader.propose("delays the follower");
+  cluster.time.advance(10);
+  cluster.leader.time.wallOffsetMs = HOUR_MS;
+  cluster.time.advance(1500);
+  t.match(follower.replica?.view(), { ready: true, refusal: /clock is too far/ });
+  checkPredictions(t, cluster, { executes: false });
+});
+
+t.test("a ready leader knows that its followers' disks hang, and that they recover", async (t) => {
+  const cluster = await readyCluster(3);
+  const { leader, followers } = cluster;
+  const { syncMs } = leader;
+  hang(cluster, followers);
+  t.match(leader.replica?.view(), { ready: true, healthy: true, refusal: /has committed nothing/ });
+  checkPredictions(t, cluster, { executes: false });
+  for (const node of followers) node.syncMs = syncMs;
+  cluster.time.advance(40_000);
+  checkPredictions(t, cluster, { executes: true });
+});
+
+t.test("one disk that hangs stops only its own node", async (t) => {
+  const cluster = await readyCluster(3);
+  hang(cluster, [cluster.leader]);
+  checkPredictions(t, cluster, { executes: true });
+});
