@@ -117,12 +117,20 @@ groups:
           runbook: docs/operations/alerts.md#foliointernalerrors
 
       - alert: FolioNumbersRunOut
-        expr: max by (prefix) (sequence_range_used_ratio{job="folio"}) > 0.9
+        expr: max by (prefix) (sequence_range_used_ratio{job="folio"}) >= 0.9
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.prefix }} has used {{ $value | humanizePercentage }} of its numbers"
-          description: Raise its maximum, or prepare the next range. Draws are rejected once the last number is used.
+          description: Draws fail once the last number is used. folio doctor names the tenant or site, and the command to run.
           runbook: docs/operations/alerts.md#folionumbersrunout
+
+      - alert: FolioValidityEnds
+        expr: min by (prefix) (sequence_valid_days_left{job="folio"}) <= 14
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.prefix }} {{ if lt $value 0.0 }}is past its last valid day{{ else }}is valid for {{ $value }} more day(s){{ end }}"
+          description: Draws fail after the last valid day. folio doctor names the tenant, and the command to run.
+          runbook: docs/operations/alerts.md#foliovalidityends
 
       - alert: FolioClockAhead
         expr: max by (instance) (cluster_time_ahead_seconds{job="folio"}) > 10

@@ -39,6 +39,7 @@ export const DECLARED_ROUTES = {
   listTenants: "GET /tenants",
   listUnconfirmed: "GET /unconfirmed/:prefix",
   listUnfinishedImports: "GET /imports",
+  listWarnings: "GET /warnings",
   makeKey: "POST /keys",
   noteBackup: "POST /cluster/backups",
   planSequences: "POST /sequences/plan?preview",

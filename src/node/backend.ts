@@ -22,6 +22,7 @@ const LONG_READS_MAX = 64;
 const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   status: false,
   preview: false,
+  stops: false,
   definition: false,
   definitions: false,
   tenants: false,

@@ -27,8 +27,9 @@ import { fillPlaceholders } from "./recovery/placeholders.js";
 import { logSecurityWarnings } from "./security-warnings.js";
 import { buildServers, type Servers } from "./servers.js";
 import { startKeySweep } from "./tasks/idempotency-sweep.js";
+import { watchStops } from "./tasks/stop-watch.js";
 import { compareZones } from "./tasks/time-zone-check.js";
-import { loadRanges, watchDraws, watchYearEnd } from "./tasks/warnings.js";
+import { watchDraws, watchYearEnd } from "./tasks/warnings.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
 import { fullDiskCheck, registerDiskGauges } from "./telemetry/metrics/disk.js";
 import { createMetrics, type NodeMetrics } from "./telemetry/metrics/registry.js";
@@ -201,22 +202,23 @@ function registerViews(
   if (logLines !== undefined) registerLogMetrics(registry, logLines);
 }
 
-/** Loads the sequences' ranges, and logs warnings about their time zones until the node stops. */
+/** Watches the sequences' limits and time zones until the node stops. */
 async function watchSequences(
   backend: NodeBackend,
   metrics: NodeMetrics,
   logger: Logger,
   signal: AbortSignal,
 ): Promise<void> {
-  try {
+  const watchZones = async () => {
     await compareZones(backend, { logger, pause: systemPause, signal });
-    await Promise.all([
-      loadRanges(backend, metrics.ranges, signal),
-      watchYearEnd(backend, { logger, now: systemClock.wall, signal }),
-    ]);
-  } catch (error) {
-    logger.warn({ err: error }, "the sequences' ranges and time zones could not be checked");
-  }
+    await watchYearEnd(backend, { logger, now: systemClock.wall, signal });
+  };
+  await Promise.all([
+    watchStops(backend, metrics.ranges, { logger, signal }),
+    watchZones().catch((error: unknown) =>
+      logger.warn({ err: error }, "the sequences' time zones could not be checked"),
+    ),
+  ]);
 }
 
 /** Logs the ports, and which calls need an API key. */

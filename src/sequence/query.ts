@@ -9,6 +9,7 @@ import type { Closing, Days } from "./definition/closed-periods.js";
 import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/overlap-index.js";
 import type { ScopeValues } from "./definition/template/template.js";
+import type { Limit } from "./draws/stops.js";
 import type { NumberSlot } from "./format/parse.js";
 import type { Refused } from "./refusal.js";
 import type { Calendar } from "./report/calendar.js";
@@ -86,6 +87,23 @@ interface Queries {
     { prefix: string; scope: ScopeValues; count: number },
     { fullNumbers: readonly string[]; period: string; refusal: NextRefusal | undefined },
     Absent
+  >;
+
+  /** What will stop soon, as of the last finished scan. Each call takes the next scan a step further. */
+  stops: Kind<
+    unknown,
+    {
+      /** When that scan began, ms since the epoch; undefined if none has finished. */
+      time: number | undefined;
+      /** The limits that are near or reached, most urgent first. */
+      near: readonly Limit[];
+      /** false: there may be more. */
+      isComplete: boolean;
+      /** For the most urgent names, the nearest limit of each kind among all their tenants and counters. */
+      nearestByName: readonly Limit[];
+      /** The next scan needs more calls. */
+      isScanning: boolean;
+    }
   >;
 
   /** The definition in force, or an earlier version. */

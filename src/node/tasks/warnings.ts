@@ -2,6 +2,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
+import { remainingCount } from "../../api/endpoint/number-formatter.js";
 import { definitionsOf } from "../../api/endpoint/results.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
@@ -9,25 +10,22 @@ import { placeholderIn } from "../../client/arguments.js";
 import { DAY_MS } from "../../lib/time.js";
 import type { Draw } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
-import { rangeUse } from "../../sequence/draws/remaining.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
 import type { Found, Query } from "../../sequence/query.js";
 import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { ANY, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
-import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 
 /** All warnings that draws can cause. */
 export function watchDraws(
-  { ranges, registry }: { readonly ranges: RangeMetrics; readonly registry: Registry },
+  { registry }: { readonly registry: Registry },
   backend: Pick<Backend, "query">,
   logger: Logger,
 ): DrawListeners {
   const tenants = watchTenants(backend, logger);
-  const onDrawn = [watchRanges(ranges, logger), watchTypos(backend, logger), tenants.onDrawn];
+  const onDrawn = [watchRanges(logger), watchTypos(backend, logger), tenants.onDrawn];
   return { onDrawn, onCopied: tenants.onCopied, onAnswered: watchDocumentIds(registry, logger) };
 }
 
@@ -35,66 +33,24 @@ export function watchDraws(
 const REPORTED_MAX = 1000;
 
 /**
- * Warns before a sequence runs out of numbers: once per counter in the log, and continuously in a metric.
+ * Warns before a sequence runs out of numbers, once per counter.
  * @returns the listener for draws
  */
-export function watchRanges(metrics: Pick<RangeMetrics, "record">, logger: Logger): (drawn: Drawn) => void {
+export function watchRanges(logger: Logger): (drawn: Drawn) => void {
   const reported = new Set<string>();
-  return ({ definition, ranges, prefix, period, scope, reused }) => {
-    const last = ranges.at(-1)?.last;
-    // A reused number says nothing about the counter's position.
-    const use = last === undefined || reused !== undefined ? undefined : rangeUse(definition, last);
-    if (use === undefined) return;
-    if (definition.explicit) metrics.record(prefix, use.usedShare);
-    if (!use.isEnding) return;
+  return (drawn) => {
+    const left = remainingCount(drawn);
+    if (left === undefined) return;
+    const { definition, prefix, period, scope } = drawn;
     const counter = JSON.stringify([prefix, definition.version, period, scopeKeyOf(definition.scope, scope)]);
     if (reported.has(counter)) return;
     if (reported.size >= REPORTED_MAX) reported.clear();
     reported.add(counter);
     logger.warn(
-      { prefix, period, left: use.left, maximum: definition.maximum },
+      { prefix, period, left, maximum: definition.maximum },
       "a sequence is about to run out of numbers: raise its maximum, or prepare its next range",
     );
   };
-}
-
-const READY_POLL_MS = 200;
-
-/** Fills the metric from the state, since an exhausted sequence has no further draw that would. */
-export async function loadRanges(
-  backend: Pick<Backend, "query" | "cluster">,
-  metrics: Pick<RangeMetrics, "record">,
-  signal: AbortSignal,
-): Promise<void> {
-  // Until the node has caught up, its state may lack the last draws.
-  while (!signal.aborted && !backend.cluster().ready)
-    await wait(READY_POLL_MS, undefined, { ref: false, signal }).catch(() => undefined);
-  if (signal.aborted) return;
-  for await (const definition of definitionsOf(backend)) {
-    if (signal.aborted) return;
-    if (!definition.explicit || rangeUse(definition, 0) === undefined) continue;
-    const { prefix, scope } = definition;
-    const { answer: status } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
-    if (status.kind !== "status" || status.totalGenerated === 0) continue;
-    const last = scope === "global" ? status.currentCounter : await lastDrawn(backend, prefix, status.period);
-    const use = last === undefined ? undefined : rangeUse(definition, last);
-    if (use !== undefined) metrics.record(prefix, use.usedShare);
-  }
-}
-
-/** The counter of the newest draw, whatever its scope, if that was in this period. */
-async function lastDrawn(backend: Pick<Backend, "query">, prefix: string, period: string): Promise<number | undefined> {
-  const query = {
-    kind: "audit",
-    prefix,
-    newestFirst: true,
-    after: "",
-    limit: 1,
-    filter: { kinds: ["drawn"] },
-  } as const;
-  const { answer } = await backend.query(query, "local");
-  const draw = answer.kind === "audit" ? answer.records[0] : undefined;
-  return draw?.period === period ? draw.ranges?.at(-1)?.last : undefined;
 }
 
 const PREFIXES_LABELLED_MAX = 100;

@@ -1,4 +1,4 @@
-import { daysFromCivil, parseCivilDate } from "./civil-date.js";
+import { type CivilDate, daysFromCivil, formatCivilDate, parseCivilDate } from "./civil-date.js";
 import type { Definition } from "./definition.js";
 import { templateOf } from "./definition-template.js";
 import { fiscalYear, periodEndDays } from "./period.js";
@@ -8,17 +8,23 @@ import { localDate } from "./time-zone.js";
 /** A month is enough time to set a zone, or to get the next range from an authority. */
 const DAYS_BEFORE = 31;
 
+/** The last day for which numbers can be drawn; undefined if there is none. Every warning and metric gets it here. */
+export function lastValidDay({ validUntil }: Definition): CivilDate | undefined {
+  return validUntil === "" ? undefined : parseCivilDate(validUntil);
+}
+
 /**
- * Warns if `validUntil` is near or past; otherwise "".
+ * Warns if the last valid day is near or past; otherwise "".
  * @param time ms since the epoch
  */
-export function expiryWarning({ prefix, validUntil, isActive, zoneTransitions }: Definition, time: number): string {
-  const last = validUntil === "" || !isActive ? undefined : parseCivilDate(validUntil);
+export function expiryWarning(definition: Definition, time: number): string {
+  const { prefix, isActive, zoneTransitions } = definition;
+  const last = isActive ? lastValidDay(definition) : undefined;
   if (last === undefined) return "";
   const days = daysFromCivil(last) - daysFromCivil(localDate(time, zoneTransitions));
   if (days >= DAYS_BEFORE) return "";
   const verb = days < 0 ? "was" : "is";
-  return `${prefix} ${verb} only valid until ${validUntil}: set up its next number range, or change valid_until`;
+  return `${prefix} ${verb} only valid until ${formatCivilDate(last)}: set up its next number range, or change valid_until`;
 }
 
 /**

@@ -35,6 +35,8 @@ export interface Standing {
   readonly currentCounter: number;
   /** A released number, or the next new one; undefined if the maximum is reached. */
   readonly nextCounter: number | undefined;
+  /** The counter after what the next draw skips. It can lie beyond the maximum. */
+  readonly reach: number;
   /** undefined if the counter has no limit. */
   readonly use: RangeUse | undefined;
 }
@@ -56,11 +58,13 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   const limits = pending === undefined ? reuseLimits(sequence, date, rules) : NO_REUSE;
   const pooled = definition.gapPolicy === "reuse" ? series : undefined;
   const released = pooled && lowestFree(state, pooled, { count: 1, step, steadyTime, limits });
+  const current = currentCounter(definition, series, floor);
   const hasText = (dateRefusal(definition, template, date) ?? scopeRefusal(template, scope)) === undefined;
   return {
     period,
     series,
-    currentCounter: currentCounter(definition, series, floor),
+    currentCounter: current,
+    reach: fresh === undefined ? Math.max(current, floor) + (pending?.slots ?? 0) * step : fresh - step,
     nextCounter: released?.ranges[0]?.first ?? fresh,
     use: rangeUse(
       definition,

@@ -3,8 +3,7 @@ import { Registry } from "prom-client";
 import t from "tap";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../src/api/observability/measured-backend.js";
-import { loadRanges, watchRanges } from "../../../src/node/tasks/warnings.js";
-import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
+import { watchRanges } from "../../../src/node/tasks/warnings.js";
 import { rangeUse } from "../../../src/sequence/draws/remaining.js";
 import { draw, World } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
@@ -12,41 +11,36 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-t.test(
-  "when a sequence is running out of numbers, the response, audit trail, log and metrics all report it",
-  async (t) => {
-    const world = new World();
-    const lines: string[] = [];
-    const logger = pino({}, { write: (line: string) => lines.push(line) });
-    const registry = new Registry();
-    const watch = watchRanges(new RangeMetrics(registry), logger);
-    const inner = await domainBackend(t, world);
-    const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, { onDrawn: [watch] });
-    const { app } = await startTestServer(t, { backend });
-    const { address } = await startGrpcTestServer(t, { backend });
-    const client = openClient(t, { addresses: [address] });
-    world.configured("CL", { start: 501, maximum: 1500 });
+t.test("when a sequence is running out of numbers, the response, audit trail and log all report it", async (t) => {
+  const world = new World();
+  const lines: string[] = [];
+  const logger = pino({}, { write: (line: string) => lines.push(line) });
+  const registry = new Registry();
+  const watch = watchRanges(logger);
+  const inner = await domainBackend(t, world);
+  const backend = new MeasuredBackend(inner, new DrawMetrics(registry), undefined, { onDrawn: [watch] });
+  const { app } = await startTestServer(t, { backend });
+  const { address } = await startGrpcTestServer(t, { backend });
+  const client = openClient(t, { addresses: [address] });
+  world.configured("CL", { start: 501, maximum: 1500 });
 
-    t.match(await client.nextBatch("CL", 900), { lastCounter: 1400, remaining: undefined });
-    t.notMatch(JSON.stringify((await call(app, { url: "/api/v1/audit/CL" })).body), /"remaining"/);
-    t.same(lines, []);
-    const next = await call(app, { url: "/api/v1/next/CL" });
-    t.match(next.body, { counter: 1401, remaining: 99 });
-    t.match(await client.next("CL"), { remaining: 98 });
-    t.match((await call(app, { url: "/api/v1/status/CL" })).body, { remaining: 98 });
-    t.match(await client.status("CL"), { remaining: 98 });
-    t.match((await call(app, { url: "/api/v1/audit/CL?kind=drawn&order=desc&limit=1" })).body["records"], [
-      { remaining: 98 },
-    ]);
-    t.equal(lines.length, 1, "the warning is logged once");
-    t.match(JSON.parse(lines[0] ?? ""), { level: 40, prefix: "CL", left: 99, maximum: 1500 });
-    t.match(await registry.metrics(), /sequence_range_used_ratio\{prefix="CL"\} 0\.902/);
+  t.match(await client.nextBatch("CL", 900), { lastCounter: 1400, remaining: undefined });
+  t.notMatch(JSON.stringify((await call(app, { url: "/api/v1/audit/CL" })).body), /"remaining"/);
+  t.same(lines, []);
+  const next = await call(app, { url: "/api/v1/next/CL" });
+  t.match(next.body, { counter: 1401, remaining: 99 });
+  t.match(await client.next("CL"), { remaining: 98 });
+  t.match((await call(app, { url: "/api/v1/status/CL" })).body, { remaining: 98 });
+  t.match(await client.status("CL"), { remaining: 98 });
+  t.match((await call(app, { url: "/api/v1/audit/CL?kind=drawn&order=desc&limit=1" })).body["records"], [
+    { remaining: 98 },
+  ]);
+  t.equal(lines.length, 1, "the warning is logged once");
+  t.match(JSON.parse(lines[0] ?? ""), { level: 40, prefix: "CL", left: 99, maximum: 1500 });
 
-    await call(app, { url: "/api/v1/next/SG" });
-    t.match((await call(app, { url: "/api/v1/status/SG" })).body, { remaining: null });
-    t.notMatch(await registry.metrics(), /prefix="SG"\} 0/, "a sequence without a maximum isn't reported as exhausted");
-  },
-);
+  await call(app, { url: "/api/v1/next/SG" });
+  t.match((await call(app, { url: "/api/v1/status/SG" })).body, { remaining: null });
+});
 
 t.test("the remaining count respects the country profile's maximum and the step", (t) => {
   const world = new World();
@@ -66,22 +60,4 @@ t.test("the remaining count respects the country profile's maximum and the step"
   }
   t.match(world.refused(draw("W")), { code: "EXHAUSTED" });
   t.end();
-});
-
-t.test("after a restart, the metric still shows an exhausted sequence", async (t) => {
-  const world = new World();
-  const backend = await domainBackend(t, world);
-  world.configured("ONE", { maximum: 1 });
-  world.configured("SITES", { maximum: 2, scope: "site", template: "{SITE}-{SEQ}" });
-  world.configured("UNUSED", { maximum: 1 });
-  world.number("ONE");
-  world.number("SITES", { scope: { site: "A", partition: "", documentType: "" } });
-  await world.restart();
-  const ratios: Record<string, number> = {};
-  await loadRanges(
-    backend,
-    { record: (prefix, ratio) => Object.assign(ratios, { [prefix]: ratio }) },
-    new AbortController().signal,
-  );
-  t.same(ratios, { ONE: 1, SITES: 0.5 });
 });

@@ -7,7 +7,6 @@ import t, { type Test } from "tap";
 import type { Backend } from "../../../src/api/backend.js";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { watchDraws } from "../../../src/node/tasks/warnings.js";
-import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
 import { levelOf } from "../../../src/sequence/command.js";
 import { typosAmong } from "../../../src/sequence/prefix-typos.js";
 import { fileStem, intersect, selects } from "../../../src/sequence/tenants.js";
@@ -240,11 +239,7 @@ t.test("metrics are labelled by sequence name, not by tenant", async (t) => {
   for (const prefix of ["acme:INV", "globex:INV"]) {
     metrics.record({ prefix, explicit: true, status: "success", count: 1, durationSeconds: 0 });
   }
-  const { onAnswered } = watchDraws(
-    { ranges: new RangeMetrics(registry), registry },
-    await domainBackend(t),
-    pino({ enabled: false }),
-  );
+  const { onAnswered } = watchDraws({ registry }, await domainBackend(t), pino({ enabled: false }));
   onAnswered?.(draw("acme:INV", { documentRef: "invoice-undefined" }));
   const text = await registry.metrics();
   t.match(text, 'placeholder_document_ids_total{prefix="INV"} 1');

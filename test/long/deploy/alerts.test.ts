@@ -29,6 +29,7 @@ const WELL: Series = {
   'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0x${LOOKS}`,
   'cluster_time_ahead_seconds{job="folio",instance="a"}': `0x${LOOKS}`,
   'sequence_range_used_ratio{job="folio",instance="a",prefix="CL"}': `0.5x${LOOKS}`,
+  'sequence_valid_days_left{job="folio",instance="a",prefix="CL"}': `15x${LOOKS}`,
   'log_lines_dropped_total{job="folio",instance="a"}': `3x${LOOKS}`,
   'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `0x${LOOKS}`,
   'idempotency_keys{job="folio",instance="a"}': `790x${LOOKS}`,
@@ -95,6 +96,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   FolioNumbersRunOut: {
     series: { 'sequence_range_used_ratio{job="folio",instance="a",prefix="CL"}': `0.5+0.0124x${LOOKS}` },
   },
+  FolioValidityEnds: { series: { 'sequence_valid_days_left{job="folio",instance="a",prefix="CL"}': `14x${LOOKS}` } },
   FolioClockAhead: { series: { 'cluster_time_ahead_seconds{job="folio",instance="a"}': `60x${LOOKS}` } },
   FolioFilesNotChecked: {
     series: { 'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `1x${LOOKS}` },

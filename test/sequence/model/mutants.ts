@@ -159,7 +159,14 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "a status counts the numbers that the next draw skips as remaining",
     "draws/next-draw",
     "fresh === undefined ? definition.maximum : fresh - step",
-    "currentCounter(definition, series, floor)",
+    "current",
+  ),
+  mutant(
+    "hidden-site",
+    "a site's exhausted counter gets no warning",
+    "machine/queries/stop-scan",
+    'definition.scope !== "global" ||',
+    "",
   ),
   mutant(
     "void-in-use",

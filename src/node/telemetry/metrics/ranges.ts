@@ -1,30 +1,35 @@
 import { Gauge, type Registry } from "prom-client";
+import type { Limit } from "../../../sequence/draws/stops.js";
 import { localName } from "../../../sequence/tenants.js";
 
-const LABELLED_MAX = 100;
-
-/** How much of their range sequences have used, as of the last draw at this node. */
+/** How near sequences are to their limits. All sites and tenants of a name share its label, which shows the nearest. */
 export class RangeMetrics {
   readonly #used: Gauge<"prefix">;
-  readonly #shown = new Map<string, { readonly prefix: string; readonly ratio: number }>();
+  readonly #daysLeft: Gauge<"prefix">;
 
   constructor(registry: Registry) {
     this.#used = new Gauge({
       name: "sequence_range_used_ratio",
-      help:
-        "Fraction of a sequence's range that has been used, updated at node startup " +
-        "and on each draw. Only reported for sequences with a maximum.",
+      help: "Fraction of its range that a sequence's fullest counter has used. Only for active sequences with a limit.",
+      labelNames: ["prefix"],
+      registers: [registry],
+    });
+    this.#daysLeft = new Gauge({
+      name: "sequence_valid_days_left",
+      help: "Days until a sequence's last valid day: 0 on that day, negative after it. Only for active sequences that have one.",
       labelNames: ["prefix"],
       registers: [registry],
     });
   }
 
-  /** Tenants share the label of their sequence's name, which shows the one that has used the most. */
-  record(prefix: string, ratio: number): void {
-    const label = localName(prefix);
-    const shown = this.#shown.get(label);
-    if (shown === undefined ? this.#shown.size >= LABELLED_MAX : shown.prefix !== prefix && shown.ratio > ratio) return;
-    this.#shown.set(label, { prefix, ratio });
-    this.#used.set({ prefix: label }, ratio);
+  /** @param limits at most one of each kind for each name */
+  show(limits: readonly Limit[]): void {
+    this.#used.reset();
+    this.#daysLeft.reset();
+    for (const limit of limits) {
+      const labels = { prefix: localName(limit.definition.prefix) };
+      if (limit.kind === "range") this.#used.set(labels, limit.usedShare);
+      else this.#daysLeft.set(labels, limit.daysLeft);
+    }
   }
 }

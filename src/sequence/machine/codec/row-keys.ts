@@ -168,6 +168,11 @@ export function seriesRange(prefix: string): RowRange {
   return rangeBySeries("s", prefix);
 }
 
+/** The series of a period and of those that sort after it. */
+export function seriesRangeFrom(prefix: string, period: string): RowRange {
+  return { ...seriesRange(prefix), gte: `m1/s/${prefix}/${period}/` };
+}
+
 export function endedEpochKey(series: SeriesRef, epoch: number): string {
   return `m1/z/${seriesPath(series)}/${fixed(epoch)}`;
 }

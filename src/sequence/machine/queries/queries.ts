@@ -39,6 +39,7 @@ import { NumberSearch } from "./number-search.js";
 import { OverlapSearch } from "./overlaps.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
+import { StopScan } from "./stop-scan.js";
 import { listTenants } from "./tenant-list.js";
 import { TextChecks } from "./text-checks.js";
 import { UnconfirmedScan } from "./unconfirmed-scan.js";
@@ -73,6 +74,7 @@ export class SequenceQueries {
   readonly #eventNumbers: EventNumbers;
   readonly #cursors: EventCursors;
   readonly #periods: PeriodQueries;
+  readonly #stops: StopScan;
   readonly #node: ReadingNode;
   readonly #machine: SequenceMachine;
 
@@ -86,6 +88,7 @@ export class SequenceQueries {
     this.#events = new AuditReader(state, machine, node);
     this.#eventNumbers = new EventNumbers(state, machine);
     this.#periods = new PeriodQueries(state, machine, node);
+    this.#stops = new StopScan(state, machine.tables, node.pause);
     this.#cursors = new EventCursors(state);
     this.#numbers = new NumberSearch(state, machine, node.pause);
     this.#machine = machine;
@@ -118,6 +121,7 @@ export class SequenceQueries {
       const period = periodOf(localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
       return { kind, ...upcoming, period };
     }),
+    stops: (_query, reading) => this.#stops.read(this.#entry(reading)),
     definition: this.#ofSequence((sequence, { version }) => this.#definition(sequence, version)),
     definitions: (query, { pause }) => this.#definitions(query, pause),
     tenants: (query, { pause }) => {
@@ -366,13 +370,15 @@ export class SequenceQueries {
   #status(prospect: Prospect, reading: Reading): Found<"status"> {
     const context = this.#entry(reading);
     const { definition, ledger } = prospect.sequence;
-    const { series, use, ...counters } = standingOf(this.#tables, prospect, context);
+    const { series, use, period, currentCounter, nextCounter } = standingOf(this.#tables, prospect, context);
     const { fullNumbers, refusal } = upcomingNumbers(this.#tables, prospect, { count: 1 }, context);
     return {
       kind: "status",
       definition,
+      period,
       epoch: series?.epoch ?? 0,
-      ...counters,
+      currentCounter,
+      nextCounter,
       nextFullNumber: fullNumbers[0],
       refusal,
       remaining: use?.left,

@@ -2,7 +2,8 @@
 import type { ScopeValues } from "../../../../src/sequence/command.js";
 import type { NextRefusal } from "../../../../src/sequence/query.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
-import { lacksCentury, lacksScope, NO_SCOPE, numberFormat, profileAllowsNumbers } from "./formats.js";
+import { daysBetween } from "./calendar.js";
+import { lacksCentury, lacksScope, NO_SCOPE, numberFormat, profileAllowsNumbers, tenantPart } from "./formats.js";
 import { drawReasons, findTarget, firstAbove, isReuseOpen, nextCounters, type Target } from "./numbers.js";
 import { type Folio, read } from "./reader.js";
 
@@ -42,7 +43,7 @@ function judgeRefusal(what: string, refusal: NextRefusal | undefined, reasons: r
 }
 
 /** How many single draws would succeed before a limit stops them; undefined if none does. */
-export function countRemaining(books: Books, target: Target): number | undefined {
+function countRemaining(books: Books, target: Target): number | undefined {
   const { prefix, settings } = target.sequence;
   const { step, maximum } = settings;
   const count = (target.series?.slots.size ?? 0) + 1;
@@ -93,5 +94,41 @@ export async function judgePreview(books: Books, folio: Folio, sequence: Sequenc
     if (!isKnown) continue;
     same(`preview of ${prefix}`, [period, fullNumbers], [target.period, texts]);
     judgeRefusal(`the preview of ${prefix}`, refusal, reasons);
+  }
+}
+
+/** Today's counters that are used up must be listed, and every listed limit must be true. */
+export async function judgeStops(books: Books, folio: Folio): Promise<void> {
+  const { near, isComplete } = await read(folio, { kind: "stops" });
+  insist(isComplete, "the list of what will stop is incomplete");
+  for (const sequence of books.living) {
+    const { prefix, settings } = sequence;
+    const listed = near.filter(({ definition }) => definition.prefix === prefix);
+    if (!settings.isActive || settings.tenantRequired || books.suspended.has(tenantPart(prefix))) {
+      same(`warnings about ${prefix}, which takes no draws`, listed.length, 0);
+      continue;
+    }
+    const daysLeft = settings.validUntil === "" ? NO_LIMIT : daysBetween(books.today(sequence), settings.validUntil);
+    const days = listed.flatMap((limit) => (limit.kind === "validity" ? [limit.daysLeft] : []));
+    same(`days left of ${prefix}`, days, daysLeft <= 14 ? [daysLeft] : []);
+    for (const scope of new Set([HQ, ...sequence.holdings.map((holding) => holding.scope)])) {
+      const { target, isKnown } = upcoming(books, sequence, scope, 1);
+      const isGlobal = settings.scope === "global";
+      if (!isKnown || (!isGlobal && target.series === undefined) || lacksCentury(settings, target.date)) continue;
+      // The scan only knows the value that selects the counter, so it can't try a format that shows others.
+      const own = { site: "site", partition: "partition", document_type: "documentType" }[settings.scope as string];
+      const known = own === undefined ? NO_SCOPE : { ...NO_SCOPE, [own]: Reflect.get(scope, own) };
+      if (lacksScope(settings, known)) continue;
+      const left = countRemaining(books, target);
+      const [found] = listed.flatMap((limit) =>
+        limit.kind === "range" && limit.laterPeriod === "" && limit.scopeKey === target.scopeKey ? [limit.left] : [],
+      );
+      const all = Math.floor((settings.maximum - settings.start) / settings.step) + 1;
+      const isFew = left !== undefined && left * 10 <= all;
+      // Where a profile may end the range before the maximum, only an exhausted counter is certain to be listed.
+      if (found !== undefined || left === 0 || (isFew && settings.profile === ""))
+        same(`numbers left in the warning about ${prefix} ${target.scopeKey}`, found, left);
+      insist(found === undefined || isFew, `${prefix} has a warning, although ${left} of ${all} numbers are left`);
+    }
   }
 }

@@ -15,7 +15,7 @@ import {
 import { lacksCentury, lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
 import { planImport } from "./imports.js";
 import { textsOf } from "./numbers.js";
-import { judgePreview, judgeStatus } from "./predictions.js";
+import { judgePreview, judgeStatus, judgeStops } from "./predictions.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
 import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
@@ -33,6 +33,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
     const copies = copied.map((prefix) => books.sequenceOrNew(prefix));
     for (const sequence of [...books.living, ...copies]) await judgePreview(books, folio, sequence);
   },
+  stops: judgeStops,
   closings: each(judgeClosings),
   period: each(judgePeriod),
   dryRun: judgeDryRun,

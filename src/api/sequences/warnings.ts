@@ -1,0 +1,128 @@
+import { Type } from "typebox";
+import { shellWord } from "../../lib/shell-word.js";
+import { instantText } from "../../lib/time.js";
+import type { Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { mayRead } from "../endpoint/restricted-keys.js";
+import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+
+const warning = Type.Object({
+  prefix: Type.String(),
+  kind: Type.String({ description: "range: its numbers run out. validity: its last valid day is near or past" }),
+  scope_key: Type.String({
+    description: 'The counter, such as site=HQ; "" if the warning is about the whole sequence',
+  }),
+  remaining: nullableInteger,
+  last_valid_day: nullableText,
+  problem: Type.String(),
+  remedy: Type.String({ description: "What to do. Words in capitals stand for values that only you know" }),
+});
+
+export const LIST_WARNINGS = defineEndpoint({
+  name: "listWarnings",
+  route: "GET /warnings",
+  access: "reader",
+  allowsRestrictedKeys: true,
+  tag: "sequences",
+  summary: "List the sequences and counters that will stop soon or have stopped, most urgent first",
+  request: {},
+  response: Type.Object({
+    warnings: Type.Array(warning),
+    complete: Type.Boolean({ description: "False if there are more warnings, or the node's first check is running" }),
+    checked_at: nullable(instant),
+  }),
+  example: {
+    response: {
+      warnings: [
+        {
+          prefix: "acme:INV",
+          kind: "range",
+          scope_key: "",
+          remaining: 50,
+          last_valid_day: null,
+          problem: "95 % of its numbers are used, and 50 are left",
+          remedy: "raise the maximum: folio config set acme:INV --maximum 99999",
+        },
+      ],
+      complete: true,
+      checked_at: "2026-12-18T06:12:31.135Z",
+    },
+  },
+  handler: async (_fields, { backend, caller, readOptions }) => {
+    const { near, isComplete, time } = (await backend.query({ kind: "stops" }, "linearizable", readOptions)).answer;
+    return {
+      warnings: near.filter(({ definition }) => mayRead(caller, definition.prefix)).map(toWarning),
+      complete: isComplete,
+      checked_at: time === undefined ? null : instantText(time),
+    };
+  },
+});
+
+function toWarning(limit: Limit) {
+  const isRange = limit.kind === "range";
+  return {
+    prefix: limit.definition.prefix,
+    kind: limit.kind,
+    scope_key: isRange ? limit.scopeKey : "",
+    remaining: isRange ? limit.left : null,
+    last_valid_day: isRange ? null : limit.lastDay,
+    problem: isRange ? rangeProblem(limit) : validityProblem(limit),
+    remedy: isRange ? rangeRemedy(limit) : validityRemedy(limit),
+  };
+}
+
+function validityProblem({ lastDay, daysLeft }: ValidityLimit): string {
+  if (daysLeft < 0) return `its last valid day was ${lastDay}, so draws for today fail`;
+  const when = daysLeft === 0 ? "today" : daysLeft === 1 ? "tomorrow" : `in ${daysLeft} days`;
+  return `its last valid day is ${when}, ${lastDay}`;
+}
+
+function validityRemedy({ definition: { prefix } }: ValidityLimit): string {
+  const [extend, retire] = [command("config set", [prefix], "--valid-until DATE"), retirement(prefix)];
+  return `extend it: ${extend}. ${retire}`;
+}
+
+function rangeProblem({ cause, definition, laterPeriod, left, usedShare }: RangeLimit): string {
+  if (cause === "belowStart")
+    return `its counter is below the granted range, which starts at ${definition.start}, so draws fail`;
+  const limit =
+    cause === "format" ? `that the profile ${definition.profile} allows in this format` : "up to its maximum";
+  const numbers = `the numbers ${limit}${laterPeriod === "" ? "" : ` for ${laterPeriod}`}`;
+  if (left === 0) return `all of ${numbers} are used, so draws fail`;
+  return `${Math.floor(usedShare * 100 + 1e-9)} % of ${numbers} are used, and ${left} ${left === 1 ? "is" : "are"} left`;
+}
+
+function rangeRemedy(limit: RangeLimit): string {
+  const { prefix, profile, maximum } = limit.definition;
+  if (limit.cause === "belowStart") return `move the counter there: ${restart(limit, "new range")}`;
+  if (limit.cause === "format") {
+    const reformat = command("config set", [prefix], "--template FORMAT");
+    return `choose a format with room for more digits: ${reformat}. If the profile allows no more, name a new series in that format, and then restart the counter: ${restart(limit, "new series")}`;
+  }
+  if (profile === "granted") {
+    const extend = command("config set", [prefix], "--maximum LAST --valid-until DATE");
+    return `ask for the next range now. If it continues this one, enter it: ${extend}. ${retirement(prefix)}`;
+  }
+  const raised = Math.min(Number.MAX_SAFE_INTEGER, 10 ** (String(Math.max(maximum, limit.reach)).length + 1) - 1);
+  return `raise the maximum: ${command("config set", [prefix], `--maximum ${raised}`)}`;
+}
+
+function retirement(prefix: string): string {
+  return `If the sequence is no longer used, deactivate it: ${command("config set", [prefix], "--no-active")}`;
+}
+
+function restart(
+  { definition: { prefix, start, step, scope }, scopeKey, laterPeriod }: RangeLimit,
+  why: string,
+): string {
+  const name = scopeKey === "" ? "NAME" : shellWord(scopeKey.slice(scope.length + 1));
+  const where = scope === "global" ? "" : `--${scope.replace("_", "-")}=${name} `;
+  const when = laterPeriod === "" ? "" : `--period ${laterPeriod} `;
+  return command("reset", [prefix, String(Math.max(0, start - step))], `${where}${when}--reason "${why}"`);
+}
+
+/** A tenant's id can begin with a dash, and would then read as an option. */
+function command(name: string, values: readonly string[], options: string): string {
+  const words = values.map(shellWord).join(" ");
+  return words.startsWith("-") ? `folio ${name} ${options} -- ${words}` : `folio ${name} ${words} ${options}`;
+}

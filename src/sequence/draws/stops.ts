@@ -1,0 +1,78 @@
+import { type CivilDate, daysFromCivil, formatCivilDate } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { templateOf } from "../definition/definition-template.js";
+import { EMPTY_SCOPE } from "../definition/template/template.js";
+import { lastValidDay } from "../definition/warnings.js";
+import type { Standing } from "./next-draw.js";
+import { rangeUse, WARNING_SHARE } from "./remaining.js";
+
+// What will stop soon. The alerts FolioNumbersRunOut and FolioValidityEnds have the same two thresholds.
+
+const USED_SHARE_MAX = 1 - WARNING_SHARE;
+const WARNING_DAYS = 14;
+
+/** Something that ends a sequence's draws, however far away it is. */
+export type Limit = RangeLimit | ValidityLimit;
+
+export interface RangeLimit {
+  readonly kind: "range";
+  /** belowStart: the counter has yet to be moved into its granted range. */
+  readonly cause: "maximum" | "format" | "belowStart";
+  readonly definition: Definition;
+  /** "" for the current period. */
+  readonly laterPeriod: string;
+  /** "" if the sequence has one counter, or for those that it has yet to start. */
+  readonly scopeKey: string;
+  readonly left: number;
+  readonly usedShare: number;
+  /** Where the counter will stand once it has skipped what a restore or an unfinished import requires. */
+  readonly reach: number;
+}
+
+export interface ValidityLimit {
+  readonly kind: "validity";
+  readonly definition: Definition;
+  /** YYYY-MM-DD. */
+  readonly lastDay: string;
+  /** 0 on the last day, and negative after it. */
+  readonly daysLeft: number;
+}
+
+/** Whether draws from the sequence are expected, and could meet a limit. Needs none of its other rows. */
+export function mayStop(definition: Definition, today: CivilDate): boolean {
+  const { isActive, tenantRequired, profile, start, step } = definition;
+  if (!isActive || tenantRequired) return false;
+  if (lastValidDay(definition) !== undefined || rangeUse(definition, start - step) !== undefined) return true;
+  if (profile === "") return false;
+  // A long site name leaves fewer digits.
+  if (templateOf(definition).scopeFields.size > 0) return true;
+  return rangeUse(definition, start - step, { date: today, scope: EMPTY_SCOPE }) !== undefined;
+}
+
+export function rangeLimit(
+  definition: Definition,
+  { use, reach }: Standing,
+  series: Pick<RangeLimit, "laterPeriod" | "scopeKey">,
+): RangeLimit | undefined {
+  if (use === undefined) return undefined;
+  const isBelow = definition.profile === "granted" && reach + definition.step < definition.start;
+  const cause = !use.isLimitedByProfile ? "maximum" : isBelow ? "belowStart" : "format";
+  return { kind: "range", cause, definition, ...series, left: use.left, usedShare: use.usedShare, reach };
+}
+
+export function validityLimit(definition: Definition, today: CivilDate): ValidityLimit | undefined {
+  const last = lastValidDay(definition);
+  if (last === undefined) return undefined;
+  const daysLeft = daysFromCivil(last) - daysFromCivil(today);
+  return { kind: "validity", definition, lastDay: formatCivilDate(last), daysLeft };
+}
+
+export function isNear(limit: Limit): boolean {
+  return limit.kind === "range" ? limit.usedShare >= USED_SHARE_MAX : limit.daysLeft <= WARNING_DAYS;
+}
+
+/** Orders limits of both kinds: 1 or more if draws have stopped, 0 where the warning begins, and less before that. */
+export function urgency(limit: Limit): number {
+  if (limit.kind === "validity") return (WARNING_DAYS - limit.daysLeft) / (WARNING_DAYS + 1);
+  return limit.left === 0 ? 1 : (limit.usedShare - USED_SHARE_MAX) / WARNING_SHARE;
+}

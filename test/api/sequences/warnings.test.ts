@@ -1,0 +1,109 @@
+import { Registry } from "prom-client";
+import t, { type Test } from "tap";
+import { RangeMetrics } from "../../../src/node/telemetry/metrics/ranges.js";
+import { batch, configure, DAY_MS, draw, NOBODY, NOWHERE, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startTestServer } from "../harness/rest.js";
+
+const at = (site: string) => ({ scope: { ...NOWHERE, site } });
+
+async function watch(t: Test, world: World) {
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+  const registry = new Registry();
+  const gauges = new RangeMetrics(registry);
+  return {
+    warnings: async () => (await call(app, { url: "/api/v1/warnings" })).body["warnings"],
+    metrics: async () => {
+      gauges.show((await world.found({ kind: "stops" })).nearestByName);
+      return (await registry.metrics()).split("\n").filter((line) => line.startsWith("sequence_"));
+    },
+  };
+}
+
+t.test("a draw at one site doesn't hide another site's exhausted counter, until its period is past", async (t) => {
+  const world = new World();
+  const { warnings, metrics } = await watch(t, world);
+  world.configured("S", { template: "{SITE}-{YYYY}-{SEQ}", scope: "site", resetRule: "yearly", maximum: 100 });
+  world.drawn(batch("S", 100, at("A")));
+  world.drawn(batch("S", 90, at("C")));
+  world.drawn(batch("S", 89, at("B")));
+  t.has(await warnings(), [
+    {
+      prefix: "S",
+      kind: "range",
+      scope_key: "site=A",
+      remaining: 0,
+      problem: "all of the numbers up to its maximum are used, so draws fail",
+    },
+    { scope_key: "site=C", remaining: 10, problem: "90 % of the numbers up to its maximum are used, and 10 are left" },
+  ]);
+  t.same(await metrics(), ['sequence_range_used_ratio{prefix="S"} 1']);
+  world.time = Date.UTC(2027, 0, 1);
+  t.same(await warnings(), []);
+  t.same(await metrics(), ['sequence_range_used_ratio{prefix="S"} 0']);
+});
+
+t.test("renewing one tenant doesn't hide another, and suspended tenants don't count", async (t) => {
+  const world = new World();
+  const { warnings, metrics } = await watch(t, world);
+  world.configured("FT", { perTenant: true, maximum: 100 });
+  world.drawn(batch("acme:FT", 100));
+  world.drawn(batch("globex:FT", 99));
+  t.has(await warnings(), [{ prefix: "acme:FT" }, { prefix: "globex:FT" }]);
+  world.configured("acme:FT", { maximum: 10_000 });
+  world.number("acme:FT");
+  t.has(await warnings(), [
+    { prefix: "globex:FT", remedy: "raise the maximum: folio config set globex:FT --maximum 9999" },
+  ]);
+  t.same(await metrics(), ['sequence_range_used_ratio{prefix="FT"} 0.99']);
+  world.apply({ kind: "changeTenant", provenance: NOBODY, tenant: "globex", suspended: true, reason: "left" });
+  t.same(await warnings(), []);
+});
+
+t.test("a last valid day warns from 14 days before it, unless it is inactive", async (t) => {
+  const world = new World();
+  const { warnings, metrics } = await watch(t, world);
+  world.configured("V", { validUntil: "2026-12-05" });
+  t.same([await warnings(), await metrics()], [[], ['sequence_valid_days_left{prefix="V"} 15']]);
+  world.time += DAY_MS;
+  t.has(await warnings(), [{ kind: "validity", problem: "its last valid day is in 14 days, 2026-12-05" }]);
+  world.time += 14 * DAY_MS;
+  t.has(await warnings(), [{ problem: "its last valid day is today, 2026-12-05" }]);
+  world.number("V");
+  world.time += DAY_MS;
+  t.has(await warnings(), [{ problem: "its last valid day was 2026-12-05, so draws for today fail" }]);
+  t.same(await metrics(), ['sequence_valid_days_left{prefix="V"} -1']);
+  world.refused(draw("V"));
+  world.configured("V", { isActive: false });
+  t.same([await warnings(), await metrics()], [[], []]);
+});
+
+t.test("a counter of a later period counts", async (t) => {
+  const world = new World();
+  const { warnings } = await watch(t, world);
+  world.configured("N", { template: "N{YYYY}-{SEQ}", resetRule: "yearly", maximum: 10 });
+  world.drawn(batch("N", 9, { documentDate: "2027-01-02" }));
+  t.has(await warnings(), [{ problem: "90 % of the numbers up to its maximum for 2027 are used, and 1 is left" }]);
+});
+
+t.test("with many tenants and sites, each call does a share of the scan and answers from the last one", async (t) => {
+  const world = new World();
+  world.configured("T", { perTenant: true, maximum: 1 });
+  world.configured("S", { template: "{SITE}-{SEQ}", scope: "site", maximum: 2 });
+  const ids = Array.from({ length: 1100 }, (_, index) => `t${index}`);
+  world.entry(ids.flatMap((id) => [draw(`${id}:T`), draw("S", at(id))]));
+  world.entry(
+    ids.slice(0, 150).map((id, index) => configure(id.toUpperCase(), { validUntil: `${2200 - index}-01-01` })),
+  );
+  let pauses = 0;
+  const queries = world.queries(async () => void pauses++);
+  const read = () => queries.run({ kind: "stops" }, world.time);
+  let answer = await read();
+  t.has(answer, { isScanning: true, isComplete: false, time: undefined });
+  while (answer.isScanning) answer = await read();
+  t.ok(pauses >= 22, "the node's thread is free after every hundred rows");
+  t.same([answer.near.length, answer.isComplete, answer.time], [1000, false, world.time]);
+  const names = answer.nearestByName.map(({ definition }) => definition.prefix);
+  t.same([names.length, ...names.slice(0, 3)], [102, "t0:T", "S", "T149"], "the most urgent names keep their labels");
+  t.has(await read(), { isScanning: true, time: world.time, near: { length: 1000 } });
+});
