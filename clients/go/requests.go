@@ -103,7 +103,7 @@ func utf8ErrorInList(field protoreflect.FieldDescriptor, values protoreflect.Lis
 }
 
 // placeholder matches what a missing id leaves at the end of a template. It only deserves a warning: order-17-null can be a real id.
-var placeholder = regexp.MustCompile(`(undefined|null|None|<nil>)$`)
+var placeholder = regexp.MustCompile(`(undefined|null|None|<nil>|0{8}(-0000){4}0{8})$`)
 var placeholderWarning sync.Once
 
 // drawing says what makes a draw safe to retry: the caller's key, its document, a generated key, or nothing.

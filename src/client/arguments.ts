@@ -93,9 +93,12 @@ export function checkIdentifier(text: string | undefined, name: string): void {
   throw invalid(name, `contains "${placeholder}", so it would be the same for every document. Is an await missing?`);
 }
 
-/** What a missing id leaves at the end of a template. It only deserves a warning, because order-17-null can be a real id. */
+/**
+ * What a missing id leaves at the end of a template; the all-zero UUID is C#'s `Guid.Empty`. It only deserves a warning, because
+ * order-17-null can be a real id.
+ */
 export function placeholderIn(id: string): string | undefined {
-  return /(undefined|null|None)$/.exec(id)?.[0];
+  return /(undefined|null|None|0{8}(-0000){4}0{8})$/.exec(id)?.[0];
 }
 
 export function invalid(name: string, problem: string): FolioError {

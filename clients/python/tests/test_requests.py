@@ -81,3 +81,8 @@ class Placeholders(unittest.TestCase):
                 call = calls.draw("GetNext", wire.GetNextRequest(document_ref=f"invoice-{None}"), {}, str)
         self.assertEqual(call.request.document_ref, "invoice-None")
         self.assertEqual(len(logs.output), 1)
+
+    def test_the_all_zero_uuid_is_sent_with_a_warning(self) -> None:
+        with self.assertLogs("folio_numbers") as logs:
+            calls.draw("GetNext", wire.GetNextRequest(document_ref="00000000-0000-0000-0000-000000000000"), {}, str)
+        self.assertIn('ends in "00000000-', logs.output[0])

@@ -209,7 +209,8 @@ function checkFailedCommands({ metrics }: NodeReport, now: number): readonly Fin
 function checkDocumentIds({ metrics }: NodeReport): readonly Finding[] {
   return parseSamples(metrics, "placeholder_document_ids_total").map(({ labels }) => ({
     about: `sequence ${labels["prefix"]}`,
-    problem: 'a document_ref ends in "undefined", "null" or "None", so several documents may share its number',
+    problem:
+      'a document_ref ends in "undefined", "null", "None" or the all-zero UUID, so several documents may share its number',
     remedy:
       "find the id in the node's log, and make the caller save each row before it draws a number; restarting the node clears this warning",
   }));

@@ -62,7 +62,7 @@ const PREFIXES_LABELLED_MAX = 100;
  */
 function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => void {
   const name = "placeholder_document_ids_total";
-  const help = "Draws whose document_ref ends in undefined, null or None.";
+  const help = "Draws whose document_ref ends in undefined, null, None or the all-zero UUID.";
   const counter = new BufferedCounter(registry, { name, help, labelNames: ["prefix"] }, PREFIXES_LABELLED_MAX);
   const reported = new Set<object>();
   return ({ prefix, documentRef }) => {

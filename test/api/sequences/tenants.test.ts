@@ -241,8 +241,10 @@ t.test("metrics are labelled by sequence name, not by tenant", async (t) => {
   }
   const { onAnswered } = watchDraws({ registry }, await domainBackend(t), pino({ enabled: false }));
   onAnswered?.(draw("acme:INV", { documentRef: "invoice-undefined" }));
+  onAnswered?.(draw("acme:INV", { documentRef: "00000000-0000-0000-0000-000000000000" }));
+  onAnswered?.(draw("acme:INV", { documentRef: "00000001-0000-0000-0000-000000000000" }));
   const text = await registry.metrics();
-  t.match(text, 'placeholder_document_ids_total{prefix="INV"} 1');
+  t.match(text, 'placeholder_document_ids_total{prefix="INV"} 2');
   t.match(text, 'prefix="INV",status="success"} 2');
   t.notMatch(text, /acme|globex/);
 });

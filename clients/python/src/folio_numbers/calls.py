@@ -146,7 +146,7 @@ def _require_awaited(request: Any) -> None:
     for name in ("document_ref", "idempotency_key"):
         if "<coroutine object " in getattr(request, name, ""):
             raise FolioError("VALIDATION_ERROR", f"{name} contains a coroutine. Is an await missing?", field=name)
-        placeholder = re.search(r"(undefined|null|None)$", getattr(request, name, ""))
+        placeholder = re.search(r"(undefined|null|None|0{8}(-0000){4}0{8})$", getattr(request, name, ""))
         if placeholder:
             _warn_of_placeholder(name, placeholder.group())
 
