@@ -1,6 +1,7 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import { documentOf, FOUND_MAX, type FoundNumber, type Query } from "../../sequence/query.js";
+import { isUuid } from "../../sequence/state/normalize.js";
 import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -147,10 +148,9 @@ async function findByNumber(
     const field = query.kind === "number" ? "full_number" : "counter";
     throw new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that wasn't skipped", message }] });
   }
-  throw new Problem(
-    "NOT_FOUND",
-    `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`,
-  );
+  const message = `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`;
+  const hint = isUuid(fullNumber) ? ". If it is a document's id, send it as document_ref, with a prefix" : "";
+  throw new Problem("NOT_FOUND", message + hint);
 }
 
 function foundNumberJson({

@@ -1,4 +1,8 @@
 import { Command } from "commander";
+import type { Api } from "../../admin/calls.js";
+import { errorCode, unless } from "../../admin/errors.js";
+import { FolioError } from "../../client/error.js";
+import { isUuid } from "../../sequence/state/normalize.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { count } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
@@ -31,7 +35,7 @@ export function previewCommand(): Command {
 export function findCommand(): Command {
   const command = new Command("find")
     .description("look up a number's details, or the numbers issued for a document")
-    .argument("<number-or-prefix>", "the full number, or the sequence if --document-ref is given")
+    .argument("<number-or-prefix>", "the full number, a document's UUID, or the sequence if --document-ref is given")
     .option("--document-ref <text>", "look up the numbers of this document")
     .option("--in <prefix>", "only search this sequence, or a pattern such as 'acme:*'");
   return addServerOptions(command, [
@@ -44,7 +48,12 @@ export function findCommand(): Command {
         documentRef === undefined
           ? { full_number: subject, prefix: options.in }
           : { prefix: subject, document_ref: documentRef };
-      const body = await connect(options).call("findNumbers", query);
+      const client = connect(options);
+      const body = await client.call("findNumbers", query).catch((error: unknown) =>
+        documentRef === undefined && isUuid(subject) && errorCode(error) === "NOT_FOUND"
+          ? findDocument(client, subject, options.in)
+          : Promise.reject(error),
+      );
       if ("truncated" in body)
         process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
       if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
@@ -52,6 +61,32 @@ export function findCommand(): Command {
       else writeRecord(output, body, [], ["ranges"]);
     },
   );
+}
+
+/** Looks a document up without its sequence, and returns the first of its numbers in each one. */
+async function findDocument(client: Api, id: string, within: string | undefined) {
+  const numbers: unknown[] = [];
+  // No single pattern selects the sequences with and without a tenant, and a key may be limited to either.
+  for (const prefix of within === undefined ? ["*", "*:*"] : [within]) {
+    const lookUp = client.call("findNumbers", { prefix, document_ref: id });
+    const found = await unless(within === undefined ? ["NOT_FOUND", "FORBIDDEN"] : [], lookUp).catch(
+      (error: unknown) => {
+        if (within !== undefined || errorCode(error) !== "VALIDATION_ERROR") throw error;
+        throw new FolioError(
+          "VALIDATION_ERROR",
+          `there are too many sequences to search for ${id}: name one with --in`,
+        );
+      },
+    );
+    if (found === undefined || "numbers" in found) continue;
+    for (const draw of "sequences" in found ? found.sequences : [found]) {
+      const query = { prefix: draw.prefix, full_number: draw.ranges[0]?.first_full_number };
+      const uses = await client.call("findNumbers", query);
+      if ("numbers" in uses) numbers.push(...uses.numbers.filter(({ message_id }) => message_id === draw.batch_id));
+    }
+  }
+  if (numbers.length === 0) throw new FolioError("NOT_FOUND", `no number or document matches ${id}`);
+  return { document_ref: id, numbers };
 }
 
 const FOUND: Listing = {

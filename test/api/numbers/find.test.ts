@@ -46,6 +46,10 @@ t.test("looking up a full number shows who drew it, when and for which document"
     status: 404,
     body: { detail: "the number INV000002 was never drawn" },
   });
+  t.match(await get("/numbers?full_number=0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10"), {
+    status: 404,
+    body: { detail: /send it as document_ref/ },
+  });
   t.match(await get("/numbers?full_number=INV000001&document_ref=order-7&prefix=INV"), {
     status: 400,
     body: { errors: [{ field: "document_ref" }] },

@@ -26,6 +26,23 @@ t.test("preview and find show numbers without drawing any", async (t) => {
   t.match((await folio("export INV -o csv", env)).stdout, /^\ufeffrecord,time,kind,/);
 });
 
+t.test("find takes a document's UUID, with or without a tenant", async (t) => {
+  const { app, world } = await startServerWithKeys(t);
+  const env = { FOLIO_SERVER: await app.listen({ host: "127.0.0.1", port: 0 }), FOLIO_API_KEY: "admin-key" };
+  const id = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
+  const missing = await folio(`find ${id}`, env);
+  t.match(missing, { code: (await folio("find INV000009", env)).code, stderr: /no number or document matches/ });
+  for (const prefix of ["INV", "acme:DN"]) {
+    world.configured(prefix, {});
+    world.number(prefix, { documentRef: id });
+  }
+  const found = async (line: string) => JSON.parse((await folio(line, env)).stdout).numbers;
+  const [invoice, note] = [{ full_number: "INV000001" }, { prefix: "acme:DN", document_ref: id }];
+  t.match(await found(`find ${id.toUpperCase()}`), [invoice, note]);
+  t.match(await found(`find ${id} --in acme:DN`), [note]);
+  t.match((await folio(`find ${id} --in INV -o table`, env)).stdout, /INV000001/);
+});
+
 t.test("gaps names the site and period of a skipped range, which has no full numbers", async (t) => {
   const { app, world } = await startServerWithKeys(t);
   const env = { FOLIO_SERVER: await app.listen({ host: "127.0.0.1", port: 0 }), FOLIO_API_KEY: "admin-key" };
