@@ -181,6 +181,7 @@ function parseIssue(record: AuditEntry): Issue {
     lastFullNumber: record.last_full_number ?? "",
     count: record.count ?? 0,
     documentRef: record.document_ref ?? "",
+    scope: { site: record.site ?? "", partition: record.partition ?? "", documentType: record.document_type ?? "" },
     time: record.time,
     messageId: record.message_id,
     isImported: record.kind === "takenOver",

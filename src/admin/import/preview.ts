@@ -1,4 +1,3 @@
-import { shellWord } from "../../lib/shell-word.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { ListRole, NumberList } from "../number-lists/number-list.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
@@ -131,29 +130,6 @@ export function skippedLines(
 export function describeDates({ kind, date, listedDates }: Finding): string {
   if (kind === "date") return `${listedDates[0]} in the list, ${date} in Folio`;
   return listedDates.length > 1 ? `dated ${abridge(listedDates)}` : "";
-}
-
-/** Says how to correct the dates that differ. An import also adds the list's unknown numbers, so it is only advised without any. */
-export function dateAdvice(
-  prefix: string,
-  findings: readonly Finding[],
-  { isImportable, hasAmbiguousDates }: Reconciliation,
-): readonly string[] {
-  const wrong = findings.filter(({ kind }) => kind === "date");
-  if (wrong.length === 0) return [];
-  if (hasAmbiguousDates) return ["The list's dates are ambiguous. Set the date order before you correct any of them."];
-  const commands = wrong.slice(0, SHOWN_MAX).map(({ firstFullNumber, listedDates: [date = ""] }) => {
-    return `  folio correct-date ${[prefix, firstFullNumber, date].map(shellWord).join(" ")} --reason TEXT`;
-  });
-  const isComplete = findings.every(({ kind }) => kind === "date" || kind === "absent");
-  return [
-    "If the dates in the list are right, correct them in Folio:",
-    ...commands,
-    ...(wrong.length > SHOWN_MAX ? [`  … and ${wrong.length - SHOWN_MAX} more`] : []),
-    ...(isImportable && isComplete
-      ? ["To correct them all at once, import the list (`folio import` with --write)."]
-      : []),
-  ];
 }
 
 /** Says why a comparison left out the list's documents, if it did. */

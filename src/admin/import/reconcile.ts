@@ -1,5 +1,6 @@
 import { type Days, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
 import { foldedDocument } from "../../sequence/state/normalize.js";
@@ -22,6 +23,7 @@ export interface Issue {
   readonly count: number;
   /** "" if none was given. */
   readonly documentRef: string;
+  readonly scope?: ScopeValues;
   /** RFC 3339. */
   readonly time: string;
   readonly messageId: string;
@@ -74,6 +76,8 @@ export interface Finding {
   readonly lines: readonly Line[];
   readonly listedDocuments: readonly string[];
   readonly listedDates: readonly string[];
+  /** The number's latest issue, if the finding is about the date. */
+  readonly issue?: Issue | undefined;
   /** The document's date in Folio; "" unless the finding is about the date. */
   readonly date: string;
   readonly documentRef: string;
@@ -115,7 +119,7 @@ interface Listed {
   /** For a bare counter: the texts in use that the list should have. */
   readonly expected: Set<string> | undefined;
   /** The date of the number's latest issue. */
-  dating?: Dating;
+  dating?: Dating & Pick<Finding, "issue">;
   /** The document that the number was issued for, if the list doesn't name it. */
   other: Pick<Issue, "documentRef" | "time"> | undefined;
 }
@@ -289,8 +293,12 @@ export class Reconciliation {
   }
 
   /** Notes that a listed number was issued. If a forced reset issued it twice, either document is right. */
-  #match(listed: Listed, { documentRef, time, date, isConfirmation, isImported }: Issue): void {
-    if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) listed.dating = { date, time };
+  #match(listed: Listed, issue: Issue): void {
+    const { documentRef, time, date, isConfirmation, isImported } = issue;
+    if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) {
+      // Keeping every issue of a long list would take too much memory.
+      listed.dating = listed.dates.size === 1 && !listed.dates.has(date) ? { date, time, issue } : { date, time };
+    }
     const isFirst = listed.inUse === undefined;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
@@ -516,6 +524,7 @@ function toFinding(kind: Finding["kind"], listed: Listed): Finding {
     lines,
     listedDocuments: [...documents.values()],
     listedDates: [...dates],
+    ...(kind === "date" && { issue: dating?.issue }),
     date: kind === "date" ? (dating?.date ?? "") : "",
     documentRef: kind === "document" ? (other?.documentRef ?? "") : "",
     time: evidence?.time ?? "",

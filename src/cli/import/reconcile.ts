@@ -3,8 +3,9 @@ import type { Api } from "../../admin/calls.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
+import { dateAdvice } from "../../admin/import/date-advice.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { dateAdvice, describeDates, documentNotes, sourceLines } from "../../admin/import/preview.js";
+import { describeDates, documentNotes, sourceLines } from "../../admin/import/preview.js";
 import {
   fileNames,
   hasDocumentIds,
@@ -127,7 +128,7 @@ async function compare(client: Api, sequence: ListedSequence, list: JoinedList, 
   const { numbersListed, numbersIssued } = reconciliation;
   const summary = `${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`;
   const advice = [
-    ...dateAdvice(formats[0].prefix, findings, reconciliation),
+    ...(await dateAdvice(client, sequence, findings, reconciliation)),
     ...suggestOptions(reconciliation, findings, options),
     ...documentNotes(reconciliation, list),
   ];

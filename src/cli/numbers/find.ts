@@ -49,11 +49,13 @@ export function findCommand(): Command {
           ? { full_number: subject, prefix: options.in }
           : { prefix: subject, document_ref: documentRef };
       const client = connect(options);
-      const body = await client.call("findNumbers", query).catch((error: unknown) =>
-        documentRef === undefined && isUuid(subject) && errorCode(error) === "NOT_FOUND"
-          ? findDocument(client, subject, options.in)
-          : Promise.reject(error),
-      );
+      const body = await client
+        .call("findNumbers", query)
+        .catch((error: unknown) =>
+          documentRef === undefined && isUuid(subject) && errorCode(error) === "NOT_FOUND"
+            ? findDocument(client, subject, options.in)
+            : Promise.reject(error),
+        );
       if ("truncated" in body)
         process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
       if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);

@@ -1,10 +1,10 @@
 import { parseDefinition, readFormats } from "../../admin/format-history.js";
+import { dateAdvice } from "../../admin/import/date-advice.js";
 import { restartWarnings } from "../../admin/import/deleted.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
 import { findProblem, planImport, scopeName } from "../../admin/import/plan.js";
 import {
   correctionLines,
-  dateAdvice,
   describeDates,
   documentNotes,
   drawnMeanwhileLines,
@@ -149,7 +149,7 @@ export async function compare(request: ListRequest): Promise<Comparison> {
   const { numbersListed: listed, numbersIssued: issued } = reconciliation;
   return {
     lines: [...sourceLines(list), ...documentNotes(reconciliation, list)],
-    advice: dateAdvice(request.prefix, findings, reconciliation),
+    advice: await dateAdvice(request.connection, sequence, findings, reconciliation),
     listed,
     issued,
     findings,

@@ -5,7 +5,7 @@ import type { CommandKind } from "../command-kind.js";
 import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { closingIn, dayText, frozenRefusal } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS } from "../definition/definition.js";
-import { periodOf } from "../definition/period.js";
+import { staysInPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
 import { describeLimit, farDateRefusal, validityRefusal } from "../draws/select-series.js";
@@ -137,8 +137,7 @@ function otherSeriesRefusal(
   const earlier = ledger.pastForms.map(({ version }) => state.definitionVersion(definition.prefix, version));
   // A later fiscal year only uses the plain names that were still free, so the latest rule with this name owns it.
   if (rules.correctionChecks) earlier.reverse();
-  const rule = [definition, ...earlier].find((candidate) => periodOf(from, candidate) === period);
-  if (rule !== undefined && periodOf(to, rule) === period) return undefined;
+  if (staysInPeriod([definition, ...earlier], period, from, to) === true) return undefined;
   return refused("CONFLICT", "documentDate", "dateOutsideSeries", { name, period });
 }
 

@@ -150,3 +150,14 @@ function firstDay({ week, quarter, ...date }: Named, rule: PeriodRule): CivilDat
       return date;
   }
 }
+
+/** Whether both dates are in the period, under the first rule that puts `from` there; undefined if no rule does. */
+export function staysInPeriod(
+  rules: readonly PeriodRule[],
+  period: string,
+  from: CivilDate,
+  to: CivilDate,
+): boolean | undefined {
+  const rule = rules.find((candidate) => periodOf(from, candidate) === period);
+  return rule && periodOf(to, rule) === period;
+}
