@@ -42,6 +42,18 @@
     - next: { prefix: "${prefix}" }
       gives: { full_number: "${prefix}000002", generated_at: "/^20.*Z$/", message_id: /./ }
 
+- name: a retry that names another date is told the date of its number
+  steps:
+    - client: {}
+    - next: { prefix: "${prefix}", document_ref: one, document_date: "2026-10-31" }
+      gives: { counter: 1 }
+    - next: { prefix: "${prefix}", document_ref: one, document_date: "2026-11-02" }
+      gives: { counter: 1, replayed: true, document_date: "2026-10-31" }
+    - next_batch: { prefix: "${prefix}", count: 2, document_ref: two, document_date: "2026-10-30" }
+      gives: { first_counter: 2 }
+    - next_batch: { prefix: "${prefix}", count: 2, document_ref: two, document_date: "2026-11-02" }
+      gives: { first_counter: 2, document_date: "2026-10-30" }
+
 - name: a document always gets the same number, from any client
   steps:
     - client: {}

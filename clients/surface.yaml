@@ -17,14 +17,18 @@ records:
   DrawnNumber:
     {
       of: GetNextResponse,
-      fields: full_number prefix counter period generated_at message_id replayed remaining created,
-      later: created,
+      fields: full_number prefix counter period generated_at message_id replayed remaining created document_date,
+      later: created document_date,
+      absent: document_date,
     }
   DrawnRange: { of: NumberRange }
   DrawnBatch:
     of: GetNextBatchResponse
-    fields: full_numbers prefix count first_counter last_counter ranges period generated_at batch_id replayed remaining created
-    later: created
+    fields: >-
+      full_numbers prefix count first_counter last_counter ranges period generated_at batch_id replayed remaining created
+      document_date
+    later: created document_date
+    absent: document_date
   SequenceConfig:
     of: ConfigInfo
     later: document_required per_tenant tenant_required

@@ -22,19 +22,22 @@ type DrawnNumber struct {
 	Remaining *int64
 	// This call created the sequence: check the prefix for a typo.
 	Created bool
+	// Only set if a retry names a different date than its number has: the number's date, counting corrections.
+	DocumentDate string
 }
 
 func drawnNumberOf(message *sequentialid.GetNextResponse) DrawnNumber {
 	return DrawnNumber{
-		FullNumber:  message.GetFullNumber(),
-		Prefix:      message.GetPrefix(),
-		Counter:     message.GetCounter(),
-		Period:      message.GetPeriod(),
-		GeneratedAt: message.GetGeneratedAt(),
-		MessageID:   message.GetMessageId(),
-		Replayed:    message.GetReplayed(),
-		Remaining:   message.Remaining,
-		Created:     message.GetCreated(),
+		FullNumber:   message.GetFullNumber(),
+		Prefix:       message.GetPrefix(),
+		Counter:      message.GetCounter(),
+		Period:       message.GetPeriod(),
+		GeneratedAt:  message.GetGeneratedAt(),
+		MessageID:    message.GetMessageId(),
+		Replayed:     message.GetReplayed(),
+		Remaining:    message.Remaining,
+		Created:      message.GetCreated(),
+		DocumentDate: message.GetDocumentDate(),
 	}
 }
 
@@ -72,6 +75,8 @@ type DrawnBatch struct {
 	Remaining *int64
 	// This call created the sequence: check the prefix for a typo.
 	Created bool
+	// Only set if a retry names a different date than one of its numbers has: the first such date.
+	DocumentDate string
 }
 
 func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
@@ -88,6 +93,7 @@ func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
 		Replayed:     message.GetReplayed(),
 		Remaining:    message.Remaining,
 		Created:      message.GetCreated(),
+		DocumentDate: message.GetDocumentDate(),
 	}
 }
 

@@ -21,7 +21,8 @@ function recordLines({ name, message, comment, base, fields }) {
     const { type, record, isRepeated, isLater } = field;
     const one = record?.name ?? TYPES[type];
     const isMaybe = field.isOptional || field.isAbsentIfEmpty || (record && !isRepeated && !field.isAlways);
-    const preset = isRepeated ? "()" : { text: '""', flag: "False", int32: "0", int64: "0" }[type];
+    const empty = field.isAbsentIfEmpty ? "None" : { text: '""', flag: "False", int32: "0", int64: "0" }[type];
+    const preset = isRepeated ? "()" : empty;
     const whole = isRepeated ? `tuple[${one}, ...]` : isMaybe ? `Optional[${one}]` : one;
     return [...remark(field.comment), `    ${field.name}: ${whole}${isLater ? ` = ${preset}` : ""}`];
   });

@@ -70,11 +70,25 @@ export function issue(company: string, id: string): Promise<string | undefined> 
 
     // Here: bookings, stock, and all else that can fail.
 
-    const options = { documentRef: id, documentDate: invoice.dated, deadlineMs: 5000 };
-    const { fullNumber } = await folio.next(`${company}:INV`, options);
+    const fullNumber = await numberFor(`${company}:INV`, id, invoice.dated);
     await transaction.query("UPDATE invoices SET number = $2 WHERE id = $1", [id, fullNumber]);
     return fullNumber;
   });
+}
+
+/** Draws an invoice's number. If the draft drew before and was redated since, Folio returns the earlier date too. */
+async function numberFor(prefix: string, id: string, dated: string): Promise<string> {
+  const options = { documentRef: id, documentDate: dated, deadlineMs: 5000 };
+  const { fullNumber, documentDate, period, messageId } = await folio.next(prefix, options);
+  if (documentDate === undefined) return fullNumber;
+  const change = { reason: `the draft was redated from ${documentDate} to ${dated}`, deadlineMs: 5000 };
+  // The sequence restarts yearly, so its period is a year.
+  if (dated.startsWith(period)) {
+    await folio.correctDate(prefix, dated, { ...change, fullNumber });
+    return fullNumber;
+  }
+  await folio.void({ prefix, fullNumber, messageId }, change);
+  return (await folio.next(prefix, options)).fullNumber;
 }
 
 /** Issues an invoice, and tells Folio once it is committed. After an error, call it again. */

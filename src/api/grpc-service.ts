@@ -9,6 +9,7 @@ import { watchRpc } from "./events/rpc.js";
 import { endpointRpc } from "./grpc/endpoint-rpc.js";
 import { healthMessage } from "./grpc/health-message.js";
 import { drawRpcs } from "./numbers/draw.js";
+import { withRetryDates } from "./numbers/retry-date.js";
 
 /** An RPC of the .proto file without a handler is a compile error. */
 export type SequenceRpcs = { readonly [Name in RpcName]: RpcNamed<Name> } & {
@@ -32,7 +33,7 @@ export function sequenceRpcs({ backend, feed, signer, version, leaving, closing 
   const declared = Object.fromEntries(
     DECLARED.flatMap((one) => (one.rpc === undefined ? [] : [[one.rpc, endpointRpc(one.rpc, one, dependencies)]])),
   ) as unknown as Pick<SequenceRpcs, NonNullable<(typeof DECLARED)[number]["rpc"]>>;
-  const draws = drawRpcs(backend);
+  const draws = drawRpcs(withRetryDates(backend));
   const health: RpcNamed<"health"> = { access: "open", run: async () => healthMessage(backend.cluster(), version) };
   return {
     ...declared,

@@ -10,6 +10,7 @@ import { ENDPOINTS } from "./endpoints.js";
 import { eventRoutes, ticketEndpoint } from "./events/routes.js";
 import { siteRoutes } from "./legacy/site-routes.js";
 import { addDrawRoutes } from "./numbers/draw.js";
+import { withRetryDates } from "./numbers/retry-date.js";
 import { collectSchemas, documentation } from "./openapi/routes.js";
 import { consolePages } from "./rest/console.js";
 import { controlAccess } from "./rest/hooks/auth.js";
@@ -51,7 +52,7 @@ const versionOne: FastifyPluginAsyncTypebox<{ server: RestOptions }> = async (ap
   rejectUnknownQueries(api);
   rejectUnsupportedHeaders(api);
   const dependencies = createDependencies(backend, options.signer);
-  addDrawRoutes(api, backend);
+  addDrawRoutes(api, withRetryDates(backend));
   const services: NodeServices = {
     administration,
     isOpen: () => options.access.authorise(undefined, "drawer").ok,

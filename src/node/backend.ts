@@ -29,6 +29,7 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   unfinishedImports: false,
   keyHolders: false,
   document: false,
+  otherDate: false,
   number: false,
   counterSearch: false,
   counter: false,

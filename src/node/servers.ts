@@ -7,6 +7,7 @@ import { TrustedProxies, UNIX_SOCKET } from "../api/auth/trusted-proxies.js";
 import type { Backend, SecurityWarning } from "../api/backend.js";
 import type { GrpcServer } from "../api/grpc/server.js";
 import { buildGrpcServer } from "../api/grpc-server.js";
+import { withRetryDates } from "../api/numbers/retry-date.js";
 import type { Tracing } from "../api/observability/spans.js";
 import type { RestApp } from "../api/rest/types.js";
 import { buildRestApp } from "../api/rest-app.js";
@@ -97,7 +98,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const grpc = buildGrpcServer({ ...edge, tls, isBehindWorkers, plugins: services, connectionsMax: limits.grpc });
   const { nodeId } = config;
   const { requests: requestMetrics } = metrics;
-  const admission = new Admission({ access, backend, logger, crash: fatal });
+  const admission = new Admission({ access, backend: withRetryDates(backend), logger, crash: fatal });
   return {
     rest,
     grpc,

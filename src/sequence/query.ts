@@ -174,6 +174,9 @@ interface Queries {
   /** The numbers that a document has; `drawn` is undefined if it has none from this sequence. */
   document: Kind<{ prefix: string; documentRef: string }, { drawn: Drawn | undefined }, Absent>;
 
+  /** The first date among a draw's numbers that isn't `documentDate`, counting corrections; undefined if there is none. */
+  otherDate: Kind<{ drawn: Drawn; documentDate: string }, { date: string | undefined }>;
+
   /** Who drew a full number, when, and what became of it. */
   number: Kind<NumberSearch & Newest & { fullNumber: string }, Numbers>;
 

@@ -1,10 +1,10 @@
 import { type Static, Type } from "typebox";
-import type { Drawn } from "../../sequence/result.js";
 import { counterBounds, createdField, type NumberFormatter, remainingField } from "../endpoint/number-formatter.js";
 import { batchDrawnExample, drawnExample } from "../schema/examples.js";
 import { countField, documentDateField, flagField, textField } from "../schema/fields.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
+import type { DatedDraw } from "./retry-date.js";
 
 /** The request and response schemas of draws (draw.ts). */
 
@@ -26,6 +26,14 @@ const remainingSchema = Type.Optional(
   Type.Integer({ description: "How many numbers are left; only present when 10% or less of the range remains" }),
 );
 
+const otherDateSchema = Type.Optional(
+  Type.String({
+    description:
+      "Only present if a retry names a different date than its number has: the number's date, counting corrections",
+    examples: ["2026-12-31"],
+  }),
+);
+
 export const createdSchema = Type.Optional(
   Type.Boolean({
     description: "Present if this request created the sequence. If you didn't expect that, check the prefix for a typo",
@@ -45,6 +53,7 @@ export const drawResponse = Type.Object(
     message_id: Type.String(),
     created: createdSchema,
     remaining: remainingSchema,
+    document_date: otherDateSchema,
   },
   { examples: [drawnExample] },
 );
@@ -72,11 +81,12 @@ export const batchResponse = Type.Object(
     batch_id: Type.String(),
     created: createdSchema,
     remaining: remainingSchema,
+    document_date: otherDateSchema,
   },
   { examples: [batchDrawnExample] },
 );
 
-export function batchBody(formatter: NumberFormatter, drawn: Drawn, expand: boolean): Static<typeof batchResponse> {
+export function batchBody(formatter: NumberFormatter, drawn: DatedDraw, expand: boolean): Static<typeof batchResponse> {
   const { first, last } = counterBounds(drawn);
   return {
     prefix: drawn.prefix,
@@ -96,5 +106,6 @@ export function batchBody(formatter: NumberFormatter, drawn: Drawn, expand: bool
     batch_id: drawn.messageId,
     ...remainingField(drawn),
     ...createdField(drawn),
+    ...(drawn.otherDate !== undefined && { document_date: drawn.otherDate }),
   };
 }

@@ -2,7 +2,6 @@ import type { FastifyReply } from "fastify";
 import { type Static, Type } from "typebox";
 import type { GetNextBatchResponse, GetNextResponse } from "../../generated/sequentialid/sequential_id.js";
 import type { Draw } from "../../sequence/command.js";
-import type { Drawn } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { DrawBackend } from "../backend.js";
 import type { Fields } from "../endpoint/endpoint.js";
@@ -39,6 +38,7 @@ import {
 import { problemResponses } from "../schema/responses.js";
 import { restName } from "../schema/setting-names.js";
 import { batchBody, batchProperties, batchResponse, drawProperties, drawResponse } from "./draw-schemas.js";
+import type { DatedDraw } from "./retry-date.js";
 
 /**
  * Draws are the hot path, and worker processes serve them with a backend that can only propose. So they have their own routes
@@ -75,7 +75,7 @@ export function drawCommand(request: DrawRequest, caller: Caller, idempotencyKey
 /** POST /next, GET /next/:prefix, POST /batch and POST /batch/:prefix. */
 export function addDrawRoutes(app: RestApp, backend: DrawBackend): void {
   const formatter = new NumberFormatter();
-  const draw = async (fields: DrawRequest, reply: FastifyReply, size?: DrawSize): Promise<Drawn> => {
+  const draw = async (fields: DrawRequest, reply: FastifyReply, size?: DrawSize): Promise<DatedDraw> => {
     const { request } = reply;
     const command = drawCommand(fields, requestCaller(request), readIdempotencyKey(request), size);
     const drawn = expectResult(await backend.propose(command, readDeadline(request)), "drawn", restFieldName);
@@ -145,7 +145,7 @@ function restFieldName(field: string): string {
   return field === "idempotencyKey" ? KEY_HEADER : restName(field);
 }
 
-function nextBody(drawn: Drawn, formatter: NumberFormatter): Static<typeof drawResponse> {
+function nextBody(drawn: DatedDraw, formatter: NumberFormatter): Static<typeof drawResponse> {
   const { counter, fullNumber } = formatter.number(drawn);
   return {
     full_number: fullNumber,
@@ -156,6 +156,7 @@ function nextBody(drawn: Drawn, formatter: NumberFormatter): Static<typeof drawR
     message_id: drawn.messageId,
     ...remainingField(drawn),
     ...createdField(drawn),
+    ...(drawn.otherDate !== undefined && { document_date: drawn.otherDate }),
   };
 }
 
@@ -190,7 +191,7 @@ export function drawRpcs(backend: DrawBackend): { readonly [Name in "getNext" | 
   };
 }
 
-function nextMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextResponse {
+function nextMessage(drawn: DatedDraw, formatter: NumberFormatter, atLeader = false): GetNextResponse {
   const { counter, fullNumber } = formatter.number(drawn);
   return {
     fullNumber,
@@ -203,10 +204,11 @@ function nextMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false)
     atLeader,
     remaining: remainingInt64(drawn),
     created: hasCreated(drawn),
+    documentDate: drawn.otherDate ?? "",
   };
 }
 
-export function batchMessage(drawn: Drawn, formatter: NumberFormatter, atLeader = false): GetNextBatchResponse {
+export function batchMessage(drawn: DatedDraw, formatter: NumberFormatter, atLeader = false): GetNextBatchResponse {
   const { first, last } = counterBounds(drawn);
   return {
     fullNumbers: drawn.count <= FULL_NUMBERS_MAX ? formatter.fullNumbers(drawn) : [],
@@ -226,5 +228,6 @@ export function batchMessage(drawn: Drawn, formatter: NumberFormatter, atLeader 
     atLeader,
     remaining: remainingInt64(drawn),
     created: hasCreated(drawn),
+    documentDate: drawn.otherDate ?? "",
   };
 }

@@ -52,10 +52,12 @@ function drawBody(prefix: string, options: DrawOptions) {
 const keyed = ({ idempotencyKey }: DrawOptions) => ({ repeatability: "keyed", idempotencyKey }) as const;
 
 /** A replayed number looks like a new one. Say so, in case the user gave two documents the same id. */
-function noteReplay(body: Replayable<object>, { documentRef, output, plain }: DrawOptions): void {
+function noteReplay(body: Replayable<{ readonly document_date?: string }>, options: DrawOptions): void {
+  const { documentRef, documentDate, output, plain } = options;
   if (body.replayed !== true || (!plain && output === "json")) return;
   const whose = documentRef === undefined ? "this idempotency key" : `document ${documentRef}`;
-  process.stderr.write(`not a new number: it was already issued for ${whose}\n`);
+  const dated = body.document_date === undefined ? "" : `, and is dated ${body.document_date}, not ${documentDate}`;
+  process.stderr.write(`not a new number: it was already issued for ${whose}${dated}\n`);
 }
 
 export function nextCommand(): Command {

@@ -12,7 +12,7 @@ const FIRST_SETTINGS = [
 export const CSV_COLUMNS = {
   drawn: [
     ...["full_number", "counter", "prefix", "period", "generated_at", "message_id"],
-    ...["created", "remaining", "replayed"],
+    ...["created", "remaining", "replayed", "document_date"],
   ],
   reserved: [
     ...["reservation_id", "prefix", "binding", "count", "counter", "full_number", "period", "expires_at"],

@@ -17,11 +17,16 @@ export interface DrawnNumber {
   readonly remaining: number | undefined;
   /** This call created the sequence: check the prefix for a typo. */
   readonly created: boolean;
+  /** Only set if a retry names a different date than its number has: the number's date, counting corrections. */
+  readonly documentDate: string | undefined;
 }
 
 export function drawnNumberOf(message: wire.GetNextResponse): DrawnNumber {
   const { atLeader: _atLeader, ...fields } = toNumbers(message);
-  return fields;
+  return {
+    ...fields,
+    documentDate: fields.documentDate || undefined,
+  };
 }
 
 export interface DrawnRange {
@@ -49,6 +54,8 @@ export interface DrawnBatch {
   readonly remaining: number | undefined;
   /** This call created the sequence: check the prefix for a typo. */
   readonly created: boolean;
+  /** Only set if a retry names a different date than one of its numbers has: the first such date. */
+  readonly documentDate: string | undefined;
 }
 
 export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
@@ -57,6 +64,7 @@ export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
     ...fields,
     firstCounter: startCounter,
     lastCounter: endCounter,
+    documentDate: fields.documentDate || undefined,
   };
 }
 

@@ -70,6 +70,7 @@ export function Draw({ definition, onDrawn }: DrawProps) {
             <span class="aside">
               {drawn.replayed ? "Already issued for this document on " : ""}
               {instant(drawn.generated_at)}
+              {drawn.document_date !== undefined && `, with the document date ${drawn.document_date}`}
             </span>
             {mayRelease && !drawn.replayed && (
               <NumberAction

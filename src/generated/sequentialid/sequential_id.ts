@@ -60,7 +60,11 @@ export interface GetNextResponse {
   /** This call created the sequence: check the prefix for a typo. */
   created: boolean;
   /** How many numbers are left; only present once a tenth of the range or less remains. */
-  remaining?: bigint | undefined;
+  remaining?:
+    | bigint
+    | undefined;
+  /** Only set if a retry names a different date than its number has: the number's date, counting corrections. */
+  documentDate: string;
 }
 
 export interface StreamNextRequest {
@@ -145,7 +149,11 @@ export interface GetNextBatchResponse {
   /** This call created the sequence: check the prefix for a typo. */
   created: boolean;
   /** As in GetNextResponse. */
-  remaining?: bigint | undefined;
+  remaining?:
+    | bigint
+    | undefined;
+  /** Only set if a retry names a different date than one of its numbers has: the first such date. */
+  documentDate: string;
 }
 
 export interface ReserveRequest {
@@ -1197,6 +1205,7 @@ function createBaseGetNextResponse(): GetNextResponse {
     atLeader: false,
     created: false,
     remaining: undefined,
+    documentDate: "",
   };
 }
 
@@ -1237,6 +1246,9 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
         throw new globalThis.Error("value provided for field message.remaining of type int64 too large");
       }
       writer.uint32(240).int64(message.remaining);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(258).string(message.documentDate);
     }
     return writer;
   },
@@ -1334,6 +1346,14 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
             message.remaining = reader.int64() as bigint;
             continue;
           }
+          case 32: {
+            if (tag !== 258) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1363,6 +1383,7 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
+    message.documentDate = object.documentDate ?? "";
     return message;
   },
 };
@@ -2063,6 +2084,7 @@ function createBaseGetNextBatchResponse(): GetNextBatchResponse {
     atLeader: false,
     created: false,
     remaining: undefined,
+    documentDate: "",
   };
 }
 
@@ -2115,6 +2137,9 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
         throw new globalThis.Error("value provided for field message.remaining of type int64 too large");
       }
       writer.uint32(240).int64(message.remaining);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(258).string(message.documentDate);
     }
     return writer;
   },
@@ -2236,6 +2261,14 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
             message.remaining = reader.int64() as bigint;
             continue;
           }
+          case 32: {
+            if (tag !== 258) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2272,6 +2305,7 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     message.remaining = (object.remaining !== undefined && object.remaining !== null)
       ? BigInt(object.remaining)
       : undefined;
+    message.documentDate = object.documentDate ?? "";
     return message;
   },
 };

@@ -45,6 +45,7 @@ t.test("GetNext draws one number and returns all its fields", async (t) => {
     period: "2026",
     replayed: true,
     atLeader: false,
+    documentDate: "",
   });
   t.match(backend.commands[0], {
     kind: "draw",

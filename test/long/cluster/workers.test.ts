@@ -110,6 +110,14 @@ t.test(
         t.match(answered("/api/v1/next/:prefix"), { caller: HOST });
       },
     );
+    await t.test("a retry through workers is told its number's date", async (t) => {
+      const client = new FolioClient({ addresses: [grpcAddress], apiKey: "key-of-erp" });
+      t.teardown(() => client.close());
+      await client.next("DATED", { documentRef: "7", documentDate: "2026-10-31" });
+      const redated = await client.next("DATED", { documentRef: "7", documentDate: "2026-11-02" });
+      const { body } = await asked("/api/v1/next/DATED?document_ref=7&document_date=2026-11-02");
+      t.same([redated.documentDate, body["document_date"]], ["2026-10-31", "2026-10-31"]);
+    });
     await t.test("a worker process that exits is replaced, and clients keep working", async (t) => {
       const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];
       process.kill(Number(front), "SIGKILL");

@@ -65,13 +65,13 @@ t.test(
     const { cluster, run, program, service } = await start(t);
     const { db, folio } = service;
     const random = new Random(SEED, "month");
-    const draft = async (company: string, amount = "10.00") => {
+    const draft = async (company: string, amount = "10.00", dated = `${MONTH}-${random.integer(10, 28)}`) => {
       const id = random.id().replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
-      await service.saveDraft(company, { id, amount, dated: `${MONTH}-${random.integer(10, 28)}` });
+      await service.saveDraft(company, { id, amount, dated });
       return id;
     };
-    const rolledBack = async (company: string) => {
-      const id = await draft(company, FAILING);
+    const rolledBack = async (company: string, dated?: string) => {
+      const id = await draft(company, FAILING, dated);
       await t.rejects(service.issueAndConfirm(company, id), { message: /constraint "broken"/ });
       await db.query("UPDATE invoices SET amount = 10 WHERE id = $1", [id]);
       return id;
@@ -161,13 +161,40 @@ t.test(
       t.equal(await numberOf(id), null);
     });
 
+    await t.test("redated drafts keep their numbers, unless they move to another year", async (t) => {
+      const year = Number(MONTH.slice(0, 4));
+      const redated = async (company: string, from: string) => {
+        const id = await rolledBack(company, from);
+        const drawn = (await folio.find(`${company}:INV`, id))?.fullNumbers[0];
+        await db.query("UPDATE invoices SET dated = $2 WHERE id = $1", [id, `${MONTH}-0${random.integer(1, 9)}`]);
+        return { id, drawn };
+      };
+      // A retry with the id in capitals, a killed one, and none before the nightly job.
+      const finishes: readonly ((company: string, id: string, call: string) => Promise<unknown>)[] = [
+        (company, id) => service.issueAndConfirm(company, id.toUpperCase()),
+        (company, id, call) => killedAt(program, random.pick(["before", "after"] as const), call, "issue", company, id),
+        async () => undefined,
+      ];
+      for (const finish of finishes) {
+        const company = random.pick(COMPANIES);
+        const [kept, moved] = [await redated(company, `${MONTH}-20`), await redated(company, `${year - 1}-12-31`)];
+        await finish(company, kept.id, "correctDate");
+        await finish(company, moved.id, "void");
+        t.match(await service.settleAll(ANY_TIME), { problems: [] });
+        await service.issueAndConfirm(company, moved.id);
+        t.equal(await numberOf(kept.id), kept.drawn);
+        t.match([moved.drawn, await numberOf(moved.id)], [`INV${year - 1}-`, `INV${year}-`]);
+      }
+      t.match(await service.settleAll(ANY_TIME), { voided: 0, problems: [] });
+    });
+
     await t.test("the books match, every gap has a reason, and the month closes and verifies", async (t) => {
       const folder = t.testdir();
       const list = join(folder, "invoices.csv");
       writeFileSync(list, await service.invoiceList());
       t.match(await run(["reconcile", "*:INV", list, "--tenant-column", "company"]), { code: 0 });
       const { gaps } = JSON.parse((await run("gaps *:INV")).stdout) as { gaps: { reason: string }[] };
-      t.same([gaps.length, gaps.filter(({ reason }) => reason === "")], [4 * COMPANIES.length + 1, []]);
+      t.same([gaps.length, gaps.filter(({ reason }) => reason === "")], [4 * COMPANIES.length + 4, []]);
       const closed = await run(["close", "*:INV", MONTH, "--hard", "--yes", "--folder", folder]);
       t.equal(closed.code, 0);
       t.notMatch(closed.stderr, /confirmed/);

@@ -75,7 +75,7 @@ function commandOf(name: string): string {
 t.test("the recipes page matches the example source code exactly", async (t) => {
   t.strictSame(
     blocksOf(PAGE, "ts").map((block) => exampleOf("invoices.mts").includes(block)),
-    [true, true, true, true],
+    [true, true, true, true, true],
   );
 });
 

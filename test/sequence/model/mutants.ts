@@ -372,6 +372,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "current !== undefined && hasNumbers(current)",
     "current !== undefined",
   ),
+  mutant(
+    "stale-date",
+    "a retry is told the date from before a correction",
+    "machine/queries/other-date",
+    "correctedDay(state, series, first, mark)",
+    "undefined",
+  ),
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",

@@ -26,6 +26,8 @@ class DrawnNumber:
     remaining: Optional[int]
     #: This call created the sequence: check the prefix for a typo.
     created: bool = False
+    #: Only set if a retry names a different date than its number has: the number's date, counting corrections.
+    document_date: Optional[str] = None
 
 
 def drawn_number_of(message: wire.GetNextResponse) -> DrawnNumber:
@@ -39,6 +41,7 @@ def drawn_number_of(message: wire.GetNextResponse) -> DrawnNumber:
         replayed=message.replayed,
         remaining=message.remaining if message.HasField("remaining") else None,
         created=message.created,
+        document_date=message.document_date or None,
     )
 
 
@@ -76,6 +79,8 @@ class DrawnBatch:
     remaining: Optional[int]
     #: This call created the sequence: check the prefix for a typo.
     created: bool = False
+    #: Only set if a retry names a different date than one of its numbers has: the first such date.
+    document_date: Optional[str] = None
 
 
 def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
@@ -92,6 +97,7 @@ def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
         replayed=message.replayed,
         remaining=message.remaining if message.HasField("remaining") else None,
         created=message.created,
+        document_date=message.document_date or None,
     )
 
 
@@ -237,9 +243,9 @@ class SequenceStatus:
     remaining: Optional[int]
     #: Why a draw for today would be refused; empty if it would succeed. Soft closes depend on the caller, and don't
     #: count.
-    refusal: Optional[str] = ""
+    refusal: Optional[str] = None
     #: The code of that error, such as EXHAUSTED.
-    refusal_code: Optional[str] = ""
+    refusal_code: Optional[str] = None
     #: The imports that haven't reached the end of their list, in any series of the sequence.
     unfinished_imports: tuple[UnfinishedImport, ...] = ()
 

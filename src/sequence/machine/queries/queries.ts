@@ -36,6 +36,7 @@ import type { SequenceTables } from "../tables/tables.js";
 import { GapPage } from "./gap-page.js";
 import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
+import { findOtherDate } from "./other-date.js";
 import { OverlapSearch } from "./overlaps.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
@@ -134,6 +135,7 @@ export class SequenceQueries {
       kind: "document",
       drawn: numbersOfDocument(this.#tables, query, rules),
     })),
+    otherDate: (query, { pause }) => findOtherDate(this.#tables, query, pause),
     number: async (query, reading) => ({ kind: "number", ...(await this.#search(query, reading)) }),
     counterSearch: async (query, reading) => ({ kind: "counterSearch", ...(await this.#search(query, reading)) }),
     counter: this.#ofSequence((sequence, query, reading) => this.#numberAt(sequence, query, reading)),

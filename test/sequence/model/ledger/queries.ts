@@ -43,6 +43,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   otherText: judgeOtherText,
   correction: each(judgeCorrection),
   document: each(judgeDocuments),
+  otherDate: each(judgeOtherDates),
   number: judgeNumbers,
   counter: each(judgeCounters),
   counterSearch: judgeCounterSearch,
@@ -271,11 +272,30 @@ async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): 
 }
 
 async function judgeDocuments(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
-  for (const documentRef of new Set([...books.documents.keys()].map((name) => name.split(" ")[1] ?? ""))) {
+  for (const documentRef of documentIds(books)) {
     const { drawn } = await read(folio, { kind: "document", prefix, documentRef });
     const expected = books.document(prefix, documentRef)?.holdings ?? [];
     same(`numbers of the document ${documentRef}`, textsOf(drawn ? folio.numbersIn(drawn) : []), textsOf(expected));
   }
+}
+
+/** A retry is told the first date among its numbers that isn't the one it names. */
+async function judgeOtherDates(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
+  for (const documentRef of documentIds(books)) {
+    const { drawn } = await read(folio, { kind: "document", prefix, documentRef });
+    const grant = books.document(prefix, documentRef);
+    if (drawn === undefined || grant === undefined || books.held(grant).length < grant.holdings.length) continue;
+    const dates = grant.holdings.map(({ date }) => date);
+    for (const documentDate of new Set([...dates, "2000-01-01"])) {
+      const { date } = await read(folio, { kind: "otherDate", drawn, documentDate });
+      const other = dates.find((one) => one !== documentDate);
+      same(`date of the document ${documentRef} other than ${documentDate}`, [date], [other]);
+    }
+  }
+}
+
+function documentIds(books: Books): ReadonlySet<string> {
+  return new Set([...books.documents.keys()].map((name) => name.split(" ")[1] ?? ""));
 }
 
 function sameLives(what: string, books: Books, found: readonly FoundNumber[], lives: readonly Holding[]): void {

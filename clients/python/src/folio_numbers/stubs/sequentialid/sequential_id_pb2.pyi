@@ -532,11 +532,12 @@ class GetNextBatchRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., count: _Optional[int] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ..., contiguous: bool = ...) -> None: ...
 
 class GetNextBatchResponse(_message.Message):
-    __slots__ = ["at_leader", "batch_id", "count", "created", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
+    __slots__ = ["at_leader", "batch_id", "count", "created", "document_date", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
     AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     BATCH_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     CREATED_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     END_COUNTER_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
@@ -550,6 +551,7 @@ class GetNextBatchResponse(_message.Message):
     batch_id: str
     count: int
     created: bool
+    document_date: str
     end_counter: int
     full_numbers: _containers.RepeatedScalarFieldContainer[str]
     generated_at: str
@@ -559,7 +561,7 @@ class GetNextBatchResponse(_message.Message):
     remaining: int
     replayed: bool
     start_counter: int
-    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ..., document_date: _Optional[str] = ...) -> None: ...
 
 class GetNextRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "document_type", "generated_by", "idempotency_key", "partition", "prefix", "site"]
@@ -586,10 +588,11 @@ class GetNextRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ...) -> None: ...
 
 class GetNextResponse(_message.Message):
-    __slots__ = ["at_leader", "counter", "created", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
+    __slots__ = ["at_leader", "counter", "created", "document_date", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
     AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
     CREATED_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
@@ -600,6 +603,7 @@ class GetNextResponse(_message.Message):
     at_leader: bool
     counter: int
     created: bool
+    document_date: str
     full_number: str
     generated_at: str
     message_id: str
@@ -607,7 +611,7 @@ class GetNextResponse(_message.Message):
     prefix: str
     remaining: int
     replayed: bool
-    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ...) -> None: ...
+    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ..., document_date: _Optional[str] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = ["consistency", "document_type", "partition", "prefix", "site"]

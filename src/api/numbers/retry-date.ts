@@ -1,0 +1,32 @@
+import type { Draw } from "../../sequence/command.js";
+import type { CommandResult, Drawn } from "../../sequence/result.js";
+import type { Backend, DrawBackend, ProposeOptions } from "../backend.js";
+
+export interface DatedDraw extends Drawn {
+  /** The date that a retry's numbers have, if the retry names another one. */
+  readonly otherDate?: string;
+}
+
+/**
+ * Adds `otherDate` to the results of retries. The date is looked up after apply, so it needs no level, and only a retry pays for it.
+ * Worker processes can't read the state, so their node does this for them.
+ */
+export function withRetryDates(backend: Pick<Backend, "propose" | "query" | "isLeader">): DrawBackend {
+  const lookUp = async (drawn: Drawn, { documentDate }: Draw, options?: ProposeOptions): Promise<DatedDraw> => {
+    // This node has applied the retry, and so every correction before it.
+    const { answer } = await backend.query({ kind: "otherDate", drawn, documentDate }, "local", options);
+    return answer.date === undefined ? drawn : { ...drawn, otherDate: answer.date };
+  };
+  return {
+    get isLeader() {
+      return backend.isLeader;
+    },
+    propose: (command, options) => {
+      const proposed = backend.propose(command, options);
+      if (command.kind !== "draw" || command.documentDate === "") return proposed;
+      return proposed.then<CommandResult>((result) =>
+        result.kind === "drawn" && result.replayed ? lookUp(result, command, options) : result,
+      );
+    },
+  };
+}

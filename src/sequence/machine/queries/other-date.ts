@@ -1,0 +1,43 @@
+import { daysFromCivil, formatCivilDate } from "../../definition/civil-date.js";
+import { dayText } from "../../definition/closed-periods.js";
+import type { Found, Query } from "../../query.js";
+import { correctedDay } from "../../slots/slot-dates.js";
+import { stretchesOf } from "../../slots/slots.js";
+import type { Drawn } from "../../state/draw-request.js";
+import type { NumberRange } from "../../state/series.js";
+import { scopeKeyOf } from "../../state/series-identity.js";
+import type { SequenceState } from "../../state/state.js";
+
+/** A batch can have a million numbers, and each changed one costs a lookup. */
+const NUMBERS_PER_SLICE = 1000;
+
+/** The first date among a draw's numbers that isn't the given one, counting corrections. */
+export async function findOtherDate(
+  state: SequenceState,
+  { kind, drawn, documentDate }: Query<"otherDate">,
+  pause: () => Promise<void>,
+): Promise<Found<"otherDate">> {
+  const { step } = drawn.definition;
+  let read = 0;
+  for (const range of drawn.ranges) {
+    for (let first = range.first; first <= range.last; first += NUMBERS_PER_SLICE * step) {
+      if (read++ > 0) await pause();
+      const last = Math.min(range.last, first + (NUMBERS_PER_SLICE - 1) * step);
+      const date = datesOf(state, drawn, { first, last }).find((one) => one !== documentDate);
+      if (date !== undefined) return { kind, date };
+    }
+  }
+  return { kind, date: undefined };
+}
+
+function datesOf(state: SequenceState, drawn: Drawn, range: NumberRange): readonly string[] {
+  const { prefix, period, definition, scope, epoch, date } = drawn;
+  // A deleted sequence still answers retries.
+  const newest = state.storedSeries(prefix, period, scopeKeyOf(definition.scope, scope));
+  const series = newest && state.validEpoch(newest, epoch);
+  if (series === undefined) return [formatCivilDate(date)];
+  // A correction gives its number its own mark, and so its own stretch.
+  return [...stretchesOf(state, series, { ...range, step: definition.step })].map(({ first, mark }) =>
+    dayText(correctedDay(state, series, first, mark) ?? daysFromCivil(date)),
+  );
+}

@@ -1,0 +1,87 @@
+import { once } from "node:events";
+import t, { type Test } from "tap";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { StreamNextRequest, type StreamNextResponse } from "../../../src/generated/sequentialid/sequential_id.js";
+import { World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startTestServer as startGrpc } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+
+async function desk(t: Test) {
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  world.configured("INV", { template: "{PREFIX}{YYYY}-{SEQ}", resetRule: "yearly" });
+  const { app } = await startTestServer(t, { backend });
+  const post = async (path: string, payload: object, headers = {}) => {
+    const { status, body } = await call(app, {
+      method: "POST",
+      url: `/api/v1/${path}`,
+      payload,
+      headers: { ...ADMIN, ...headers },
+    });
+    if (status !== 200) throw new Error(JSON.stringify(body));
+    return body;
+  };
+  const correct = (full_number: string, document_date: string) =>
+    post("dates/INV", { full_number, document_date, reason: "typo" });
+  return { world, backend, post, correct };
+}
+
+t.test("only a retry that names another date is told its number's date, counting corrections", async (t) => {
+  const { post, correct } = await desk(t);
+  const next = (document_date?: string) => post("next", { prefix: "INV", document_ref: "7", document_date });
+  const first = await next("2026-12-31");
+  t.notOk("document_date" in first);
+  t.strictSame(await next("2026-12-31"), first);
+  t.strictSame(await next(), first);
+  t.strictSame(await next("2027-01-02"), { ...first, document_date: "2026-12-31" });
+  await correct("INV2026-1", "2026-12-30");
+  t.strictSame(await next("2026-12-30"), first);
+  t.strictSame(await next("2026-12-31"), { ...first, document_date: "2026-12-30" });
+  await post("void", { prefix: "INV", full_number: "INV2026-1", reason: "redated" });
+  const again = await next("2027-01-02");
+  t.same([again["full_number"], "document_date" in again], ["INV2027-1", false]);
+});
+
+t.test("a number that was drawn without a date has the day of its draw, at any level", async (t) => {
+  const { world, post } = await desk(t);
+  world.level = 11;
+  await post("next", { prefix: "INV", document_ref: "7" });
+  const next = (document_date: string) => post("next", { prefix: "INV", document_ref: "7", document_date });
+  t.equal((await next("2026-11-20"))["document_date"], undefined);
+  t.equal((await next("2026-11-21"))["document_date"], "2026-11-20");
+});
+
+t.test("a retry by key is told of a correction", async (t) => {
+  const { post, correct } = await desk(t);
+  const next = () => post("next", { prefix: "INV", document_date: "2026-11-02" }, { "idempotency-key": "k" });
+  const first = await next();
+  await correct("INV2026-1", "2026-11-03");
+  t.strictSame(await next(), { ...first, document_date: "2026-11-03" });
+});
+
+t.test("a batch is told the first date among its numbers that differs", async (t) => {
+  const { post, correct } = await desk(t);
+  const request = { prefix: "INV", count: 2500, expand: false, document_ref: "7" };
+  const told = async (document_date: string) => (await post("batch", { ...request, document_date }))["document_date"];
+  t.same(
+    [await told("2026-11-02"), await told("2026-11-02"), await told("2026-11-03")],
+    [undefined, undefined, "2026-11-02"],
+  );
+  await correct("INV2026-2500", "2026-11-03");
+  t.same([await told("2026-11-02"), await told("2026-11-03")], ["2026-11-03", "2026-11-02"]);
+});
+
+t.test("gRPC tells the date in calls and on the draw stream", async (t) => {
+  const server = await startGrpc(t, { backend: (await desk(t)).backend });
+  const client = new FolioClient({ addresses: [server.address] });
+  t.teardown(() => client.close());
+  const [first, later] = ["2026-11-02", "2026-11-03"].map((documentDate) => ({ documentRef: "7", documentDate }));
+  t.equal((await client.next("INV", first)).documentDate, undefined);
+  t.equal((await client.next("INV", later)).documentDate, "2026-11-02");
+  t.equal((await client.nextBatch("INV", 1, later)).documentDate, "2026-11-02");
+  const stream = server.client.streamNext();
+  stream.end(StreamNextRequest.fromPartial({ draws: [{ requestId: "r", request: { prefix: "INV", ...later } }] }));
+  const [{ answers }] = (await once(stream, "data")) as [StreamNextResponse];
+  t.equal(answers[0]?.number?.documentDate, "2026-11-02");
+});
