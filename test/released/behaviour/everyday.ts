@@ -88,6 +88,7 @@ folio next INV -o *
 folio next INV --plain
 folio next INV --document-ref order-7 --document-date 2026-02-10 --client-id till --generated-by eva --correlation-id c1 -o json
 folio next INV --document-ref order-7 -o json
+folio next INV --document-ref order-7 --document-date 2026-02-11 -o json
 folio next DN --site SIN --idempotency-key k1 -o json
 folio next DN --site SIN --idempotency-key k1 -o json
 folio next NEW -o json
@@ -304,6 +305,8 @@ GET sequences?prefix=*:SALE
 GET numbers?prefix=*:SALE&document_ref=sale-1
 GET audit?prefix=globex:*
 GET audit?kind=tenantChanged
+folio next acme:SALE --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10 -o json
+GET audit?document_ref=0B9C6F1E-7A52-4D3B-9E41-5C8F2A7D6B10
 `;
 
 const MULTI_SITE = `
