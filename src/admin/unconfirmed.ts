@@ -35,7 +35,7 @@ export function readUnconfirmed(
 export async function readUnconfirmedOf(
   client: Api,
   { prefix, first_day: first, last_day: last, first_record_time: since }: PeriodReport,
-  { before, most }: Pick<Selection, "before" | "most">,
+  { before = END_OF_TIME, most }: { readonly before?: string; readonly most: number },
 ): Promise<UnconfirmedList> {
   if (Date.parse(since) >= Date.parse(before)) return { entries: [], isComplete: true };
   const isWanted = ({ document_date: date }: Unconfirmed) => date >= first && date <= last;
@@ -47,17 +47,20 @@ export function hasUnconfirmed({ unconfirmed, mode }: PeriodReport): boolean {
   return Boolean(unconfirmed) && mode !== "hard";
 }
 
+/** Says why a report's unconfirmed numbers should be settled before the period is closed. */
+export function unconfirmedText({ unconfirmed, period }: PeriodReport): string {
+  const [numbers, were, them] =
+    unconfirmed === 1 ? ["1 number", "was", "it"] : [`${unconfirmed} numbers`, "were", "them"];
+  return `${numbers} of ${periodName(period)} ${were} drawn but never confirmed. A permanent close counts ${them} as in use, so confirm or void ${them} first.`;
+}
+
 /** A warning to show before the period is closed, followed by a line for each draw; empty if there is nothing to settle. */
 export async function unconfirmedWarning(client: Api, report: PeriodReport): Promise<readonly string[]> {
   if (!hasUnconfirmed(report)) return [];
-  const { unconfirmed, period, prefix } = report;
-  const [numbers, them] = unconfirmed === 1 ? ["1 number", "it"] : [`${unconfirmed} numbers`, "them"];
-  const warning = `${numbers} of ${periodName(period)} ${unconfirmed === 1 ? "was" : "were"} drawn but never confirmed. A hard close counts ${them} as in use permanently, so confirm or void ${them} first.`;
+  const { prefix } = report;
+  const warning = unconfirmedText(report);
   try {
-    const { entries, isComplete } = await readUnconfirmedOf(client, report, {
-      before: END_OF_TIME,
-      most: SHOWN_AT_CLOSE,
-    });
+    const { entries, isComplete } = await readUnconfirmedOf(client, report, { most: SHOWN_AT_CLOSE });
     const lines = entries.map((entry) => {
       const document = entry.document_ref === "" ? "no document" : `document ${entry.document_ref}`;
       return `Unconfirmed: ${rangeText(entry)}, dated ${entry.document_date}, ${document}`;

@@ -8,6 +8,7 @@ import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
 import { DemosPage } from "./cluster/demos-page.js";
 import { Empty } from "./components/feedback.js";
 import { KeyDialog } from "./components/key-dialog.js";
+import { MonthEndPage } from "./month-end/month-end-page.js";
 import { LivePage } from "./numbers/live-page.js";
 import { NumbersPage } from "./numbers/numbers-page.js";
 import type { Page } from "./page.js";
@@ -30,11 +31,12 @@ const PAGES: readonly Page[] = [
       return period === undefined ? (
         <SequencePage key={prefix} prefix={prefix} />
       ) : (
-        <ReportPage prefix={prefix} period={period} />
+        <ReportPage prefix={prefix} period={period} query={query} />
       );
     },
   },
   { name: "numbers", title: "Numbers", view: ({ query }) => <NumbersPage query={query} /> },
+  { name: "month-end", title: "Month-end", view: ({ query }) => <MonthEndPage query={query} /> },
   ...SHOP_PAGES,
   { name: "live", title: "Live", view: ({ query }) => <LivePage query={query} /> },
   { name: "cluster", title: "Cluster", isOffered: ({ isTenantKey }) => !isTenantKey, view: () => <ClusterPage /> },
@@ -162,7 +164,7 @@ export function App({ connection }: { readonly connection: Connection }) {
           Folio
         </a>
         {(access.tenant !== "" || listed !== undefined) && (
-          <TenantSwitcher page={["numbers", "live"].includes(current) ? current : "sequences"} />
+          <TenantSwitcher page={["numbers", "month-end", "live"].includes(current) ? current : "sequences"} />
         )}
         <nav aria-label="Pages">
           {served.map(({ name, title }) => (

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { type Browser, chromium } from "playwright-core";
+import { join } from "node:path";
+import { type Browser, chromium, type Page } from "playwright-core";
 import type { Test } from "tap";
 
 /** Where Debian, other Linux, macOS and Windows have one that Playwright can drive. */
@@ -29,4 +30,17 @@ export async function openBrowser(t: Test): Promise<Browser> {
   const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
   t.teardown(() => browser.close());
   return browser;
+}
+
+/** Returns a function that saves numbered pictures of the page, if FOLIO_SCREENSHOTS names a folder. The manual's come from there. */
+export function camera(page: Page): (name: string) => Promise<void> {
+  const folder = process.env["FOLIO_SCREENSHOTS"];
+  let taken = 0;
+  return async (name) => {
+    if (folder === undefined) return;
+    const path = join(folder, `${String(++taken).padStart(2, "0")}-${name}.png`);
+    // A test's node has no real cluster to report on.
+    const style = ".health { display: none }";
+    await page.screenshot({ path, style, fullPage: (await page.getByRole("dialog").count()) === 0 });
+  };
 }

@@ -35,7 +35,7 @@ export function planLines(
       ...remarks(group.dateConflicts, "has several dates:"),
     );
     if (missing > 0)
-      lines.push(`  missing: ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);
+      lines.push(`  missing: no. ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);
   }
   for (const scopes of similarScopes)
     lines.push(

@@ -8,12 +8,14 @@ export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy"> {
   readonly title: string;
   /** Submits the fields. If it rejects, the dialog stays open and shows the error. */
   readonly save: (fields: Readonly<Record<string, string>>) => Promise<void>;
+  /** Shown above the form. Unlike `children`, it may open dialogs that have their own forms. */
+  readonly intro?: ComponentChildren;
   /** The form's inputs, which `save` receives by name. */
   readonly children: ComponentChildren;
 }
 
 /** A dialog with a form that closes once it is saved. */
-export function FormDialog({ title, action, isDangerous, dismissal, save, onClose, children }: FormDialogProps) {
+export function FormDialog({ title, action, isDangerous, dismissal, intro, save, onClose, children }: FormDialogProps) {
   const { withKey } = useShared();
   const [error, setError] = useState<Error>();
   const [isBusy, setBusy] = useState(false);
@@ -32,6 +34,7 @@ export function FormDialog({ title, action, isDangerous, dismissal, save, onClos
   };
   return (
     <Dialog title={title} onClose={onClose}>
+      {intro}
       <form onSubmit={(event) => void submit(event)}>
         {children}
         <Failure error={error} />

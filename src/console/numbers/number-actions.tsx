@@ -9,7 +9,8 @@ import { useShared } from "../state.js";
 const ACTIONS = {
   confirm: {
     action: "Confirm",
-    about: "Use this if the number is on a document. Afterwards it can only be voided.",
+    about:
+      "Use this if the number is on a document. Afterwards it can only be voided. Once any number of a month is confirmed, its report counts those that aren't.",
     done: "is confirmed",
   },
   release: {

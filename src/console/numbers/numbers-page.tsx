@@ -14,12 +14,12 @@ import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 const SEARCH_TIMEOUT_MS = 60_000;
 const COUNTER = /^\d{1,15}$/;
 
-const ACTIONS = ["release", "void"] as const;
+const ACTIONS = ["confirm", "release", "void"] as const;
 
-/** A confirmed number can only be voided. */
-function isAllowed(state: string, kind: (typeof ACTIONS)[number]): boolean {
-  if (state === "void") return false;
-  return kind === "void" || state === "issued" || state === "reserved";
+/** A confirmed number can only be voided. An imported one needs no confirmation. */
+function isAllowed({ state, imported }: FoundNumbers["numbers"][number], kind: (typeof ACTIONS)[number]): boolean {
+  if (kind === "confirm") return state === "issued" && !imported;
+  return kind === "void" ? state !== "void" : state === "issued" || state === "reserved";
 }
 
 /** Shows a number's history and the audit trail. Every view has its own URL. */
@@ -162,18 +162,16 @@ function NumberHistories({ term, patterns }: Search) {
               {coversScope(shared, found.scope_key) && ["issued", "confirmed"].includes(found.state) && (
                 <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
               )}
-              {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found.state, kind)).map(
-                (kind) => (
-                  <NumberAction
-                    key={kind}
-                    kind={kind}
-                    prefix={found.prefix}
-                    fullNumber={found.full_number}
-                    messageId={found.message_id}
-                    onDone={reload}
-                  />
-                ),
-              )}
+              {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found, kind)).map((kind) => (
+                <NumberAction
+                  key={kind}
+                  kind={kind}
+                  prefix={found.prefix}
+                  fullNumber={found.full_number}
+                  messageId={found.message_id}
+                  onDone={reload}
+                />
+              ))}
             </div>
           </li>
         ))}

@@ -1,5 +1,7 @@
 import { useState } from "preact/hooks";
 import type { Definition, Drawn } from "../../admin/responses.js";
+import { Dialog } from "../components/dialog.js";
+import { Opener } from "../components/dialog-button.js";
 import { Failure } from "../components/feedback.js";
 import { Field, ScopeFields } from "../components/field.js";
 import { NumberLink } from "../components/number-link.js";
@@ -21,8 +23,22 @@ export function useCanDraw(): (definition: Definition | undefined) => boolean {
   return (definition) => may("drawer") && !isSuspended && definition?.is_active === true && !definition.tenant_required;
 }
 
+/** Explains that the number is real before it draws one. */
+export function DrawButton({ definition, onDrawn }: DrawProps) {
+  const title = `Draw from ${definition.prefix}`;
+  return (
+    <Opener label="Draw" name={title}>
+      {(close) => (
+        <Dialog title={title} dismissal="Close" onClose={close}>
+          <Draw definition={definition} onDrawn={onDrawn} />
+        </Dialog>
+      )}
+    </Opener>
+  );
+}
+
 /** Draws real numbers, and releases those that aren't needed. */
-export function Draw({ definition, onDrawn }: DrawProps) {
+function Draw({ definition, onDrawn }: DrawProps) {
   const { prefix, document_required: isRequired = false } = definition;
   const { draw, isBusy, error } = useDrawing();
   // A key for some sites can't release the numbers of a counter that all sites share.

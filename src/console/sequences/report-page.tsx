@@ -1,37 +1,51 @@
 import { useState } from "preact/hooks";
-import { DialogButton } from "../components/dialog-button.js";
+import { CallFailure } from "../api/connection.js";
 import { Failure } from "../components/feedback.js";
-import { ChoiceField, Field } from "../components/field.js";
 import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
 import { useAttempt, useLoaded, useShared } from "../state.js";
+import { ClosePeriod } from "./close-period.js";
 import { loadAuditorFile, loadReport, type Report } from "./report.js";
-import { UnconfirmedWarning } from "./unconfirmed.js";
-
-const MODES = [
-  ["soft", "Close: only administrators can draw; operators can reopen it"],
-  ["hard", "Close permanently: its numbers can never change"],
-] as const;
+import { PeriodUnconfirmed } from "./unconfirmed.js";
 
 const TIME_COLUMNS = ["When", "Reserved until"];
 
-/** The report of a month or another period: to review, close and print. */
-export function ReportPage({ prefix, period }: { readonly prefix: string; readonly period: string }) {
+interface ReportProps {
+  readonly prefix: string;
+  readonly period: string;
+  readonly query: URLSearchParams;
+}
+
+/** Links to the view that led to the report. */
+function Back({ prefix, period, query }: ReportProps) {
+  const view = { month: period, tenant: query.get("tenant") ?? "", after: query.get("after") ?? "" };
+  const isFromList = query.get("from") === "month-end";
+  return (
+    <a class="button" href={isFromList ? linkTo(["month-end"], view) : linkTo(["sequences", prefix])}>
+      Back to {isFromList ? "Month-end" : prefix}
+    </a>
+  );
+}
+
+/** The report of a month or another period: to review, settle, close and print. */
+export function ReportPage({ prefix, period, query }: ReportProps) {
   const { connection } = useShared();
   const attempt = useAttempt();
   const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
   // Unlike a reload, this hides the old report, so it can't be printed as the final one.
   const [closes, setCloses] = useState(0);
   const { value: report, error, reload } = useLoaded(load, `${prefix} ${period} ${closes}`);
-  const back = (
-    <a class="button" href={linkTo(["sequences", prefix])}>
-      Back to {prefix}
-    </a>
-  );
+  const back = <Back prefix={prefix} period={period} query={query} />;
+  const closing = { prefix, period, onSettled: reload, onClosed: () => setCloses(closes + 1) };
   if (report === undefined || error !== undefined) {
+    // If the request itself was at fault, a close would fail too.
+    const mayStillClose = error instanceof CallFailure && (error.status === 0 || error.status >= 500);
     return (
       <>
-        {back}
+        <div class="buttons">
+          {back}
+          {mayStillClose && <ClosePeriod {...closing} report={undefined} />}
+        </div>
         {error === undefined ? <p role="status">Preparing the report …</p> : <Failure error={error} onRetry={reload} />}
       </>
     );
@@ -44,7 +58,7 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
     <>
       <div class="buttons no-print">
         {back}
-        {figures.mode !== "hard" && <Close report={report} onClosed={() => setCloses(closes + 1)} />}
+        <ClosePeriod {...closing} report={report} />
         <button type="button" class={figures.mode === "open" ? "" : "primary"} onClick={() => print()}>
           Print
         </button>
@@ -52,6 +66,15 @@ export function ReportPage({ prefix, period }: { readonly prefix: string; readon
           Save for the auditor
         </button>
       </div>
+      <PeriodUnconfirmed report={report} onSettled={reload} />
+      {report.work.length > 0 && figures.reserved > 0 && (
+        <p class="locked no-print">
+          <span>
+            Reserved numbers expire by themselves. To use or release them now, see the gaps of{" "}
+            <a href={linkTo(["sequences", prefix])}>{prefix}</a>.
+          </span>
+        </p>
+      )}
       <article class="card report">
         <h1>{document.title}</h1>
         <p class="aside">{document.subtitle}</p>
@@ -84,51 +107,6 @@ function pageFooter(title: string): string {
   const escaped = [...title].map((character) => `\\${character.codePointAt(0)?.toString(16)} `).join("");
   const box = (name: string, content: string) => `@${name} { content: ${content}; font: 8pt system-ui, sans-serif }`;
   return `@page { ${box("bottom-left", `"${escaped}"`)} ${box("bottom-right", '"Page " counter(page) " of " counter(pages)')} }`;
-}
-
-function Close({
-  report: { figures, periodName, warnings, unconfirmed },
-  onClosed,
-}: {
-  readonly report: Report;
-  readonly onClosed: () => void;
-}) {
-  const { connection, may, showToast } = useShared();
-  const { prefix, period } = figures;
-  const isOpen = figures.mode === "open";
-  const [mode, setMode] = useState(isOpen ? "soft" : "hard");
-  const close = async ({ reason = "", generated_by: person }: Readonly<Record<string, string>>): Promise<void> => {
-    await connection.call("closePeriod", { prefix, period, mode, reason, generated_by: person || undefined });
-    showToast(`${periodName} is closed. Print the report, and save it for the auditor.`);
-    onClosed();
-  };
-  return (
-    <DialogButton
-      label={isOpen ? `Close ${periodName}` : "Close permanently"}
-      class={isOpen ? "primary" : ""}
-      title={`Close ${periodName} of ${prefix}`}
-      action="Close period"
-      if={may("operator", "allSites")}
-      isDangerous={mode === "hard"}
-      save={close}
-    >
-      <ChoiceField
-        label="Mode"
-        name="mode"
-        choices={isOpen ? MODES : MODES.slice(1)}
-        chosen={mode}
-        onChoice={setMode}
-      />
-      {warnings(mode === "hard").map((warning) => (
-        <p key={warning} class="failure">
-          {warning}
-        </p>
-      ))}
-      <UnconfirmedWarning lines={unconfirmed} />
-      <Field label="Reason" name="reason" required maxLength={200} defaultValue="period-end closing" />
-      <Field label="Your name" name="generated_by" maxLength={200} placeholder="optional" />
-    </DialogButton>
-  );
 }
 
 function Section({ heading, columns, rows, numberColumns = [], notes }: Report["document"]["sections"][number]) {

@@ -1,48 +1,75 @@
 import {
   auditorFile,
   closingWarnings,
+  type PeriodReport,
   periodName,
   recordsQuery,
   reportDocument,
   reportName,
 } from "../../admin/period-report.js";
 import type { Unconfirmed } from "../../admin/responses.js";
-import { hasUnconfirmed, readUnconfirmed, readUnconfirmedOf, unconfirmedWarning } from "../../admin/unconfirmed.js";
+import { hasUnconfirmed, readUnconfirmed, readUnconfirmedOf, unconfirmedText } from "../../admin/unconfirmed.js";
 import type { Connection } from "../api/connection.js";
-import { recentMonths } from "../format.js";
+import { pluralize, recentMonths } from "../format.js";
 
 /** The first report on records from before level 7 reads all of them. */
 const TIMEOUT_MS = 600_000;
 
+export { periodName };
+
+export type Review = Awaited<ReturnType<typeof loadReview>>;
 export type Report = Awaited<ReturnType<typeof loadReport>>;
 
 function loadFigures(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
   return connection.call("reportPeriod", { prefix, period }, { signal, timeoutMs: TIMEOUT_MS });
 }
 
-/** Loads the lines that list a period's unconfirmed numbers. A failure is a warning too, so that it can't prevent a close. */
-export async function loadUnconfirmedWarning(connection: Connection, prefix: string, period: string) {
-  try {
-    return await unconfirmedWarning(connection, await loadFigures(connection, prefix, period));
-  } catch (error) {
-    return [`The period couldn't be checked for unconfirmed numbers: ${(error as Error).message}`];
-  }
-}
-
-/** Loads a period's report, worded as `folio report` words it. */
-export async function loadReport(connection: Connection, prefix: string, period: string, signal: AbortSignal) {
+/** Loads a period's figures, and what to do and know before it is closed. */
+export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
   const figures = await loadFigures(connection, prefix, period, signal);
+  const work = [
+    ...(hasUnconfirmed(figures) ? [pluralize(figures.unconfirmed ?? 0, "unconfirmed number")] : []),
+    ...(figures.reserved > 0 && figures.mode !== "hard" ? [pluralize(figures.reserved, "reserved number")] : []),
+  ];
   return {
     figures,
-    document: reportDocument(figures),
-    periodName: periodName(period),
     fileName: `${reportName(figures)}.json`,
-    unconfirmed: await unconfirmedWarning(connection.until(signal), figures),
+    /** A sequence with any of this is left out when several are closed together. */
+    work,
     warnings: (isHard: boolean) => closingWarnings(figures, isHard),
   };
 }
 
-export async function loadAuditorFile(connection: Connection, { figures }: Report): Promise<Blob> {
+/** Loads a period's report, worded as `folio report` words it. */
+export async function loadReport(connection: Connection, prefix: string, period: string, signal: AbortSignal) {
+  const review = await loadReview(connection, prefix, period, signal);
+  const { figures } = review;
+  const { closings } = await connection.call("listClosings", { prefix }, { signal });
+  const canReopen = closings.some(
+    ({ mode, first_day: first, last_day: last }) =>
+      mode === "soft" && first <= figures.last_day && last >= figures.first_day,
+  );
+  const unconfirmed = hasUnconfirmed(figures) ? await loadUnconfirmed(connection, figures, signal) : undefined;
+  return { ...review, document: reportDocument(figures), canReopen, unconfirmed };
+}
+
+/** A failure is returned, so that it can't prevent a close. */
+async function loadUnconfirmed(connection: Connection, figures: PeriodReport, signal: AbortSignal) {
+  const list = await readUnconfirmedOf(connection.until(signal), figures, { most: SHOWN }).catch((error: Error) => ({
+    error,
+  }));
+  return { warning: unconfirmedText(figures), ...list };
+}
+
+/** The fields of a dialog: `mode`, `reason` and `generated_by`. */
+export type ClosingFields = Readonly<Record<string, string>>;
+
+export function closePeriod(connection: Connection, prefix: string, period: string, fields: ClosingFields) {
+  const { mode = "", reason = "", generated_by: person } = fields;
+  return connection.call("closePeriod", { prefix, period, mode, reason, generated_by: person || undefined });
+}
+
+export async function loadAuditorFile(connection: Connection, { figures }: Review): Promise<Blob> {
   const exported = await connection.download("exportRecords", recordsQuery(figures));
   const parts: string[] = [];
   for await (const part of auditorFile(figures, (await exported.text()).split("\n"))) parts.push(part);
@@ -53,6 +80,10 @@ const SHOWN = 50;
 const MONTHS_MAX = 24;
 /** The documents of newer numbers may still be being saved. */
 const AGE_MS = 3_600_000;
+
+export function isRecent(drawnAt: string): boolean {
+  return Date.parse(drawnAt) >= Date.now() - AGE_MS;
+}
 
 /**
  * Where callers don't confirm, every real invoice is unconfirmed, so only a month's report can tell whether a number needs attention.

@@ -15,9 +15,10 @@ import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { AddTenant } from "../tenants/tenant-actions.js";
 import { Closings } from "./closings.js";
-import { Draw, useCanDraw } from "./draw.js";
+import { DrawButton, useCanDraw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
+import { RecentNumbers } from "./recent-numbers.js";
 import { SequenceForm } from "./sequence-form.js";
 import { Snippets } from "./snippets.js";
 import { UnconfirmedNumbers } from "./unconfirmed.js";
@@ -115,19 +116,14 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition !== undefined && <Notes definition={definition} />}
       {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
+      {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
       {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
       {hasNumbers && <UnconfirmedNumbers prefix={prefix} onSettled={refresh} />}
-      {definition !== undefined && canDraw && (
-        <section class="card">
-          <h2>Draw a number</h2>
-          <Draw definition={definition} onDrawn={refresh} />
-        </section>
-      )}
+      {hasNumbers && <Closings prefix={prefix} />}
       {hasNumbers && scope !== "global" && (
         <NextNumbers prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />
       )}
       {hasNumbers && <Gaps prefix={prefix} round={round} onSettled={refresh} />}
-      {hasNumbers && <Closings prefix={prefix} />}
       {canDraw && <Snippets prefix={prefix} scope={scope} />}
     </>
   );
@@ -140,6 +136,7 @@ function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNum
   return (
     <div class="tasks">
       {!isOnlyShared && <NextNumber definition={definition} onDone={onDone} />}
+      {canDraw && <DrawButton definition={definition} onDrawn={onDone} />}
       {canDraw && <Reserve definition={definition} onDone={onDone} />}
       {!isOnlyShared && <ImportList prefix={prefix} onDone={onDone} />}
       {hasNumbers && <CompareList prefix={prefix} />}

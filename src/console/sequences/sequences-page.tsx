@@ -3,7 +3,6 @@ import { useState } from "preact/hooks";
 import type { Body, Request } from "../../admin/responses.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import { inTenant } from "../access.js";
-import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
@@ -11,7 +10,7 @@ import { count, fieldLabel } from "../format.js";
 import { linkTo } from "../router.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 import { Suspension } from "../tenants/tenant-actions.js";
-import { Draw, useCanDraw } from "./draw.js";
+import { DrawButton, useCanDraw } from "./draw.js";
 import { SequenceForm } from "./sequence-form.js";
 
 const PAGE = 25;
@@ -171,20 +170,6 @@ function Today({ activity }: { readonly activity: Activity | undefined }) {
     <span class="today">
       {count(activity.drawn_today)} <Spark values={activity.drawn_by_hour} label="the last 24 hours" />
     </span>
-  );
-}
-
-/** Explains that the number is real before it draws one. */
-function DrawButton({ definition, onDrawn }: { readonly definition: Listed; readonly onDrawn: () => void }) {
-  const title = `Draw from ${definition.prefix}`;
-  return (
-    <Opener label="Draw" name={title}>
-      {(close) => (
-        <Dialog title={title} dismissal="Close" onClose={close}>
-          <Draw definition={definition} onDrawn={onDrawn} />
-        </Dialog>
-      )}
-    </Opener>
   );
 }
 

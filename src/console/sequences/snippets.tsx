@@ -19,8 +19,8 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
     }
   };
   return (
-    <section class="card">
-      <h2>Draw from your program</h2>
+    <details class="card">
+      <summary>Draw from your program</summary>
       <p class="hint">
         Send your document's UUID. If you send it again, you get the same number, so a retry never uses up a second one.
         An auto-increment key isn't enough: it can recur after your database is restored.
@@ -49,6 +49,6 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
           Copy
         </button>
       </div>
-    </section>
+    </details>
   );
 }

@@ -6,21 +6,67 @@ import { type Column, Table } from "../components/table.js";
 import { instant } from "../format.js";
 import { NumberAction } from "../numbers/number-actions.js";
 import { useLoaded, useShared } from "../state.js";
-import { loadUnsettled } from "./report.js";
+import { isRecent, loadUnsettled, type Report } from "./report.js";
+
+const ADVICE =
+  "Look up each document in your own system. If it has this number, confirm the number. If no document or draft has it, void it.";
+
+interface SettleProps {
+  readonly onSettled: () => void;
+}
 
 /** Numbers that were drawn but never confirmed, in a sequence whose callers confirm. Shows nothing if there are none. */
-export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: string; readonly onSettled: () => void }) {
-  const shared = useShared();
-  const { value, error, reload } = useLoaded((signal) => loadUnsettled(shared.connection, prefix, signal), prefix);
+export function UnconfirmedNumbers({ prefix, onSettled }: SettleProps & { readonly prefix: string }) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded((signal) => loadUnsettled(connection, prefix, signal), prefix);
   if (error === undefined && !value?.entries.length) return null;
   const done = (): void => {
     reload();
     onSettled();
   };
+  return (
+    <section class="card">
+      <h2>Unconfirmed numbers</h2>
+      <p class="hint">These were drawn over an hour ago and never confirmed. {ADVICE}</p>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && <UnconfirmedTable prefix={prefix} {...value} onSettled={done} />}
+    </section>
+  );
+}
+
+/** All unconfirmed numbers that a report counts, however recent. Shows nothing if there are none. */
+export function PeriodUnconfirmed({
+  report: { figures, unconfirmed },
+  onSettled,
+}: SettleProps & { readonly report: Report }) {
+  if (unconfirmed === undefined) return null;
+  return (
+    <div class="card unconfirmed no-print">
+      <h2>Unconfirmed numbers of {figures.prefix}</h2>
+      <p class="failure">{unconfirmed.warning}</p>
+      <p class="hint">{ADVICE}</p>
+      {"entries" in unconfirmed ? (
+        <UnconfirmedTable prefix={figures.prefix} {...unconfirmed} onSettled={onSettled} />
+      ) : (
+        <Failure error={unconfirmed.error} />
+      )}
+    </div>
+  );
+}
+
+interface TableProps extends SettleProps {
+  readonly prefix: string;
+  readonly entries: readonly Unconfirmed[];
+  readonly isComplete: boolean;
+}
+
+function UnconfirmedTable({ prefix, entries, isComplete, onSettled }: TableProps) {
+  const shared = useShared();
   // Folio also voids a confirmed number, and an application may have confirmed this one since the list was loaded.
-  const requireUnconfirmed = async (fullNumber: string): Promise<void> => {
-    const { entries } = await loadUnsettled(shared.connection, prefix, new AbortController().signal);
-    if (entries.some((entry) => entry.first_full_number === fullNumber)) return;
+  const requireUnconfirmed = async (fullNumber: string, messageId: string): Promise<void> => {
+    const found = await shared.connection.call("findNumbers", { prefix, full_number: fullNumber });
+    if ("numbers" in found && found.numbers.some((one) => one.message_id === messageId && one.state === "issued"))
+      return;
     throw new Error(`${fullNumber} has been confirmed or voided in the meantime, so nothing was changed.`);
   };
   const actions = ({ first_full_number: fullNumber, message_id: messageId }: Unconfirmed) => (
@@ -29,8 +75,8 @@ export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: str
         <NumberAction
           key={kind}
           {...{ kind, prefix, fullNumber, messageId }}
-          check={() => requireUnconfirmed(fullNumber)}
-          onDone={done}
+          check={() => requireUnconfirmed(fullNumber, messageId)}
+          onDone={onSettled}
         />
       ))}
     </span>
@@ -47,41 +93,26 @@ export function UnconfirmedNumbers({ prefix, onSettled }: { readonly prefix: str
     },
     { title: "Document", cell: ({ document_ref: document }) => document || "none" },
     { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },
-    { title: "Drawn", cell: ({ generated_at: time }) => instant(time), class: "short" },
+    {
+      title: "Drawn",
+      cell: ({ generated_at: time }) => (
+        <>
+          <time>{instant(time)}</time>
+          {isRecent(time) && <span class="aside">In the last hour: its document may not be saved yet.</span>}
+        </>
+      ),
+    },
     { title: "Actions", cell: (entry) => coversScope(shared, entry.scope_key) && actions(entry) },
   ];
   return (
-    <section class="card">
-      <h2>Unconfirmed numbers</h2>
-      <p class="hint">
-        These were drawn over an hour ago and never confirmed. Confirm a number if its document exists. Void it only if
-        no document or draft has it.
-      </p>
-      <Failure error={error} onRetry={reload} />
-      {value !== undefined && (
-        <Table
-          label="Unconfirmed numbers"
-          rows={value.entries}
-          columns={columns}
-          keyOf={(entry) => `${entry.message_id} ${entry.first_counter}`}
-        />
-      )}
-      {value?.isComplete === false && <p class="aside">There are more. They appear as you settle these.</p>}
-    </section>
-  );
-}
-
-/** @param lines a warning, and then one line for each draw */
-export function UnconfirmedWarning({ lines: [warning, ...draws] }: { readonly lines: readonly string[] }) {
-  if (warning === undefined) return null;
-  return (
     <>
-      <p class="failure">{warning}</p>
-      <ul class="log">
-        {draws.map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
+      <Table
+        label="Unconfirmed numbers"
+        rows={entries}
+        columns={columns}
+        keyOf={(entry) => `${entry.message_id} ${entry.first_counter}`}
+      />
+      {!isComplete && <p class="aside">There are more. They appear as you settle these.</p>}
     </>
   );
 }

@@ -64,7 +64,7 @@ t.test("close lists the month's unconfirmed numbers before it asks, and still cl
   const close = (prefix: string, month = "2026-10") => ["close", prefix, month, "--hard", "--folder", t.testdirName];
   t.testdir();
   const lines = [
-    "3 numbers of October 2026 were drawn but never confirmed. A hard close counts them as in use permanently",
+    "3 numbers of October 2026 were drawn but never confirmed. A permanent close counts them as in use",
     "Unconfirmed: I-2, dated 2026-10-30, document bill-2\\?",
     "Unconfirmed: I-5 to I-6 \\(2\\), dated 2026-10-31, no document",
   ].join(".*\\n.*");

@@ -16,7 +16,7 @@ const IMPORT_NOTES = [
   /creates acme:INV/,
   /outside the number's period/,
   /is in lines 3, 4/,
-  /missing: 4/,
+  /missing: no. 4/,
   /line 5: INV2026\/0006/,
 ];
 

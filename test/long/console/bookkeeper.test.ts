@@ -18,7 +18,13 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
     t.equal(page.url(), `${home}#/sequences`);
     await page.reload();
     await page.getByText("Signed in as maria").waitFor();
-    t.same(await page.locator("header nav a").allTextContents(), ["Sequences", "Numbers", "Live", "Cluster"]);
+    t.same(await page.locator("header nav a").allTextContents(), [
+      "Sequences",
+      "Numbers",
+      "Month-end",
+      "Live",
+      "Cluster",
+    ]);
   });
 
   await t.test(

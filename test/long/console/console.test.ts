@@ -119,6 +119,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("row").filter({ hasText: "LYON" }).getByText("TILL-LYON-003").waitFor();
     await page.getByRole("row").filter({ hasText: "ROME" }).getByText("TILL-ROME-002").waitFor();
     t.equal(await page.getByText("none left").count(), 0);
+    await page.getByRole("button", { name: "Draw from TILL" }).click();
     await page.getByRole("button", { name: "Draw a number" }).click();
     await page.locator("input:invalid").fill("ROME");
     await page.getByRole("button", { name: "Draw a number" }).click();
@@ -129,9 +130,10 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     "bidirectional control characters in a document reference can't reverse the surrounding text",
     async (t) => {
       const page = await open(t, "#/sequences/WEB");
+      await page.getByRole("button", { name: "Draw from WEB" }).click();
       await page.getByLabel("Document", { exact: true }).fill("A\u202eB");
       await page.getByRole("button", { name: "Draw a number" }).click();
-      await page.getByRole("link", { name: "WEB-002" }).click();
+      await page.getByRole("dialog").getByRole("link", { name: "WEB-002" }).click();
       await page.getByRole("paragraph").getByText("for A\\u202eB").waitFor();
     },
   );
@@ -139,9 +141,10 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   await t.test("user input is rendered as text, never as HTML", async (t) => {
     const text = `<img src=x onerror="document.title='broken'">`;
     const page = await open(t, "#/sequences/WEB");
+    await page.getByRole("button", { name: "Draw from WEB" }).click();
     await page.getByLabel("Document", { exact: true }).fill(text);
     await page.getByRole("button", { name: "Draw a number" }).click();
-    await page.getByRole("link", { name: "WEB-003" }).click();
+    await page.getByRole("dialog").getByRole("link", { name: "WEB-003" }).click();
     await page.getByRole("paragraph").getByText(`for ${text}`).waitFor();
     await until(async () => (await page.title()) === "Numbers · Folio");
   });
@@ -218,12 +221,12 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       .waitFor();
     await page.goto(`${cluster.rest(1)}/console/#/sequences/WEB`);
     await page.getByRole("row").filter({ hasText: "WEB-004" }).getByText("the order was cancelled").waitFor();
-    await page.getByRole("button", { name: "Close or reopen a period" }).click();
-    await page.getByLabel("Period", { exact: true }).fill("2020");
-    await page.getByLabel("Reason").fill("audited");
-    await page.getByRole("button", { name: "Save" }).click();
+    await page.getByLabel("Month or year").fill("2020");
+    await page.getByRole("button", { name: "Review and close" }).click();
+    await page.getByRole("button", { name: "Close 2020" }).click();
+    await page.getByRole("button", { name: "Close period" }).click();
     await signIn(page);
-    await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
+    await page.getByText(/^Closed on/).waitFor();
   });
 
   await t.test("the audit trail shows who changed keys", async (t) => {
@@ -376,6 +379,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
       document_required: true,
       ...fiscalYear,
     });
+    await page.getByText("Draw from your program").click();
     await page.getByRole("radio", { name: "Python" }).check({ force: true });
     for (const id of cluster.ids) t.match(await page.locator("pre").textContent(), cluster.grpc(id));
   });
@@ -439,11 +443,12 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("the console keeps working after the node that served it stops", async (t) => {
     const page = await open(t, "#/sequences/WEB", 1);
+    await page.getByRole("button", { name: "Draw from WEB" }).click();
     await page.getByRole("button", { name: "Draw a number" }).click();
-    await page.getByRole("link", { name: "WEB-005" }).waitFor();
+    await page.getByRole("dialog").getByRole("link", { name: "WEB-005" }).waitFor();
     await cluster.kill(1, "SIGTERM");
     await page.getByRole("button", { name: "Draw a number" }).click();
-    await page.getByRole("link", { name: "WEB-006" }).waitFor();
+    await page.getByRole("dialog").getByRole("link", { name: "WEB-006" }).waitFor();
     await page.getByText("2 of 3 nodes").waitFor();
   });
 

@@ -88,11 +88,14 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await close(page, "Use it");
       await page.getByText(`INV${year}-5000 is in use`).waitFor();
 
-      await open(page, "Close or reopen a period");
-      await write(page, "Period", "2020");
+      await write(page, "Month or year", "2020");
+      await press(page, "Review and close");
+      await open(page, "Close 2020");
       await write(page, "Reason", "audited");
-      await close(page, "Save");
-      await page.getByText("2020-01-01 to 2020-12-31, open to administrators").waitFor();
+      await close(page, "Close period");
+      await page.getByText(/^Closed on/).waitFor();
+      await follow("Back to INV");
+      await page.getByText("2020-01-01 to 2020-12-31: closed, and can be reopened").waitFor();
       await requireAccessible(t, page, "a sequence");
     },
   );
@@ -119,7 +122,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     );
     for (const line of [
       "documents: column Order no. (Zürich-1",
-      "missing: 3",
+      "missing: no. 3",
       "to 4712 would be marked as skipped",
       "“Void” Status=void",
     ]) {

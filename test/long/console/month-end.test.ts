@@ -43,20 +43,20 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
   await page.clock.setFixedTime(world.time);
   await go(`sequences?key=${await make("maria", "operator")}`);
 
-  await t.test("both dialogs list the unconfirmed numbers before they close a month", async (t) => {
+  await t.test("the dialog lists the unconfirmed numbers, but still closes the month", async (t) => {
     await go("sequences/a:INV/2026-10");
     await press("Close October 2026");
-    await dialog.getByText(/3 numbers of October 2026 were drawn but never confirmed. A hard close/).waitFor();
-    t.match(await dialog.getByRole("listitem").allTextContents(), [/I-4, dated 2026-10-15/, /I-5/, /I-6.*no document/]);
+    await dialog.getByText(/3 numbers of October 2026 were drawn but never confirmed. A permanent close/).waitFor();
+    t.same(await dialog.getByRole("link").allTextContents(), ["I-4", "I-5", "I-6"]);
     await press("Cancel");
     await go("sequences/b:INV");
-    await press("Close or reopen a period");
-    await dialog.getByLabel("Period").fill("2026-10");
-    await submit("Save", "month end");
-    await dialog.getByText(/Unconfirmed: I-62/).waitFor();
-    t.same((await asked("GET", "/periods/b:INV")).body["closings"], []);
-    await submit("Save");
-    await see("open to administrators only");
+    await press("Review and close");
+    await press("Close October 2026");
+    await dialog.getByRole("link", { name: "I-62" }).waitFor();
+    await submit("Close period");
+    await see(/^Closed on/);
+    await page.getByRole("link", { name: "Back to b:INV" }).click();
+    await see("2026-10-01 to 2026-10-31: closed, and can be reopened");
   });
 
   await t.test(
@@ -76,15 +76,24 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     t.match((await asked("GET", "/periods/b:INV/report?period=2026-10")).body, { unconfirmed: 0, void: 0 });
   });
 
-  await t.test("a report that fails doesn't prevent a close", async () => {
-    await page.route(/\/report\?/, (route) => route.fulfill({ status: 400, json: { error: "no report" } }));
-    await press("Close or reopen a period");
-    await dialog.getByLabel("Period").fill("2026-09");
-    await submit("Save", "month end");
+  await t.test("a report that fails doesn't prevent a close", async (t) => {
+    await page.route(/\/report\?/, (route) => route.fulfill({ status: 500, json: { error: "no report" } }));
+    await go("sequences/b:INV/2026-09");
+    await press("Close September 2026");
     await dialog.getByText("couldn't be checked for unconfirmed numbers").waitFor();
-    await submit("Save");
-    await dialog.waitFor({ state: "detached" });
+    await submit("Close period");
+    await see("September 2026 is closed");
+    t.match((await asked("GET", "/periods/b:INV")).body["closings"], [{ first_day: "2026-09-01" }]);
     await page.unrouteAll();
+  });
+
+  await t.test("a year that is partly closed is reopened from its report", async (t) => {
+    await go("sequences/b:INV/2026");
+    await see("Documents dated 2026-01-01");
+    await press("Reopen");
+    await submit("Reopen", "a late invoice");
+    await see("numbers can be drawn for these dates again");
+    t.same((await asked("GET", "/periods/b:INV")).body["closings"], []);
   });
 
   await t.test("numbers that are over an hour old are confirmed or voided", async (t) => {
@@ -144,6 +153,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     const key = await make("portal", "drawer", { prefixes: ["a:*"] });
     await page.goto("about:blank");
     await go(`sequences/a:INV?key=${key}`);
+    await page.getByText("Draw from your program").click();
     await page.getByRole("radio", { name: "Python" }).dispatchEvent("click");
     await see(/urllib.request.urlopen/);
     t.equal(await page.locator(".health").textContent(), "Available");

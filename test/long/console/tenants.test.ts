@@ -75,7 +75,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await submit("Change INV", "Save");
     await see("Only tenants that have been added can draw.");
     t.has(await call("config/INV"), { per_tenant: true, tenant_required: true });
-    t.equal(await button("Draw a number").count(), 0);
+    t.equal(await button("Draw from INV").count(), 0);
     t.equal(await page.locator(".tenant").count(), 0);
     await button("Add a tenant").click();
     await fill("Tenant id", "acme");
@@ -244,7 +244,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
 
   await t.test("a bookkeeper with a tenant's key draws, finds, voids, exports and closes", async (t) => {
     await signIn(await makeKey("maria", "operator", { prefixes: ["acme:*"] }));
-    t.same(await navigation(), ["Sequences", "Numbers", "Live"]);
+    t.same(await navigation(), ["Sequences", "Numbers", "Month-end", "Live"]);
     t.same(await page.locator("header strong.tenant").allTextContents(), ["acme"]);
     await button("Draw from acme:INV").click();
     await fill("Document", "order-7");
@@ -273,7 +273,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await fill("Month or year", "2020");
     await button("Review and close").click();
     await button("Close 2020").click();
-    t.match(await page.getByLabel("Mode").textContent(), "operators can reopen it");
+    await see("operators can reopen it");
     await submit("Close 2020 of acme:INV", "Close period");
     t.match((await call("periods/acme:INV")).closings, [{ first_day: "2020-01-01", mode: "soft" }]);
     for (const route of ["cluster", "orders"]) {
@@ -303,9 +303,9 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       ["cluster", "Backups"],
     ] as const;
     const reading = ["Compare a list", "Export", "Review", "Find", "Show"];
-    const drawing = ["Reserve", "Draw a number", "Copy", "Release", "Void"];
+    const drawing = ["Reserve", "Draw", "Copy", "Confirm", "Release", "Void"];
     const everywhere = ["Explain", "Top up", "Count", "New customer"];
-    const operating = ["Set the next number", "Import a list", "Settings", "Close or reopen a period"];
+    const operating = ["Set the next number", "Import a list", "Settings"];
     const operator = [...reading.with(2, "Review and close"), ...drawing, ...operating, "Correct the date"];
     for (const [name, role, limits, expected] of [
       ["reader", "reader", {}, reading],
@@ -324,8 +324,9 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       t.same(seen.sort(), [...expected].sort(), name);
     }
     await go("sequences/PO");
+    await button("Draw from PO").click();
     await button("Draw a number").click();
-    await link("PO000002").waitFor();
+    await page.getByRole("dialog").getByRole("link", { name: "PO000002" }).waitFor();
     t.equal(await button("Release").count(), 0);
   });
 
@@ -337,7 +338,11 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     const shared = (await call("next", { prefix: "PO", site: "PARIS" })).full_number;
     await signIn(key);
     await go("sequences/DN");
-    await link("DN-LYON-0001").waitFor();
+    await page.getByRole("table", { name: "Gaps" }).getByText("DN-LYON-0001").waitFor();
+    await page
+      .getByRole("table", { name: "Recent numbers" })
+      .getByRole("row", { name: "DN-LYON-0001 Reserved" })
+      .waitFor();
     t.match(
       await page
         .getByRole("row")
@@ -353,7 +358,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       await go(`numbers?q=${text}`);
       await page.getByRole("heading", { name: `${text} of ${prefix}` }).waitFor();
       const offered = await page.locator(".lives button").allTextContents();
-      t.same(offered, isOwn ? ["Correct the date", "Release", "Void"] : [], text);
+      t.same(offered, isOwn ? ["Correct the date", "Confirm", "Release", "Void"] : [], text);
       const { status } = await fetch(`http://${HOST}:${rest}/api/v1/void`, {
         method: "POST",
         headers: { "x-api-key": key, "content-type": "application/json" },

@@ -1,0 +1,71 @@
+import { useRef, useState } from "preact/hooks";
+import { Opener } from "../components/dialog-button.js";
+import { FormDialog } from "../components/form-dialog.js";
+import { pluralize } from "../format.js";
+import { ClosingForm, useClosingMode } from "../sequences/close-period.js";
+import { type ClosingFields, periodName } from "../sequences/report.js";
+import { useShared } from "../state.js";
+import { closeAll, type Row } from "./months.js";
+
+const NAMES_MAX = 10;
+
+interface CloseProps {
+  readonly rows: readonly Row[];
+  readonly period: string;
+  /** Gets a line for each sequence that wasn't closed. */
+  readonly onDone: (failures: readonly string[]) => void;
+}
+
+/** Closes the rows that are ready. Once there are none, it closes the closed ones permanently. */
+export function CloseTogether({ rows, period, onDone }: CloseProps) {
+  const { connection, may, showToast } = useShared();
+  const isOpen = rows.some(({ stage }) => stage === "ready");
+  const chosen = rows.filter(({ stage }) => stage === (isOpen ? "ready" : "soft"));
+  const prefixes = chosen.map(({ prefix }) => prefix);
+  const mode = useClosingMode(isOpen);
+  const [progress, setProgress] = useState("");
+  /** Set once anything may have been closed, so that the rows are reloaded however the dialog ends. */
+  const failures = useRef<readonly string[]>(undefined);
+  const save = async (fields: ClosingFields): Promise<void> => {
+    failures.current = [];
+    const onProgress = (done: number, total: number) => setProgress(`${done} of ${total} done`);
+    failures.current = await closeAll(connection, prefixes, period, fields, onProgress);
+    const closed = prefixes.length - failures.current.length;
+    if (closed > 0) showToast(`${periodName(period)} is closed for ${pluralize(closed, "sequence")}.`);
+  };
+  const sequences = pluralize(chosen.length, "sequence");
+  const label = isOpen ? `Close ${pluralize(chosen.length, "ready sequence")}` : `Close ${sequences} permanently`;
+  return (
+    <Opener label={label} class={isOpen ? "primary" : ""} if={may("operator", "allSites") && chosen.length > 0}>
+      {(close) => (
+        <FormDialog
+          title={`Close ${periodName(period)} of ${sequences}`}
+          action={`Close ${sequences}`}
+          isDangerous={mode.isHard}
+          save={save}
+          onClose={() => (failures.current === undefined ? close() : onDone(failures.current))}
+        >
+          <p>{abridged(prefixes)}</p>
+          <ClosingForm mode={mode} warnings={groupedWarnings(chosen, mode.isHard)} />
+          <p role="status" hidden={progress === ""}>
+            {progress}
+          </p>
+        </FormDialog>
+      )}
+    </Opener>
+  );
+}
+
+function abridged(prefixes: readonly string[]): string {
+  const more = prefixes.length - NAMES_MAX;
+  return `${prefixes.slice(0, NAMES_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}
+
+/** Each warning once, with the sequences that it concerns unless it concerns all. */
+function groupedWarnings(rows: readonly Row[], isHard: boolean): readonly string[] {
+  const groups = new Map<string, readonly string[]>();
+  for (const { prefix, review } of rows) {
+    for (const warning of review?.warnings(isHard) ?? []) groups.set(warning, [...(groups.get(warning) ?? []), prefix]);
+  }
+  return [...groups].map(([warning, own]) => (own.length === rows.length ? warning : `${abridged(own)}: ${warning}`));
+}

@@ -1,0 +1,191 @@
+import { useState } from "preact/hooks";
+import { Empty, Failure } from "../components/feedback.js";
+import { type Column, Table } from "../components/table.js";
+import { capitalised, count, pluralize, recentMonths } from "../format.js";
+import { saveAs } from "../page.js";
+import { linkTo } from "../router.js";
+import { PeriodForm } from "../sequences/closings.js";
+import { periodName, type Review } from "../sequences/report.js";
+import { useAttempt, useLoaded, useShared } from "../state.js";
+import { CloseTogether } from "./close-together.js";
+import { loadAuditorFiles, loadRows, type Row, type Selection } from "./months.js";
+
+const STATES = { work: "Needs work", ready: "Ready to close", soft: "Closed", hard: "Closed permanently" } as const;
+
+/** One month of all sequences that the key can see, a page at a time. */
+export function MonthEndPage({ query }: { readonly query: URLSearchParams }) {
+  const { tenant, isFixed } = useShared();
+  const period = query.get("month") || (recentMonths(1)[0] ?? "");
+  const after = query.get("after") ?? "";
+  return (
+    <>
+      <div class="title">
+        <h1>Month-end: {periodName(period)}</h1>
+        {tenant !== "" && !isFixed && (
+          <span class="aside">
+            Only {tenant}. <a href={linkTo(["month-end"], { month: period, tenant: "" })}>Show all tenants</a>
+          </span>
+        )}
+      </div>
+      <Month key={`${period} ${after}`} period={period} after={after} />
+    </>
+  );
+}
+
+function Month({ period, after }: Selection) {
+  const shared = useShared();
+  const [progress, setProgress] = useState("");
+  const [failures, setFailures] = useState<readonly string[]>([]);
+  // Unlike a reload, this hides the old rows, so their reports can't be saved as the final ones.
+  const [round, setRound] = useState(0);
+  const refresh = (notClosed: readonly string[] = []): void => {
+    setFailures(notClosed);
+    setProgress("");
+    setRound((before) => before + 1);
+  };
+  const onProgress = (done: number, total: number) => setProgress(`: ${done} of ${total}`);
+  const { value, error } = useLoaded((signal) => loadRows(shared, { period, after }, onProgress, signal), `${round}`);
+  const show = (month: string): void => {
+    if (month === period) refresh();
+    else location.hash = linkTo(["month-end"], { month });
+  };
+  const form = <PeriodForm period={period} action="Show" onChoice={show} />;
+  if (value === undefined) {
+    return (
+      <>
+        {form}
+        <Failure error={error} onRetry={refresh} />
+        {error === undefined && <p role="status">Checking the sequences{progress} …</p>}
+      </>
+    );
+  }
+  const { rows, prefixes, next } = value;
+  const isWhole = after === "" && next === null;
+  return (
+    <>
+      {form}
+      {failures.map((line) => (
+        <p key={line} class="failure" role="alert">
+          {line}
+        </p>
+      ))}
+      <p role="status">
+        {isWhole ? `Checked ${pluralize(rows.length, "sequence")}` : pageText(prefixes)}
+        {stageCounts(rows)}. {next !== null && "Later sequences are on the next page, and haven't been checked."}
+      </p>
+      <div class="buttons month-end">
+        <CloseTogether rows={rows} period={period} onDone={refresh} />
+        <SaveTogether rows={rows} name={[period, shared.tenant, !isWhole && prefixes[0]]} />
+      </div>
+      {rows.length > 0 && <MonthTable rows={rows} period={period} after={after} />}
+      {rows.length === 0 && isWhole && <Empty>There are no sequences yet.</Empty>}
+      {!isWhole && (
+        <nav class="pager" aria-label="More sequences">
+          {after !== "" && <a href={linkTo(["month-end"], { month: period })}>First page</a>}
+          {next !== null && <a href={linkTo(["month-end"], { month: period, after: next })}>Next page</a>}
+        </nav>
+      )}
+    </>
+  );
+}
+
+function pageText(prefixes: readonly string[]): string {
+  const range = prefixes.length > 1 ? `, from ${prefixes[0]} to ${prefixes.at(-1)}` : "";
+  return `Checked ${pluralize(prefixes.length, "sequence")} on this page${range}`;
+}
+
+function stageCounts(rows: readonly Row[]): string {
+  const counted = (...stages: readonly Row["stage"][]) => rows.filter(({ stage }) => stages.includes(stage)).length;
+  const parts = [
+    [counted("work"), counted("work") === 1 ? "needs work" : "need work"],
+    [counted("ready"), "ready to close"],
+    [counted("soft", "hard"), "closed"],
+  ] as const;
+  const texts = parts.filter(([size]) => size > 0).map((part) => part.join(" "));
+  return texts.length === 0 ? "" : `: ${texts.join(", ")}`;
+}
+
+function MonthTable({ rows, period, after }: Selection & { readonly rows: readonly Row[] }) {
+  const { tenant } = useShared();
+  // The report links back to this view, although its sequence selects a tenant.
+  const report = (prefix: string) => linkTo(["sequences", prefix, period], { from: "month-end", tenant, after });
+  const figure = (title: string, read: (figures: Review["figures"]) => number | null): Column<Row> => ({
+    title,
+    class: "number",
+    cell: ({ review }) => {
+      const value = review === undefined ? null : read(review.figures);
+      return value === null ? "–" : count(value);
+    },
+  });
+  const columns: readonly Column<Row>[] = [
+    {
+      title: "Sequence",
+      cell: ({ prefix, review }) => (
+        <>
+          <a href={report(prefix)}>{prefix}</a>
+          <span class="aside">{review?.figures.description}</span>
+        </>
+      ),
+    },
+    figure("Issued", ({ total }) => total),
+    figure("Unconfirmed", ({ unconfirmed }) => unconfirmed),
+    figure("Gaps", (figures) => figures.void + figures.released + figures.skipped),
+    { title: "State", cell: (row) => <State {...row} /> },
+    {
+      title: "Next step",
+      cell: ({ prefix, stage }) => (
+        <a href={report(prefix)}>
+          {stage === "work" ? "Settle" : stage === "ready" ? "Review" : "Print"}
+          <span class="unseen"> {prefix}</span>
+        </a>
+      ),
+    },
+  ];
+  return (
+    <>
+      <Table label="The month of each sequence" rows={rows} columns={columns} keyOf={({ prefix }) => prefix} />
+      <p class="hint">
+        Gaps are void, released and skipped numbers. They don't prevent a close: the report lists each with its reason.
+        {rows.some(({ review }) => review?.figures.unconfirmed === null) &&
+          " A dash under Unconfirmed means that none of the period's numbers was confirmed, so all count as in use."}
+      </p>
+    </>
+  );
+}
+
+function State({ stage, work, review }: Row) {
+  const isClosed = stage === "work" && review?.figures.mode === "soft";
+  return (
+    <>
+      <span class={stage === "work" ? "bad-text" : ""}>{isClosed ? "Closed, but needs work" : STATES[stage]}</span>
+      <span class="aside">{capitalised(work.join(", "))}</span>
+    </>
+  );
+}
+
+/** @param name the parts of the file's name */
+function SaveTogether({ rows, name }: { readonly rows: readonly Row[]; readonly name: readonly unknown[] }) {
+  const { connection, showToast } = useShared();
+  const attempt = useAttempt();
+  const [progress, setProgress] = useState<string>();
+  const closed = rows.flatMap(({ review }) => (review === undefined || review.figures.mode === "open" ? [] : review));
+  if (closed.length === 0) return null;
+  const save = async (): Promise<void> => {
+    setProgress("Saving …");
+    await attempt(async () => {
+      const zip = await loadAuditorFiles(connection, closed, (done, total) =>
+        setProgress(`Saving ${done} of ${total} …`),
+      );
+      const fileName = `${["month-end", ...name].filter(Boolean).join("-").replace(":", "@")}.zip`;
+      saveAs(zip, fileName);
+      showToast(`Saved ${fileName}, with the auditor's file for ${pluralize(closed.length, "closed sequence")}`);
+    });
+    setProgress(undefined);
+  };
+  const isAll = closed.length === rows.length;
+  return (
+    <button type="button" class={isAll ? "primary" : ""} disabled={progress !== undefined} onClick={() => void save()}>
+      {progress ?? `Save ${pluralize(closed.length, "file")} for the auditor`}
+    </button>
+  );
+}

@@ -1,0 +1,135 @@
+import { selects, withTenant } from "../../sequence/tenants.js";
+import type { Access } from "../access.js";
+import { CallFailure, type Connection } from "../api/connection.js";
+import { pluralize } from "../format.js";
+import { type ClosingFields, closePeriod, loadAuditorFile, loadReview, type Review } from "../sequences/report.js";
+
+/** Each sequence costs a report, so a page is short. */
+const PAGE = 100;
+const AT_ONCE = 4;
+/** A browser holds the files in memory twice. */
+const ZIP_BYTES_MAX = 256 * 1024 ** 2;
+
+/** In the order of the table. */
+export const STAGES = ["work", "ready", "soft", "hard"] as const;
+
+/** One sequence's month. */
+export interface Row {
+  readonly prefix: string;
+  readonly stage: (typeof STAGES)[number];
+  /** What to do before it is closed. */
+  readonly work: readonly string[];
+  /** Absent if the report failed. */
+  readonly review?: Review;
+}
+
+export interface Selection {
+  readonly period: string;
+  /** The page starts after this sequence. */
+  readonly after: string;
+}
+
+export type OnProgress = (done: number, total: number) => void;
+
+/** Loads one page of sequences with their reports. Rows that need work come first. */
+export async function loadRows(
+  { connection, tenant, patterns }: Access & { readonly connection: Connection },
+  { period, after }: Selection,
+  onProgress: OnProgress,
+  signal: AbortSignal,
+) {
+  const request = { after, starts_with: withTenant(tenant, ""), limit: PAGE, with_status: true };
+  const { sequences, next } = await connection.call("listSequences", request, { signal });
+  const prefixes = sequences
+    // Only the tenants' copies of such a definition have numbers.
+    .filter(({ tenant_required: isOnlyShared, status }) => !isOnlyShared || status?.total_generated)
+    .map(({ prefix }) => prefix)
+    // A tenant's key also lists the shared definitions, but can't read their reports.
+    .filter((prefix) => patterns.some((pattern) => pattern === "" || selects(pattern, prefix)));
+  const rows = await mapAll(prefixes, onProgress, (prefix) => loadRow(connection, prefix, period, signal));
+  return { rows: STAGES.flatMap((stage) => rows.filter((row) => row.stage === stage)), prefixes, next };
+}
+
+async function loadRow(connection: Connection, prefix: string, period: string, signal?: AbortSignal): Promise<Row> {
+  try {
+    const review = await loadReview(connection, prefix, period, signal);
+    const { mode } = review.figures;
+    const closed = mode === "soft" || mode === "hard" ? mode : "ready";
+    return { prefix, review, work: review.work, stage: review.work.length > 0 ? "work" : closed };
+  } catch (error) {
+    return { prefix, stage: "work", work: [`couldn't be checked: ${ownFailure(error)}`] };
+  }
+}
+
+/** @returns the message of a failure that only concerns one sequence. @throws any other, which the next sequence would meet too */
+function ownFailure(error: unknown): string {
+  if (error instanceof CallFailure && [404, 409, 500].includes(error.status)) return error.message;
+  throw error;
+}
+
+/**
+ * Closes the period of each sequence that is still ready. One sequence's failure doesn't stop the others.
+ * @returns a line for each that wasn't closed
+ */
+export async function closeAll(
+  connection: Connection,
+  prefixes: readonly string[],
+  period: string,
+  fields: ClosingFields,
+  onProgress: OnProgress,
+): Promise<readonly string[]> {
+  const failures = await mapAll(prefixes, onProgress, async (prefix) => {
+    // The page may be hours old.
+    const { work } = await loadRow(connection, prefix, period);
+    if (work.length > 0) return [`${prefix} wasn't closed: ${work.join(", ")}`];
+    return closePeriod(connection, prefix, period, fields).then(
+      () => [],
+      (error: unknown) => [`${prefix} wasn't closed: ${ownFailure(error)}`],
+    );
+  });
+  return failures.flat();
+}
+
+/** Packs the auditor's file of each sequence into one ZIP file. */
+export async function loadAuditorFiles(connection: Connection, reviews: readonly Review[], onProgress: OnProgress) {
+  const files = new Map<string, readonly [name: string, content: Uint8Array]>();
+  let bytes = 0;
+  await mapAll(reviews, onProgress, async (review) => {
+    const file = await loadAuditorFile(connection, review);
+    bytes += file.size;
+    if (bytes > ZIP_BYTES_MAX) {
+      throw new Error(
+        `The files of these ${pluralize(reviews.length, "sequence")} exceed 256 MiB. Save each from its report.`,
+      );
+    }
+    const content = new Uint8Array(await file.arrayBuffer());
+    // Where file names ignore case, unpacking would replace INV's file with inv's.
+    let name = review.fileName;
+    for (let copy = 2; files.has(name.toLowerCase()); copy++)
+      name = review.fileName.replace(/\.json$/, `_${copy}.json`);
+    files.set(name.toLowerCase(), [name, content]);
+  });
+  return (await import("./zip.js")).zip(files.values());
+}
+
+/** Maps a few items at a time. After a failure it starts no more, and waits for those that have started. */
+async function mapAll<Item, Result>(
+  items: readonly Item[],
+  onProgress: OnProgress,
+  map: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const waiting = items.entries();
+  const results: Result[] = [];
+  const failures: unknown[] = [];
+  let done = 0;
+  const workOff = async (): Promise<void> => {
+    for (const [index, item] of waiting) {
+      if (failures.length > 0) return;
+      results[index] = await map(item);
+      onProgress(++done, items.length);
+    }
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, () => workOff().catch((error: unknown) => failures.push(error))));
+  if (failures.length > 0) throw failures[0];
+  return results;
+}

@@ -1,0 +1,270 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { unzipSync } from "fflate";
+import t, { type Test } from "tap";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { requireAccessible } from "../../console/keyboard.js";
+import { confirm, draw, voided } from "../../sequence/world.js";
+
+const DESK = { width: 1200, height: 760 };
+const PHONE = { width: 360, height: 740 };
+const OCTOBER = "2026-10-15";
+
+/** A node with the shared sequence INV, and a browser whose clock agrees with it. */
+async function openConsole(t: Test) {
+  const server = await startServerWithKeys(t);
+  const { app, world, asked } = server;
+  const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
+  const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC", viewport: DESK });
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  const shared = { description: "Invoices", per_tenant: true, tenant_required: true };
+  await asked("POST", "/sequences/INV", { format_template: "INV-{SEQ:4}", ...shared });
+  const table = page.getByRole("table", { name: "The month of each sequence" });
+  return {
+    ...server,
+    page,
+    signIn: async (key: string, route = "sequences") => {
+      await page.clock.setFixedTime(world.time);
+      await page.goto("about:blank");
+      await page.goto(`${home}#/${route}${route.includes("?") ? "&" : "?"}key=${key}`);
+    },
+    see: (text: string | RegExp) => page.getByText(text).first().waitFor(),
+    press: (name: string) => page.getByRole("button", { name, exact: true }).last().click(),
+    follow: (name: string) => page.getByRole("link", { name, exact: true }).click(),
+    /** The sequence, its three figures and its state. */
+    rows: async () => {
+      const cells = await table.locator("td > div").evaluateAll((all) => all.map((one) => one.firstChild?.textContent));
+      return Array.from({ length: cells.length / 6 }, (_, row) => cells.slice(row * 6, row * 6 + 5).join(" | "));
+    },
+    /** Draws for documents of October, and confirms the first ones. */
+    invoices: async (tenant: string, count: number, confirmed: number) => {
+      const prefix = `${tenant}:INV`;
+      await asked("POST", `/tenants/${tenant}`, {});
+      for (let counter = 1; counter <= count; counter++) {
+        world.apply(draw(prefix, { documentDate: OCTOBER, documentRef: `${tenant}-order-${700 + counter}` }));
+        if (counter <= confirmed) world.apply(confirm({ prefix, counter, date: OCTOBER }));
+      }
+    },
+  };
+}
+
+t.test("a bookkeeper closes the month of three tenants in the console", { skip: noBrowser }, async (t) => {
+  const { world, asked, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
+  const shoot = camera(page);
+  const unconfirmed = (within = page.locator("main")) =>
+    within.getByRole("table", { name: "Unconfirmed numbers" }).first();
+  const settle = async (list: ReturnType<typeof unconfirmed>, number: string, action: "Confirm" | "Void") => {
+    const row = list.getByRole("row", { name: number });
+    await row.getByRole("button", { name: action }).click();
+    const dialog = page.getByRole("dialog", { name: `${action} ${number}` });
+    if (action === "Void") await dialog.getByLabel("Reason").fill("the draft was deleted");
+    await shoot(`${action.toLowerCase()}-dialog`);
+    await dialog.getByRole("button", { name: action }).click();
+    await row.waitFor({ state: "detached" });
+  };
+  const fitsPhone = async (t: Test, name: string) => {
+    await page.setViewportSize(PHONE);
+    const overflow = `[document.documentElement, ...document.querySelectorAll("dialog")].map((box) => box.scrollWidth - box.clientWidth)`;
+    t.equal(Math.max(...(await page.evaluate<number[]>(overflow))), 0, `${name} fits a phone`);
+    await shoot(`phone-${name}`);
+    await page.setViewportSize(DESK);
+  };
+
+  await invoices("acme", 12, 12);
+  await invoices("globex", 9, 7);
+  await invoices("initech", 5, 4);
+  world.apply(voided("acme:INV", 4, { reason: "wrong address" }));
+  world.time += 7_200_000;
+  world.apply(draw("initech:INV", { documentDate: "2026-10-31", documentRef: "initech-order-706" }));
+  await signIn(await make("maria", "operator"));
+
+  await t.test("last month is shown, with the rows that need work first", async (t) => {
+    await page.getByRole("link", { name: "initech:INV" }).waitFor();
+    await shoot("sequences");
+    await follow("Month-end");
+    await see("Checked 3 sequences: 2 need work, 1 ready to close.");
+    t.same(await rows(), [
+      "globex:INV | 9 | 2 | 0 | Needs work",
+      "initech:INV | 6 | 2 | 0 | Needs work",
+      "acme:INV | 12 | 0 | 1 | Ready to close",
+    ]);
+    await requireAccessible(t, page, "the month's end");
+    await shoot("month-end");
+    await fitsPhone(t, "month-end");
+  });
+
+  await t.test("a row leads to its unconfirmed numbers, and back to all tenants", async (t) => {
+    await follow("Settle globex:INV");
+    await see("2 numbers of October 2026 were drawn but never confirmed");
+    await requireAccessible(t, page, "a report with unconfirmed numbers");
+    await shoot("settle");
+    await fitsPhone(t, "settle");
+    await settle(unconfirmed(), "INV-0008", "Confirm");
+    await settle(unconfirmed(), "INV-0009", "Void");
+    await page.getByRole("table", { name: "Gaps" }).getByText("the draft was deleted").waitFor();
+    await shoot("settled");
+    await follow("Back to Month-end");
+    await see("Checked 3 sequences: 1 needs work, 2 ready to close.");
+  });
+
+  await t.test("the close dialog settles numbers too, even those of the last hour", async (t) => {
+    await follow("Settle initech:INV");
+    await press("Close October 2026");
+    const list = unconfirmed(page.getByRole("dialog"));
+    await list.getByRole("row", { name: /INV-0006.*In the last hour/ }).waitFor();
+    await shoot("close-one-dialog");
+    await fitsPhone(t, "close-one-dialog");
+    await settle(list, "INV-0005", "Void");
+    await settle(list, "INV-0006", "Confirm");
+    t.same((await asked("GET", "/periods/initech:INV")).body["closings"], [], "settling closes nothing");
+    await press("Cancel");
+    await follow("Back to Month-end");
+    await see("Checked 3 sequences: 3 ready to close.");
+    await shoot("all-ready");
+  });
+
+  await t.test("all are closed together, and the auditor verifies their files", async (t) => {
+    await press("Close 3 ready sequences");
+    await page.getByLabel("Mode").selectOption("Close permanently");
+    await page.getByLabel("Your name").fill("Maria Lopez");
+    await shoot("close-together-dialog");
+    await press("Close 3 sequences");
+    await see("Checked 3 sequences: 3 closed.");
+    t.same(await rows(), [
+      "acme:INV | 12 | 0 | 1 | Closed permanently",
+      "globex:INV | 9 | 0 | 1 | Closed permanently",
+      "initech:INV | 6 | 0 | 1 | Closed permanently",
+    ]);
+    const [saved] = await Promise.all([page.waitForEvent("download"), press("Save 3 files for the auditor")]);
+    await shoot("closed-and-saved");
+    t.equal(saved.suggestedFilename(), "month-end-2026-10.zip");
+    const files = Object.entries(unzipSync(await readFile(await saved.path())));
+    t.same(
+      files.map(([name]) => name).sort(),
+      ["acme", "globex", "initech"].map((id) => `${id}@INV-2026-10.json`),
+    );
+    const folder = t.testdir();
+    for (const [name, content] of files) {
+      await writeFile(join(folder, name), content);
+      const { stdout } = await folio(["verify", join(folder, name), "-o", "json"]);
+      t.has(JSON.parse(stdout), { valid: true, checked_reports: 1 }, name);
+      const report = { mode: "hard", unconfirmed: 0, closed: { generated_by: "Maria Lopez" } };
+      t.has(JSON.parse(Buffer.from(content).toString()), report, name);
+    }
+    await follow("Print globex:INV");
+    await see("The period is closed permanently");
+    await shoot("report");
+    await follow("Month-end");
+    await see("Checked 1 sequence: 1 closed.");
+    await follow("Show all tenants");
+    await see("Checked 3 sequences: 3 closed.");
+  });
+
+  await t.test("a number is found after 2 000 other draws and a void", async (t) => {
+    const prefix = "globex:INV";
+    for (let one = 0; one < 2000; one++) await asked("POST", "/next", { prefix, document_ref: `later-${one}` });
+    t.equal((await asked("POST", "/void", { prefix, counter: 2008, reason: "the order was cancelled" })).status, 200);
+    await follow("Numbers");
+    await page.getByLabel("A number or a document").fill("INV-0003");
+    await press("Find");
+    await page.locator(".lives").getByText("globex-order-703").first().waitFor();
+    t.equal(await page.getByText("No number or document matches").count(), 0);
+    await shoot("search");
+  });
+
+  await t.test("a number of the last hour is confirmed on its own page", async (t) => {
+    await page.getByLabel("A number or a document").fill("INV-2009");
+    await press("Find");
+    await press("Confirm");
+    await page.getByRole("dialog").getByRole("button", { name: "Confirm" }).click();
+    await page.getByRole("heading", { name: "INV-2009 of globex:INV confirmed" }).waitFor();
+    t.same(await page.locator(".lives button").allTextContents(), ["Explain", "Correct the date", "Void"]);
+  });
+
+  await t.test("a sequence's page starts with its recent numbers, and no button stands out", async (t) => {
+    await follow("globex:INV");
+    const recent = page.getByRole("table", { name: "Recent numbers" }).getByRole("row");
+    await recent.first().waitFor();
+    const expected = [/^INV-2009Confirmedlater-1999/, /^INV-2008Void/, /^INV-2007Issued/, /^INV-2006/, /^INV-2005/];
+    t.match((await recent.allTextContents()).slice(1), expected);
+    t.equal(await page.locator("main h2").first().textContent(), "Recent numbers");
+    t.equal(await page.locator("main .primary, main pre:visible").count(), 0);
+    await see("2026-10-01 to 2026-10-31: closed permanently");
+    await shoot("sequence");
+    await fitsPhone(t, "sequence");
+    await follow("Sequences");
+    await press("New sequence");
+    await page.getByLabel("Prefix", { exact: true }).fill("globex:CN");
+    await see("CN2026-0002");
+    await shoot("new-sequence");
+    await fitsPhone(t, "new-sequence");
+  });
+});
+
+t.test("the month's end with many tenants, and with failures", { skip: noBrowser }, async (t) => {
+  const { asked, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
+  const closings = async (prefix: string) => (await asked("GET", `/periods/${prefix}`)).body["closings"];
+  for (let id = 100; id < 204; id++) await invoices(`t${id}`, 2, id === 203 ? 1 : 2);
+  const operator = await make("maria", "operator");
+
+  await t.test("a page says how far it has looked, and a report leads back to it", async (t) => {
+    const reports: string[] = [];
+    page.on("request", (request) => request.url().includes("/report?") && reports.push(request.url()));
+    await signIn(operator, "month-end");
+    await see(/^Checked 99 sequences on this page, from t100:INV to t198:INV: 99 ready.*haven't been checked/);
+    t.equal(reports.length, 99, "only this page's reports were loaded");
+    await follow("Next page");
+    await follow("Settle t203:INV");
+    await follow("Back to Month-end");
+    await see("from t199:INV to t203:INV: 1 needs work, 4 ready to close.");
+  });
+
+  await t.test("a sequence that fails, or needs work by now, stays open and doesn't stop the others", async (t) => {
+    await asked("POST", "/next", { prefix: "t199:INV", document_date: OCTOBER });
+    const refusal = { status: 409, json: { code: "CONFLICT", detail: "too many closings" } };
+    await page.route(/t200.*\/close$/, (route) => route.fulfill(refusal));
+    await press("Close 4 ready sequences");
+    await press("Close 4 sequences");
+    await see("t199:INV wasn't closed: 1 unconfirmed number");
+    await see("t200:INV wasn't closed: too many closings");
+    await see("2 need work, 1 ready to close, 2 closed.");
+    const closed = [{ mode: "soft" }];
+    t.match(await Promise.all([199, 200, 201, 202, 203].map((id) => closings(`t${id}:INV`))), [
+      [],
+      [],
+      closed,
+      closed,
+      [],
+    ]);
+    await page.unrouteAll();
+  });
+
+  await t.test("a sequence whose report fails isn't called ready", async (t) => {
+    const failure = { status: 500, json: { code: "INTERNAL_ERROR", detail: "no report" } };
+    await page.route(/t200.*\/report\?/, (route) => route.fulfill(failure));
+    await press("Show");
+    await see("Couldn't be checked: no report");
+    t.equal((await rows())[1], "t200:INV | – | – | – | Needs work");
+    await page.unrouteAll();
+  });
+
+  await t.test("a month that doesn't exist is one error", async (t) => {
+    await page.getByLabel("Month or year").fill("2026-13");
+    await press("Show");
+    t.match(await page.getByRole("alert").textContent(), /^period must be/);
+  });
+
+  await t.test("a key sees its own tenants, and only an operator can close", async (t) => {
+    await signIn(await make("auditor", "reader", { prefixes: ["t100:*", "t201:*"] }), "month-end");
+    await see("Checked 2 sequences: 1 ready to close, 1 closed.");
+    t.same(await page.locator("main button").allTextContents(), ["Show", "Save 1 file for the auditor"]);
+    await signIn(await make("tom", "operator", { prefixes: ["t201:*"] }), "month-end");
+    await press("Close 1 sequence permanently");
+    await press("Close 1 sequence");
+    await page.getByRole("cell", { name: "Closed permanently" }).waitFor();
+    t.match(await closings("t201:INV"), [{ mode: "hard" }]);
+  });
+});
