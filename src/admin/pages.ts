@@ -14,8 +14,8 @@ type ListName = Exclude<PagedName, "listCheckpoints">;
 type Item<Name extends PagedName> = Extract<Body<Name>[keyof Body<Name>], readonly unknown[]>[number];
 
 /**
- * Yields the pages of a list, from `request.after` to its end. A node limits the work for each page, so a short or
- * empty page doesn't mean that the list has ended. Each page is requested with the fields that `request` has by then.
+ * Yields the pages of a list, from `request.after` to its end. A node limits the work for each page, and so may send
+ * empty ones: those are skipped, unless they end the list. Each page is requested with the fields that `request` has by then.
  */
 export function pages<Name extends PagedName, Given extends Request<Name>>(
   client: Api,
@@ -26,13 +26,16 @@ export function pages<Name extends PagedName, Given extends Request<Name>>(
 }
 
 /** Like `pages`, for a route that isn't called by name. */
-export async function* follow<One extends object>(first: string | undefined, read: (after?: string) => Promise<One>) {
-  for (let after = first; ; ) {
+export async function* follow<One extends object>(
+  start: string | undefined,
+  read: (after?: string) => Promise<One>,
+): AsyncGenerator<One> {
+  for (let after = start; ; ) {
     const page = await read(after);
-    yield page;
     const { next = null } = page as Page;
     // Events have no last page: their cursor stays where it is.
-    if (next === null || next === (after ?? "")) return;
+    if (next === null || next === (after ?? "")) return yield page;
+    if (listOf(page).length > 0) yield page;
     after = next;
   }
 }
@@ -43,9 +46,17 @@ export async function* items<Name extends ListName, Given extends Request<Name>>
   name: Name,
   request: Exact<Name, Given>,
 ): AsyncGenerator<Item<Name>> {
-  for await (const page of pages<Name, Given>(client, name, { limit: PAGE, ...request })) {
-    yield* Object.values(page).find(Array.isArray) ?? [];
-  }
+  for await (const page of pages<Name, Given>(client, name, { limit: PAGE, ...request })) yield* listOf(page);
+}
+
+function listOf(page: object) {
+  return Object.values(page).find(Array.isArray) ?? [];
+}
+
+/** The first page or item; undefined only if the list has ended without one. */
+export async function first<Entry>(all: AsyncIterable<Entry>, isWanted = (_: Entry): unknown => true) {
+  for await (const entry of all) if (isWanted(entry)) return entry;
+  return undefined;
 }
 
 /** Collects at most `most` wanted items. @returns them, and whether the list has no others */

@@ -3,17 +3,21 @@ import { ANY, withTenant } from "../../sequence/tenants.js";
 import type { Api } from "../calls.js";
 import { FORBIDDEN, unless } from "../errors.js";
 import { readConfig } from "../format-history.js";
-import { items, PAGE } from "../pages.js";
+import { first, items, PAGE, pages } from "../pages.js";
+import type { Body } from "../responses.js";
 
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];
 
 /** Says how a deleted sequence can continue after its last number. A reset to a lower one is rejected, and names the right one. */
 export async function continuationAdvice(client: Api, prefix: string): Promise<string> {
+  const issuesOf = ({ records }: Body<"listRecords">) =>
+    records.filter(({ kind, ranges }) => ISSUING.includes(kind) && ranges?.length);
+  const trail = pages(client, "listRecords", { prefix, order: "desc", limit: PAGE });
   const page = await unless(
     [...FORBIDDEN, "NOT_FOUND"],
-    client.call("listRecords", { prefix, order: "desc", limit: PAGE }),
+    first(trail, (one) => issuesOf(one).length),
   );
-  const issues = page?.records.filter(({ kind, ranges }) => ISSUING.includes(kind) && ranges?.length) ?? [];
+  const issues = page === undefined ? [] : issuesOf(page);
   const { period = "", scope_key: scopeKey = "", epoch } = issues[0] ?? {};
   const own = issues.filter(
     (one) => (one.period ?? "") === period && (one.scope_key ?? "") === scopeKey && one.epoch === epoch,

@@ -3,7 +3,7 @@ import { readGaps, trailOf } from "../audit-reader.js";
 import { type Api, isUnsupported } from "../calls.js";
 import { FORBIDDEN, unless } from "../errors.js";
 import { localDayReader } from "../number-lists/date-column.js";
-import { items, PAGE } from "../pages.js";
+import { first, items, PAGE, pages } from "../pages.js";
 import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";
 import type { JoinedList, ListedSequence } from "./read-files.js";
@@ -11,7 +11,7 @@ import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./
 
 /** Whether any of the latest draws of a sequence or pattern names a document. false if the caller may not read them. */
 export async function usesDocuments(client: Api, prefix: string): Promise<boolean> {
-  const read = client.call(trailOf(prefix), { prefix, kind: "drawn", order: "desc", limit: 100 });
+  const read = first(pages(client, trailOf(prefix), { prefix, kind: "drawn", order: "desc", limit: 100 }));
   const page = await unless([...FORBIDDEN, "NOT_FOUND"], read);
   return page?.records.some((record) => record.document_ref) ?? false;
 }

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { exitCode } from "../../admin/exit-code.js";
 import { property } from "../../admin/json.js";
-import { pages } from "../../admin/pages.js";
+import { first, PAGE, pages } from "../../admin/pages.js";
 import { seriesName } from "../../admin/period-report.js";
 import type { Request } from "../../admin/responses.js";
 import { isPattern } from "../../sequence/tenants.js";
@@ -33,11 +33,8 @@ export function gapsCommand(): Command {
     "folio gaps INV --state void -o json",
     "folio gaps '*:INV' -o csv",
   ]).action((prefix: string, options: PageOptions) =>
-    writePages(
-      options,
-      withSequence(prefix, GAPS),
-      (page) => pages(connect(options), "listGaps", { prefix, state: options.state, ...page }),
-      true,
+    writePages(options, withSequence(prefix, GAPS), (page) =>
+      pages(connect(options), "listGaps", { prefix, state: options.state, ...page }),
     ),
   );
 }
@@ -106,11 +103,8 @@ export function unconfirmedCommand(): Command {
   return addServerOptions(command, examples).action(
     (prefix: string, options: PageOptions & { readonly before: string; readonly since?: string }) => {
       const request = { prefix, drawn_before: options.before, drawn_since: options.since };
-      return writePages(
-        options,
-        withSequence(prefix, UNCONFIRMED),
-        (page) => pages(connect(options), "listUnconfirmed", { ...request, ...page }),
-        true,
+      return writePages(options, withSequence(prefix, UNCONFIRMED), (page) =>
+        pages(connect(options), "listUnconfirmed", { ...request, ...page }),
       );
     },
   );
@@ -141,12 +135,22 @@ export function validateCommand(): Command {
   return addServerOptions(command, ["folio validate INV", "folio validate --issued-twice"]).action(
     async (prefix: string | undefined, options: PageOptions) => {
       const request = { prefix, issued_twice: options.issuedTwice };
-      await writePages(options, SERIES, async function* (first) {
-        for await (const page of pages(connect(options), "validateNumbers", { ...request, ...first })) {
+      const list = (page: object) => pages(connect(options), "validateNumbers", { ...request, ...page });
+      let rest: string | null = null;
+      await writePages(options, SERIES, async function* (start) {
+        for await (const page of list(start)) {
           if (!page.valid) process.exitCode = exitCode.unexpected;
+          rest = page.next;
           yield page;
         }
       });
+      // The exit code is about all series, unless the user chose a page.
+      if (rest === null || (options.limit ?? options.after) !== undefined) return;
+      const later = await first(list({ after: rest, limit: PAGE }), ({ valid }) => !valid);
+      const name = later?.series.find(({ problems }) => problems.length > 0)?.prefix;
+      if (name === undefined) return;
+      process.stderr.write(`${name} has a problem on a later page: run folio validate ${name} -o csv\n`);
+      process.exitCode = exitCode.unexpected;
     },
   );
 }

@@ -1,10 +1,11 @@
 import { Command, Option } from "commander";
 import { isUnsupported } from "../../admin/calls.js";
 import { exitCodeHelp } from "../../admin/exit-code.js";
+import { first, items } from "../../admin/pages.js";
 import type { Body } from "../../admin/responses.js";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import { plainList } from "../../node/config/parsers.js";
-import { tenantOf } from "../../sequence/tenants.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { isPrefix } from "../../sequence/text.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { counter, overlapHours } from "../base/option-values.js";
@@ -165,13 +166,12 @@ async function warnOfLockout(role: string | undefined, options: ConnectionOption
 async function warnOfTenantNames(prefixes: string | undefined, options: ConnectionOptions): Promise<void> {
   const names = parseList(prefixes)?.filter((name) => isPrefix(name) && tenantOf(name) === "") ?? [];
   if (names.length === 0) return;
-  // Sequences without a tenant are listed first. A failed lookup only costs the warning.
-  const page = await connect(options)
-    .call("listSequences", { limit: 1000 })
-    .catch(() => undefined);
-  const sequences = page?.sequences ?? [];
-  if (!sequences.some(({ prefix, per_tenant: isShared }) => isShared || tenantOf(prefix) !== "")) return;
-  for (const name of names.filter((one) => !sequences.some(({ prefix }) => prefix === one))) {
+  const list = (prefix: string) => items(connect(options), "listSequences", { prefix });
+  // A failed lookup only costs the warning.
+  const hasTenants = async () => (await first(list(withTenant(ANY, ANY)))) ?? first(list(ANY), (one) => one.per_tenant);
+  if (!(await hasTenants().catch(() => undefined))) return;
+  for (const name of names) {
+    if (await first(list(name)).catch(() => true)) continue;
     process.stderr.write(
       `Warning: there is no sequence ${name}. For a tenant's sequences, use --prefixes '${name}:*'.\n`,
     );

@@ -8,7 +8,7 @@ import { formatSecurityReport, securityReport } from "../../admin/doctor/securit
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { pages } from "../../admin/pages.js";
+import { first, items, pages } from "../../admin/pages.js";
 import type { AuditEntry } from "../../admin/responses.js";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { findStartupError } from "../../raft/data-dir/local-folders.js";
@@ -121,8 +121,8 @@ function writeFindings(answered: readonly string[], findings: readonly Finding[]
 
 /** The reason that was recorded for the whole sequence after its last forced reset or deletion, if any. */
 async function findExplanation(client: Api, prefix: string): Promise<string | undefined> {
-  const latest = async (kind: AuditChoice, isWanted: (record: AuditEntry) => unknown) =>
-    (await client.call("listRecords", { prefix, kind, order: "desc", limit: 100 })).records.find(isWanted);
+  const latest = (kind: AuditChoice, isWanted: (record: AuditEntry) => unknown) =>
+    first(items(client, "listRecords", { prefix, kind, order: "desc", limit: 100 }), isWanted);
   const explanation = await latest("explained", (record) => !record.document_ref && !record.first_full_number);
   if (explanation === undefined) return undefined;
   const causes = [await latest("reset", ({ force }) => force), await latest("deleted", ({ force }) => force)];

@@ -107,13 +107,11 @@ export async function writePages(
   { output, all, limit, after }: PageOptions,
   listing: Listing,
   read: (query: PageQuery) => AsyncIterable<Page>,
-  skipsEmpty = false,
 ): Promise<void> {
   const isFile = output === "csv" && limit === undefined;
   let isContinuation = false;
   for await (const page of read({ limit: isFile ? PAGE : limit, after })) {
     const { next } = page;
-    if (skipsEmpty && next && list(page, listing.list).length === 0) continue;
     writeListing(output, page, { ...listing, isContinuation });
     isContinuation = true;
     if (!next || isFile || all) continue;

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { first, pages } from "../../admin/pages.js";
 import type { Cluster, Member } from "../../admin/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -60,7 +61,8 @@ export function ClusterPage() {
 function EarlierChanges() {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(
-    (signal) => connection.call("listAllRecords", { kind: "cluster", order: "desc", limit: EVENTS_MAX }, { signal }),
+    (signal) =>
+      first(pages(connection.until(signal), "listAllRecords", { kind: "cluster", order: "desc", limit: EVENTS_MAX })),
     "cluster",
   );
   return (

@@ -1,3 +1,4 @@
+import { first, pages } from "../../admin/pages.js";
 import type { AuditEntry, Request } from "../../admin/responses.js";
 import { inTenant } from "../access.js";
 import { describeAction, describeNumbers } from "../api/audit-record.js";
@@ -101,7 +102,9 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
   const after = given("after");
   const { value, error, reload } = useLoaded(
     (signal) =>
-      connection.call("listAllRecords", { ...filters, prefix, after, order: "desc", limit: PAGE }, { signal }),
+      first(
+        pages(connection.until(signal), "listAllRecords", { ...filters, prefix, after, order: "desc", limit: PAGE }),
+      ),
     `${prefix} ${JSON.stringify(filters)} ${after}`,
   );
   const filter = (event: SubmitEvent): void => {
@@ -122,7 +125,8 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
         <button type="submit">Show</button>
       </form>
       <Failure error={error} onRetry={reload} />
-      {value?.records.length === 0 && <Empty>No records match.</Empty>}
+      {(value ?? error) === undefined && <Empty>Searching …</Empty>}
+      {value?.records.length === 0 && <Empty>No {after && "earlier "}records match.</Empty>}
       {value !== undefined && value.records.length > 0 && (
         <Table
           label="Activity, newest first"

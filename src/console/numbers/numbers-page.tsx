@@ -1,5 +1,9 @@
 import { useState } from "preact/hooks";
+import type { Api } from "../../admin/calls.js";
+import { unless } from "../../admin/errors.js";
+import { first, pages } from "../../admin/pages.js";
 import type { FoundNumbers } from "../../admin/responses.js";
+import { ANY, withTenant } from "../../sequence/tenants.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -12,6 +16,8 @@ import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 
 /** A search of thousands of tenants takes seconds. */
 const SEARCH_TIMEOUT_MS = 60_000;
+/** Tenants may use the same id for their documents. */
+const SEQUENCES_MAX = 20;
 const COUNTER = /^\d{1,15}$/;
 
 const ACTIONS = ["confirm", "release", "void"] as const;
@@ -60,21 +66,43 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
 /** A search that finds no number is tried as a document. */
 function DocumentRecords({ term, patterns, hasNumbers }: Search & { readonly hasNumbers: boolean }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded(async (signal) => {
-    const read = (prefix: string) =>
-      connection.call("listAllRecords", { prefix, document_ref: term, order: "desc" }, { signal });
-    const records = (await Promise.all(patterns.map(read))).flatMap((page) => page.records);
-    return withoutRepeats(records);
-  }, `${patterns} ${term}`);
+  const { value, error, reload } = useLoaded(
+    (signal) => readDocument(connection.until(signal), term, patterns),
+    `${patterns} ${term}`,
+  );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   const where = patterns[0] === "" ? "" : ` in ${patterns.join(", ")}`;
-  if (value.length === 0) return hasNumbers ? null : <Empty>No number or document matches {term + where}.</Empty>;
+  if (value.records.length === 0)
+    return hasNumbers ? null : <Empty>No number or document matches {term + where}.</Empty>;
   return (
     <section class="card lives">
       <h2>{term}</h2>
-      <Records records={value} />
+      <Records records={value.records} />
+      {!value.isComplete && (
+        <a href={linkTo(["numbers"], { document_ref: term })}>Look for earlier numbers of this document</a>
+      )}
     </section>
   );
+}
+
+/** A document's latest records in each sequence. Numbers that it had before those take a scan of the audit trail. */
+async function readDocument(client: Api, term: string, patterns: readonly string[]) {
+  const read = (prefix: string) =>
+    first(pages(client, "listAllRecords", { prefix, document_ref: term, order: "desc" }));
+  const lookUp = async (prefix: string) => {
+    // A pattern with too many sequences is rejected. The link to the audit trail covers those.
+    const found = await unless(
+      ["NOT_FOUND", "VALIDATION_ERROR"],
+      client.call("findNumbers", { prefix, document_ref: term }),
+    );
+    return found && "sequences" in found ? found.sequences.map((one) => one.prefix) : [];
+  };
+  const latest = await Promise.all(patterns.map(read));
+  const unfinished = patterns.filter((_, place) => latest[place]?.next);
+  const sequences = await Promise.all(unfinished.flatMap((one) => one || [ANY, withTenant(ANY, ANY)]).map(lookUp));
+  for (const prefix of sequences.flat().slice(0, SEQUENCES_MAX)) latest.push(await read(prefix));
+  const records = withoutRepeats(latest.flatMap((page) => page?.records ?? []));
+  return { records: records.toSorted((a, b) => b.time.localeCompare(a.time)), isComplete: unfinished.length === 0 };
 }
 
 /** A key's patterns may overlap. */

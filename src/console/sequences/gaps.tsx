@@ -1,3 +1,4 @@
+import { first, pages } from "../../admin/pages.js";
 import type { Gap } from "../../admin/responses.js";
 import { coversScope } from "../access.js";
 import { DialogButton } from "../components/dialog-button.js";
@@ -25,7 +26,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
   const maySettle = ({ scope_key: key }: Gap) =>
     may("drawer") && (!key.startsWith("site=") || coversScope(shared, key));
   const { value, error, reload } = useLoaded(
-    (signal) => connection.call("listGaps", { prefix, limit: SHOWN }, { signal }),
+    (signal) => first(pages(connection.until(signal), "listGaps", { prefix, limit: SHOWN })),
     `${prefix} ${round}`,
   );
   const columns: readonly Column<Gap>[] = [

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { orShared } from "../../admin/audit-reader.js";
+import { collect, items } from "../../admin/pages.js";
 import type { Body, Definition, Status } from "../../admin/responses.js";
 import { fileStem, localName } from "../../sequence/tenants.js";
 import { DialogButton, Opener } from "../components/dialog-button.js";
@@ -44,7 +45,8 @@ interface NextNumbersProps {
 function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(async (signal) => {
-    const { series } = await connection.call("validateNumbers", { prefix, limit: SERIES_MAX }, { signal });
+    const all = items(connection.until(signal), "validateNumbers", { prefix });
+    const { entries: series, isComplete } = await collect(all, SERIES_MAX);
     const scopeField = (name: string) => ({ [scope]: name });
     const begin = `${scope}=`;
     const keys = series.map(({ scope_key: key }) => key).filter((key) => key.startsWith(begin));
@@ -57,14 +59,15 @@ function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
       );
       return { name, next };
     });
-    return { counters: await Promise.all(shown), more: names.length - shown.length };
+    return { counters: await Promise.all(shown), more: names.length - shown.length, isComplete };
   }, `${prefix} ${scope} ${drawn}`);
   const columns: readonly Column<Counter>[] = [
     { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, sortKey: ({ name }) => name },
     { title: "Next number", cell: ({ next }) => next ?? "none", class: "full-number" },
   ];
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  if (value.counters.length === 0) return <Empty>No {fieldLabel(scope)} has drawn a number yet.</Empty>;
+  if (value.counters.length === 0 && value.isComplete)
+    return <Empty>No {fieldLabel(scope)} has drawn a number yet.</Empty>;
   return (
     <section class="card">
       <h2>Next number of each {fieldLabel(scope)}</h2>
@@ -74,7 +77,12 @@ function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
         columns={columns}
         keyOf={({ name }) => name}
       />
-      {value.more > 0 && <p class="aside">And {value.more} more.</p>}
+      {value.isComplete && value.more > 0 && <p class="aside">And {value.more} more.</p>}
+      {!value.isComplete && (
+        <p class="aside">
+          There may be more. <code>folio validate {prefix}</code> lists them all.
+        </p>
+      )}
     </section>
   );
 }

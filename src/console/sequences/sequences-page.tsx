@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { collect, items } from "../../admin/pages.js";
 import type { Body, Request } from "../../admin/responses.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import { inTenant } from "../access.js";
@@ -85,10 +86,11 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
 function UnusedCopies({ used }: { readonly used: readonly Listed[] }) {
   const { connection, tenant } = useShared();
   const { value } = useLoaded(
-    (signal) => connection.call("listSequences", { prefix: ANY, limit: SHARED_MAX }, { signal }),
+    (signal) =>
+      collect(items(connection.until(signal), "listSequences", { prefix: ANY }), SHARED_MAX, (one) => one.per_tenant),
     "shared",
   );
-  const copies = (value?.sequences ?? []).flatMap((one) => (one.per_tenant ? withTenant(tenant, one.prefix) : []));
+  const copies = (value?.entries ?? []).map((one) => withTenant(tenant, one.prefix));
   const unused = copies.filter((copy) => !used.some(({ prefix }) => prefix === copy));
   if (unused.length === 0) return null;
   return (

@@ -13,6 +13,7 @@ import {
   release,
   reserve,
   reset,
+  voided,
   World,
 } from "../world.js";
 
@@ -163,6 +164,37 @@ t.test("filtering a long journal by document doesn't require a full scan, with o
   await world.restart();
   const confirmed = await page(world, { filter: { documentRef: "order-3" } });
   t.match(confirmed, { records: [{ kind: "confirmed", messageId: `${world.index}-0` }], next: undefined });
+});
+
+t.test("newest first, a document's latest draw is on the first page, even if a number was voided", async (t) => {
+  const world = new World();
+  world.number("A", { documentRef: "order-1" });
+  world.apply(release({ prefix: "A", counter: 1 }));
+  for (let entry = 0; entry < 600; entry++) world.number("A");
+  world.number("A", { documentRef: "order-1" });
+  const latest = `${world.index}-0`;
+  for (let entry = 0; entry < 1200; entry++) world.number("A");
+  t.match(world.apply(voided("A", 5)), { kind: "voided" });
+  const filter = { documentRef: "order-1" };
+  for (const asked of [{ filter }, { filter, prefix: "A" }, { filter, prefix: "*" }]) {
+    t.same(idsOf((await page(world, { ...asked, newestFirst: true })).records), [latest]);
+    t.same(idsOf((await all(world, { ...asked, newestFirst: true })).records), [latest, "1-0"]);
+    t.same(idsOf((await all(world, asked)).records), ["1-0", latest]);
+  }
+});
+
+t.test("newest first, a tenant's records are found without reading other tenants'", async (t) => {
+  const world = new World();
+  for (const name of ["A", "B", "C"]) world.configured(name, { perTenant: true });
+  for (let entry = 0; entry < 90; entry++) {
+    world.entry([draw(`acme:${entry < 40 ? "A" : prefixOf(entry)}`), draw(entry % 5 === 0 ? "acme:B" : "globex:A")]);
+  }
+  world.apply({ kind: "delete", provenance: NOBODY, prefix: "acme:C", reason: "a mistake", force: true });
+  for (let entry = 0; entry < 1200; entry++) world.number("globex:A");
+  const scanned = idsOf((await all(world, { prefix: "acme:*" })).records).reverse();
+  t.equal(scanned.length, 109);
+  const found = await all(world, { prefix: "acme:*", newestFirst: true });
+  t.same([idsOf(found.records), found.pages], [scanned, 2]);
 });
 
 t.test(

@@ -1,7 +1,7 @@
 import { readJournal, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { AuditFilter } from "../../query.js";
-import { isPattern } from "../../tenants.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";
+import type { Candidates } from "../tables/documents.js";
 
 /** A range of entries, both ends included; empty if `last` is before `first`. */
 export interface Span {
@@ -15,11 +15,13 @@ export interface Walk {
   /** Returns the newest entry, which advances during the scan. */
   readonly newest: () => number;
   readonly prefix: string | undefined;
+  /** The sequences that `prefix` selects, if their audit rows are to be used. */
+  readonly sequences: readonly string[] | undefined;
   readonly newestFirst: boolean;
   /** Ascending and disjoint. */
   readonly spans: readonly Span[];
-  /** The only entries that can match, ascending; undefined: any can. */
-  readonly among: readonly number[] | undefined;
+  /** undefined: any entry can match. No span reaches across `scanUntil`. */
+  readonly among: Candidates | undefined;
 }
 
 const ENTRIES_PER_STEP = 16;
@@ -45,13 +47,13 @@ export async function* entriesFrom(state: StateStore, walk: Walk, index: number)
 
 /** Returns the walk's next few entries; none at its end. */
 async function nextEntries(state: StateStore, walk: Walk, index: number): Promise<readonly number[]> {
-  const { newestFirst, among, prefix } = walk;
+  const { newestFirst } = walk;
   const spans = newestFirst ? walk.spans.toReversed() : walk.spans;
   for (const span of spans) {
     const first = newestFirst ? span.first : Math.max(index, span.first);
     const last = Math.min(newestFirst ? index : walk.newest(), span.last);
     if (first > last) continue;
-    const entries = await entriesWithin(state, { first, last }, { newestFirst, among, prefix });
+    const entries = await entriesWithin(state, { first, last }, walk);
     if (entries.length > 0) return entries;
   }
   return [];
@@ -60,18 +62,22 @@ async function nextEntries(state: StateStore, walk: Walk, index: number): Promis
 async function entriesWithin(
   state: StateStore,
   { first, last }: Span,
-  { newestFirst, among, prefix }: Pick<Walk, "newestFirst" | "among" | "prefix">,
+  { newestFirst, among, sequences }: Walk,
 ): Promise<readonly number[]> {
-  if (among !== undefined) {
-    const within = among.filter((index) => index >= first && index <= last);
+  if (among !== undefined && first > among.scanUntil) {
+    const within = among.entries.filter((index) => index >= first && index <= last);
     return newestFirst ? within.reverse() : within;
   }
-  if (prefix === undefined || isPattern(prefix) || last - first < NEAR) {
+  if (sequences === undefined || last - first < NEAR) {
     const length = Math.min(last - first + 1, ENTRIES_PER_STEP);
     return Array.from({ length }, (_, index) => (newestFirst ? last - index : first + index));
   }
-  const range = { ...auditRange(prefix, { first, last }), limit: ENTRIES_PER_STEP, reverse: newestFirst };
-  return (await scanRows(state, range)).map(({ key }) => auditIndexOf(key));
+  const found = new Set<number>();
+  for (const prefix of sequences) {
+    const range = { ...auditRange(prefix, { first, last }), limit: ENTRIES_PER_STEP, reverse: newestFirst };
+    for (const { key } of await scanRows(state, range)) found.add(auditIndexOf(key));
+  }
+  return [...found].sort((a, b) => (newestFirst ? b - a : a - b)).slice(0, ENTRIES_PER_STEP);
 }
 
 /**

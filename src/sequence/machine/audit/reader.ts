@@ -6,11 +6,11 @@ import { type AuditFilter, type AuditRecord, type EventRecord, LATEST, type Quer
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { foldedDocument, normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
-import { selects } from "../../tenants.js";
+import { ANY, isPattern, selects, tenantOf } from "../../tenants.js";
 import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { DocumentEntries } from "../tables/documents.js";
+import { DocumentEntries, eachPrefix } from "../tables/documents.js";
 import { entriesFrom, spansOf, type Walk, withOwnSpan } from "./journal-scan.js";
 import { auditRecord } from "./record.js";
 
@@ -22,6 +22,8 @@ const MESSAGE_ID = /^(\d{1,16})-(\d{1,9})(-\d{1,9})?$/;
 const COMMANDS_PER_SLICE = 64;
 /** A page ends after this many blocks even if no record matched. Its `next` continues the search. */
 const BLOCKS_PER_PAGE = 512;
+/** A tenant with more sequences is searched entry by entry, because each step scans the rows of every one. */
+const MERGED_MAX = 100;
 
 /** Yields to the node's other work. */
 export type Pause = () => Promise<void>;
@@ -118,9 +120,22 @@ export class AuditReader {
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
     const within = spansOf(this.#state, filter, { newest: appliedIndex, clockSetBackAt });
     // Before `clusterRecords`, setting the clock back wrote no audit row.
-    const spans = prefix === CLUSTER ? withOwnSpan(clockSetBackAt, within) : within;
-    const walk: Walk = { newest: this.#node.appliedIndex, prefix, newestFirst, spans, among };
+    const spans = withOwnSpan(among?.scanUntil ?? 0, prefix === CLUSTER ? withOwnSpan(clockSetBackAt, within) : within);
+    const sequences = await this.#sequencesOf(prefix, newestFirst, pause);
+    const walk: Walk = { newest: this.#node.appliedIndex, prefix, sequences, newestFirst, spans, among };
     return { ...walk, after, start, appliedIndex };
+  }
+
+  /** The sequences whose audit rows lead to all of the prefix's records; undefined: every entry is read. */
+  async #sequencesOf(prefix: string | undefined, newestFirst: boolean, pause: Pause) {
+    if (prefix !== undefined && !isPattern(prefix)) return [prefix];
+    // A walk forwards also meets the sequences that are created meanwhile.
+    if (prefix === undefined || !newestFirst || ["", ANY].includes(tenantOf(prefix))) return undefined;
+    const sequences: string[] = [];
+    for await (const one of eachPrefix(this.#state, this.#machine.tables, prefix, pause)) {
+      if (sequences.push(one) > MERGED_MAX) return undefined;
+    }
+    return sequences;
   }
 
   /** The newest command's message id. */

@@ -23,9 +23,16 @@ const SERIES_MAX = 10_000;
 /** The kinds of records that can be found without scanning the journal. */
 const REMEMBERED_KINDS: readonly AuditKind[] = ["drawn", "confirmed", "takenOver", "explained"];
 
+/** After the entry `scanUntil`, only `entries` can match. They ascend. */
+export interface Candidates {
+  readonly entries: readonly number[];
+  readonly scanUntil: number;
+}
+
 /**
  * Finds a document's entries without scanning the journal: its record is kept forever and names the entry that drew it.
- * That fails only if a release, a forced reset or a deletion let the document draw again, which replaces the record.
+ * A release, a forced reset or a deletion may have let the document draw again, which replaces the record. The entries
+ * before that draw must then be scanned.
  */
 export class DocumentEntries {
   readonly #state: StateStore;
@@ -36,14 +43,12 @@ export class DocumentEntries {
     this.#tables = tables;
   }
 
-  /**
-   * All entries that may hold a record for the filter's document, ascending; undefined if the journal must be scanned.
-   */
+  /** The entries that may hold a record for the filter's document; undefined if the whole journal must be scanned. */
   async find(
     prefix: string | undefined,
     filter: AuditFilter,
     pause: () => Promise<void>,
-  ): Promise<readonly number[] | undefined> {
+  ): Promise<Candidates | undefined> {
     const { documentRef, kinds = DOCUMENT_KINDS } = filter;
     if (documentRef === undefined || documentRef === "") return undefined;
     if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
@@ -55,16 +60,18 @@ export class DocumentEntries {
       ...otherSpellings(equal, documentRef, forms.decomposed?.documentRef),
     ];
     const entries = new Set<number>();
+    let scanUntil = 0;
     for await (const item of eachPrefix(this.#state, this.#tables, prefix, pause)) {
       const found = spellings.flatMap((text) => this.#tables.documentDraw(item, text) ?? []);
-      if (found.length > 0 && (await this.#hasBegunAnew(item, pause))) return undefined;
       // Reserved numbers became the document's when they were confirmed.
-      for (const { place, confirmedIndex = place.index } of found) entries.add(confirmedIndex);
+      const indexes = found.map(({ place, confirmedIndex = place.index }) => confirmedIndex);
+      for (const index of indexes) entries.add(index);
+      if (found.length > 0 && (await this.#hasBegunAnew(item, pause))) scanUntil = Math.max(scanUntil, ...indexes);
     }
     // Explanations are rare, so all are returned and the reader filters them by document.
     const explanations = { ...explanationRange(isOneSequence(prefix) ? prefix : undefined), limit: ROWS_PER_SCAN };
     for await (const { key } of eachRow(this.#state, explanations, pause)) entries.add(auditIndexOf(key));
-    return [...entries].sort((a, b) => a - b);
+    return { entries: [...entries].sort((a, b) => a - b), scanUntil };
   }
 
   async #hasBegunAnew(prefix: string, pause: () => Promise<void>): Promise<boolean> {
