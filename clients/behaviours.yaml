@@ -182,6 +182,16 @@
     - status: { prefix: "${prefix}" }
       gives: { current_counter: 1, next_counter: null }
 
+- name: status says why the next draw would be refused
+  steps:
+    - client: { api_key: administrator }
+    - update_config: { prefix: "${prefix}", change: { maximum: 1 } }
+      gives: { maximum: 1 }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1 }
+    - status: { prefix: "${prefix}" }
+      gives: { remaining: 0, refusal: /no numbers are left/, refusal_code: EXHAUSTED }
+
 - name: administrators reset a counter with a reason
   steps:
     - client: { api_key: administrator }

@@ -12,7 +12,6 @@ const ARCHIVE_LAG_SECONDS_MAX = 60;
 const CERTIFICATE_SECONDS_MIN = 14 * DAY_SECONDS;
 const LAG_ENTRIES_MAX = 10_000;
 const TIME_AHEAD_SECONDS_MAX = 10;
-const RANGE_USED_MAX = 0.9;
 const KEYS_USED_MAX = 0.8;
 const DISK_FREE_MIN = 0.1;
 const CLUSTER = "the cluster";
@@ -324,16 +323,6 @@ function checkMetrics(report: FullReport): readonly Finding[] {
     const problem = `its data disk has only ${Math.floor(free / 1024 ** 2)} MiB free`;
     const remedy = "free up disk space, because the node stops if it cannot write";
     findings.push({ about, problem, remedy, alert: "FolioDiskFull" });
-  }
-  for (const { labels, value } of parseSamples(metrics, "sequence_range_used_ratio")) {
-    if (value <= RANGE_USED_MAX) continue;
-    const remedy = `raise the maximum with folio config set ${labels["prefix"]} --maximum NUMBER`;
-    findings.push({
-      about: `sequence ${labels["prefix"]}`,
-      problem: `${Math.floor(value * 100)} % of the numbers up to its maximum are used`,
-      remedy,
-      alert: "FolioNumbersRunOut",
-    });
   }
   if ((maxSample(metrics, "log_lines_dropped_total") ?? 0) > 0) {
     const remedy = "check that the log disk has free space and that the log collector is keeping up";

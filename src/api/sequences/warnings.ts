@@ -94,10 +94,11 @@ function rangeProblem({ cause, definition, laterPeriod, left, usedShare }: Range
 
 function rangeRemedy(limit: RangeLimit): string {
   const { prefix, profile, maximum } = limit.definition;
-  if (limit.cause === "belowStart") return `move the counter there: ${restart(limit, "new range")}`;
+  if (limit.cause === "belowStart")
+    return `move the counter there: ${reset(limit, limit.definition.start - 1, "new range")}`;
   if (limit.cause === "format") {
     const reformat = command("config set", [prefix], "--template FORMAT");
-    return `choose a format with room for more digits: ${reformat}. If the profile allows no more, name a new series in that format, and then restart the counter: ${restart(limit, "new series")}`;
+    return `choose a format with room for more digits: ${reformat}. If the profile allows no more, name a new series in that format, and then restart the counter: ${reset(limit, 0, "new series")}`;
   }
   if (profile === "granted") {
     const extend = command("config set", [prefix], "--maximum LAST --valid-until DATE");
@@ -111,14 +112,15 @@ function retirement(prefix: string): string {
   return `If the sequence is no longer used, deactivate it: ${command("config set", [prefix], "--no-active")}`;
 }
 
-function restart(
-  { definition: { prefix, start, step, scope }, scopeKey, laterPeriod }: RangeLimit,
+function reset(
+  { definition: { prefix, scope }, scopeKey, laterPeriod }: RangeLimit,
+  value: number,
   why: string,
 ): string {
   const name = scopeKey === "" ? "NAME" : shellWord(scopeKey.slice(scope.length + 1));
   const where = scope === "global" ? "" : `--${scope.replace("_", "-")}=${name} `;
   const when = laterPeriod === "" ? "" : `--period ${laterPeriod} `;
-  return command("reset", [prefix, String(Math.max(0, start - step))], `${where}${when}--reason "${why}"`);
+  return command("reset", [prefix, String(value)], `${where}${when}--reason "${why}"`);
 }
 
 /** A tenant's id can begin with a dash, and would then read as an option. */

@@ -5,6 +5,7 @@ import { type Api, isUnsupported } from "../../admin/calls.js";
 import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
+import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
@@ -58,6 +59,7 @@ export function doctorCommand(): Command {
       const numberFindings = serves
         ? [
             ...(await numbersIssuedTwice(options, notes)),
+            ...(await readStops(connect(options), reports, notes)),
             ...(await overlaps(options)),
             ...(await mistypedPrefixes(options)),
           ]

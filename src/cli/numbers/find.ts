@@ -2,6 +2,7 @@ import { Command } from "commander";
 import type { Api } from "../../admin/calls.js";
 import { errorCode, unless } from "../../admin/errors.js";
 import { FolioError } from "../../client/error.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { isUuid } from "../../sequence/state/normalize.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { count } from "../base/option-values.js";
@@ -24,6 +25,7 @@ export function previewCommand(): Command {
       const request = { prefix, count: options.count, ...scopeFields(options) };
       const body = await connect(options).call("previewNumbers", request);
       const numbers = body.full_numbers;
+      if (body.refusal) process.stderr.write(`A draw would be refused: ${escapeInvisible(body.refusal)}\n`);
       if (options.output === "json") writeJson(body);
       else if (options.output === "csv") writeNumbers(numbers);
       else for (const number of numbers) writeLine(number);

@@ -26,8 +26,7 @@ export function NeedsAttention() {
       <Typos {...typos} />
       {value !== undefined && !value.hasMetrics && (
         <p class="hint">
-          Disk space, certificates and remaining numbers aren't checked here, because the metrics require a monitoring
-          key.
+          Disk space and certificates aren't checked here, because the metrics require a monitoring key.
         </p>
       )}
       {value !== undefined && value.safety.length > 0 && (

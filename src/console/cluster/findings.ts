@@ -1,7 +1,9 @@
 import runbook from "../../../docs/operations/alerts.md";
 import { diagnose } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
+import { issuesNumbers } from "../../admin/doctor/outage.js";
 import { securityReport } from "../../admin/doctor/security-report.js";
+import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import type { Connection } from "../api/connection.js";
 
@@ -11,7 +13,7 @@ export interface Findings {
   readonly findings: readonly Attention[];
   /** Security warnings, which aren't faults yet. */
   readonly safety: readonly Attention[];
-  /** false if MONITORING_KEYS hide the metrics about disks, certificates and ranges. */
+  /** false if MONITORING_KEYS hide the metrics about disks and certificates. */
   readonly hasMetrics: boolean;
 }
 
@@ -31,7 +33,8 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
   const overlaps = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
     ? await readOverlaps(connection).catch(() => [])
     : [];
-  const findings = [...diagnose(reports, Date.now()), ...overlaps].map(({ alert, ...finding }) => {
+  const stops = issuesNumbers(reports) ? await readStops(connection, reports) : [];
+  const findings = [...diagnose(reports, Date.now()), ...stops, ...overlaps].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
   });
   const safety = (securityReport(reports) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {

@@ -6,6 +6,7 @@ import { Field, ReasonField } from "../components/field.js";
 import { capitalised, count, fieldLabel } from "../format.js";
 import { loadLists } from "../import/load-lists.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
+import { refusalOf } from "./refusal.js";
 
 interface NextNumberProps {
   readonly definition: Definition;
@@ -101,7 +102,7 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
       {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
       <output class="preview" aria-live="polite">
         <span>
-          Now: <b>{status.next_full_number ?? write(now)}</b>
+          Now: <b>{status.next_full_number ?? (refusalOf(status) === undefined ? write(now) : "none")}</b>
         </span>
         {next !== "" && Number.isSafeInteger(wanted) && (
           <span>

@@ -21,6 +21,7 @@ import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
 import { RecentNumbers } from "./recent-numbers.js";
 import { SequenceForm } from "./sequence-form.js";
+import { NoNextNumber, RefusalNote } from "./refusal.js";
 import { Snippets } from "./snippets.js";
 import { UnconfirmedNumbers } from "./unconfirmed.js";
 
@@ -30,7 +31,7 @@ const SHOWN_MAX = 50;
 
 interface Counter {
   readonly name: string;
-  readonly next: string | null;
+  readonly status: Status;
 }
 
 interface NextNumbersProps {
@@ -52,18 +53,18 @@ function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
     const keys = series.map(({ scope_key: key }) => key).filter((key) => key.startsWith(begin));
     const names = [...new Set(keys)].map((key) => key.slice(begin.length)).sort();
     const shown = names.slice(0, SHOWN_MAX).map(async (name) => {
-      const { next_full_number: next } = await connection.call(
-        "getStatus",
-        { ...scopeField(name), prefix },
-        { signal },
-      );
-      return { name, next };
+      const status = await connection.call("getStatus", { ...scopeField(name), prefix }, { signal });
+      return { name, status };
     });
     return { counters: await Promise.all(shown), more: names.length - shown.length, isComplete };
   }, `${prefix} ${scope} ${drawn}`);
   const columns: readonly Column<Counter>[] = [
     { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, sortKey: ({ name }) => name },
-    { title: "Next number", cell: ({ next }) => next ?? "none", class: "full-number" },
+    {
+      title: "Next number",
+      cell: ({ status }) => status.next_full_number ?? <NoNextNumber status={status} />,
+      class: "full-number",
+    },
   ];
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   if (value.counters.length === 0 && value.isComplete)
@@ -123,6 +124,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition !== undefined && <Notes definition={definition} />}
+      <RefusalNote status={status.value} />
       {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
       {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
       {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
@@ -183,6 +185,7 @@ function StatusFigures({ status, scope }: { readonly status: Status; readonly sc
   const figures: readonly (readonly [string, ComponentChildren])[] = [
     ["Next number", scope === "global" ? next : `one for each ${fieldLabel(scope)}`],
     ["Issued", count(status.total_generated)],
+    ...(scope === "global" && status.remaining !== null ? [["Left", count(status.remaining)] as const] : []),
     ["Period", status.period === "" ? "all time" : status.period],
     ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],
   ];

@@ -12,6 +12,7 @@ import { linkTo } from "../router.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 import { Suspension } from "../tenants/tenant-actions.js";
 import { DrawButton, useCanDraw } from "./draw.js";
+import { NoNextNumber } from "./refusal.js";
 import { SequenceForm } from "./sequence-form.js";
 
 const PAGE = 25;
@@ -163,7 +164,7 @@ function nextNumberCell({
   if (!isActive) return <span class="aside">deactivated</span>;
   if (isForTenants) return <span class="aside">one for each tenant</span>;
   if (scope !== "global") return <span class="aside">one for each {fieldLabel(scope)}</span>;
-  return status?.next_full_number ?? <span class="aside">none</span>;
+  return status?.next_full_number ?? <NoNextNumber status={status} />;
 }
 
 function Today({ activity }: { readonly activity: Activity | undefined }) {

@@ -2,12 +2,15 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFi
 import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
 import t from "tap";
+import { callWith } from "../../../src/admin/calls.js";
 import { diagnose, parseSamples } from "../../../src/admin/doctor/diagnose.js";
 import type { NodeReport } from "../../../src/admin/doctor/node-report.js";
 import { outageVerdict } from "../../../src/admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../../src/admin/doctor/security-report.js";
+import { readStops } from "../../../src/admin/doctor/stops.js";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/debug.js";
+import { FolioError } from "../../../src/client/error.js";
 import { variableNames } from "../../../src/node/config/config.js";
 import { addStrayFiles } from "../../support/stray-files.js";
 import { folio, restNode } from "../harness/command-line.js";
@@ -95,7 +98,6 @@ t.test("doctor reports each problem without duplicates and suggests a fix", asyn
       look(well, { metrics: "storage_disk_size_bytes 1e12\nstorage_disk_free_bytes 5e10" }),
       /^node 1 .*: its data disk has only 47683 MiB free$/,
     ],
-    [look(well, { metrics: 'sequence_range_used_ratio{prefix="CL"} 0.95' }), /^sequence CL: 95 % of the numbers/],
     [look(well, { metrics: "idempotency_keys 81\nidempotency_keys_max 100" }), /81 of 100 idempotency keys/],
     [look(well, { metricsErrorStatus: 401 }), /^node 1 .*: could not read its metrics: HTTP 401$/],
     [look(well, { metricsErrorStatus: 502 }), /^node 1 .*: could not read its metrics: HTTP 502$/],
@@ -226,6 +228,33 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
   });
   t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
 });
+
+t.test(
+  "what will stop soon is cut to twenty findings, and an older node's metric stands in for its list",
+  async (t) => {
+    const warning = {
+      prefix: "S",
+      kind: "range",
+      scope_key: "document_type=a_b=c",
+      problem: "full",
+      remedy: "raise it",
+    };
+    const listing = (body: object) => ({ call: callWith(async () => body) });
+    const many = await readStops(listing({ warnings: Array(25).fill(warning), complete: true, checked_at: "now" }), []);
+    t.match(many.slice(19), [{ about: "sequence S, document type a_b=c" }, { problem: /^5 other counters/ }]);
+    const notes: string[] = [];
+    t.same(await readStops(listing({ warnings: [], complete: false, checked_at: null }), [], notes), []);
+    t.match(notes, [/still checking/]);
+
+    const failing = (error: Error) => ({ call: callWith(() => Promise.reject(error)) });
+    const reports = [0.95, 0.91].map((value) =>
+      look(well, { metrics: `sequence_range_used_ratio{prefix="CL"} ${value}` }),
+    );
+    const older = failing(new FolioError("NOT_FOUND", "there is no route for GET /api/v1/warnings"));
+    t.match(await readStops(older, reports), [{ about: "sequence CL", problem: /^95 % of the numbers/ }]);
+    t.match(await readStops(failing(new Error("timed out")), reports), [{ problem: /^couldn't check .*: timed out/ }]);
+  },
+);
 
 t.test("folio doctor calls an exposed cluster neither fine nor healthy", async (t) => {
   const warning = {

@@ -54,6 +54,13 @@ export function pagesNobody(t: Test, phases: readonly Phase[], what: string): Pr
   );
 }
 
+/** Asserts for which sequences an alert fires after a minute of this scrape. */
+export function warnsOf(t: Test, seen: Scrape, alert: string, prefixes: readonly string[]): Promise<unknown> {
+  const expr = `count by (prefix) (ALERTS{alertname="${alert}",alertstate="firing"})`;
+  const expected = prefixes.map((prefix) => ({ labels: `{prefix="${prefix}"}`, value: 1 }));
+  return t.resolves(replay(t, [[seen, 60]], expr, expected), `${alert} fires for [${prefixes.join(", ")}]`);
+}
+
 async function replay(t: Test, phases: readonly Phase[], expr: string, exp_samples: readonly object[]) {
   const steps = phases.flatMap(([seen, seconds]) => Array<Scrape>(seconds / INTERVAL_SECONDS).fill(seen));
   const input_series = [...new Set(phases.flatMap(([seen]) => [...seen.keys()]))].map((series) => ({

@@ -1,0 +1,49 @@
+import { type Api, isUnsupported } from "../calls.js";
+import { type Finding, parseSamples } from "./diagnose.js";
+import type { NodeReport } from "./node-report.js";
+
+const SHOWN_MAX = 20;
+const RUNS_OUT = "FolioNumbersRunOut";
+
+/**
+ * Finds what will stop soon. The node decides that, and words the advice.
+ * @param notes gets a line if the node can't tell yet, which is no fault
+ */
+export async function readStops(
+  api: Api,
+  reports: readonly NodeReport[],
+  notes: string[] = [],
+): Promise<readonly Finding[]> {
+  try {
+    const { warnings, complete, checked_at: checkedAt } = await api.call("listWarnings", {});
+    const findings = warnings.slice(0, SHOWN_MAX).map(({ prefix, scope_key: scopeKey, kind, problem, remedy }) => ({
+      about: `sequence ${prefix}${scopeKey === "" ? "" : `, ${scopeKey.replace("_", " ").replace("=", " ")}`}`,
+      problem,
+      remedy,
+      alert: kind === "validity" ? "FolioValidityEnds" : RUNS_OUT,
+    }));
+    if (checkedAt === null) notes.push("the node is still checking what will stop soon: try again in a minute");
+    if (checkedAt === null || (complete && warnings.length <= SHOWN_MAX)) return findings;
+    const more = `${complete ? "" : "more than "}${warnings.length - findings.length}`;
+    const problem = `${more} other counters or sequences will stop soon, or have stopped`;
+    return [...findings, { about: "the cluster", problem, remedy: "list them with GET /api/v1/warnings" }];
+  } catch (error) {
+    if (isUnsupported(error)) return fromMetrics(reports);
+    const problem = `couldn't check what will stop soon: ${(error as Error).message}`;
+    return [{ about: "the cluster", problem, remedy: "run folio doctor again" }];
+  }
+}
+
+const USED_SHARE_MAX = 0.9;
+
+/** Before 0.12.0, a node only had this metric, and it doesn't say which tenant or site it is about. */
+function fromMetrics(reports: readonly NodeReport[]): readonly Finding[] {
+  const samples = reports.flatMap(({ metrics }) => parseSamples(metrics, "sequence_range_used_ratio"));
+  const fullestLast = samples.filter(({ value }) => value >= USED_SHARE_MAX).sort((a, b) => a.value - b.value);
+  return [...new Map(fullestLast.map(({ labels, value }) => [labels["prefix"], value]))].map(([prefix, value]) => ({
+    about: `sequence ${prefix}`,
+    problem: `${Math.floor(value * 100)} % of the numbers up to its maximum are used`,
+    remedy: `raise the maximum with folio config set ${prefix} --maximum NUMBER, or that of the tenant's copy`,
+    alert: RUNS_OUT,
+  }));
+}
