@@ -93,7 +93,7 @@ interface Queries {
   stops: Kind<
     unknown,
     {
-      /** When that scan began, ms since the epoch; undefined if none has finished. */
+      /** When its findings were true, ms since the epoch; undefined if none has finished. */
       time: number | undefined;
       /** The limits that are near or reached, most urgent first. */
       near: readonly Limit[];

@@ -219,6 +219,13 @@ t.test("lists, searches, the audit trail and events accept prefix patterns", asy
   t.same(await owners("/validate?limit=1&after=acme2:INV~2026~", "series"), ["acme:INV"]);
 });
 
+t.test("a tenant's key only sees that tenant's warnings", async (t) => {
+  const { asked, make, world } = await withTenants(t);
+  for (const tenant of ["acme", "globex"]) world.configured(`${tenant}:INV`, { maximum: 1 });
+  const key = await make("portal", "reader", { prefixes: ["acme:*"] });
+  t.has((await asked("GET", "/warnings", undefined, key)).body["warnings"], [{ prefix: "acme:INV" }]);
+});
+
 t.test("the intersection of two patterns matches exactly the prefixes that both match", async (t) => {
   const pattern = fc.constantFrom("*", "*:*", "a:*", "b:*", "*:X", "*:Y", "X", "Y", "a:X", "b:X", "a:Y");
   const prefix = fc.constantFrom("X", "Y", "Z", "a:X", "a:Y", "b:X", "c:Z");

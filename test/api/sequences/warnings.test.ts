@@ -105,5 +105,25 @@ t.test("with many tenants and sites, each call does a share of the scan and answ
   t.same([answer.near.length, answer.isComplete, answer.time], [1000, false, world.time]);
   const names = answer.nearestByName.map(({ definition }) => definition.prefix);
   t.same([names.length, ...names.slice(0, 3)], [102, "t0:T", "S", "T149"], "the most urgent names keep their labels");
+  t.has(await read(), { isScanning: false }, "an idle cluster isn't scanned again");
+  world.number("S", at("t0"));
   t.has(await read(), { isScanning: true, time: world.time, near: { length: 1000 } });
+});
+
+t.test("today's counters are found among many of past periods and of other sequences", async (t) => {
+  const world = new World();
+  const { warnings } = await watch(t, world);
+  const sites = Array.from({ length: 250 }, (_, index) => at(`s${index}`));
+  const prefixes = ["A", "A-1", "A.b:A", "B", "a:A"];
+  for (const prefix of [...prefixes, "A0"]) {
+    const limit = prefix === "A0" ? {} : { maximum: 1 };
+    world.configured(prefix, { template: "{SITE}/{YYYY}/{SEQ}", scope: "site", resetRule: "yearly", ...limit });
+    world.entry(sites.map((site) => draw(prefix, { ...site, documentDate: "2025-12-31" })));
+    world.number(prefix, at("now"));
+  }
+  const found = (await warnings()) as { prefix: string; scope_key: string }[];
+  t.same(
+    found.map(({ prefix, scope_key: key }) => `${prefix} ${key}`).sort(),
+    prefixes.map((prefix) => `${prefix} site=now`).sort(),
+  );
 });

@@ -165,8 +165,8 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "hidden-site",
     "a site's exhausted counter gets no warning",
     "machine/queries/stop-scan",
-    'definition.scope !== "global" ||',
-    "",
+    'scope !== "global" || resetRule',
+    "false && resetRule",
   ),
   mutant(
     "void-in-use",

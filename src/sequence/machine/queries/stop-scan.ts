@@ -1,12 +1,14 @@
-import { eachRow, type StateStore } from "../../../raft/machine.js";
+import { eachRow, type RowRange, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { CommandContext } from "../../apply-context.js";
-import { daysFromCivil } from "../../definition/civil-date.js";
-import { dayOfPeriod, periodEndDays } from "../../definition/period.js";
+import { type CivilDate, daysFromCivil } from "../../definition/civil-date.js";
+import type { Definition } from "../../definition/definition.js";
+import { dayOfPeriod, periodOf } from "../../definition/period.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
-import { standingOf } from "../../draws/next-draw.js";
+import { type Prospect, type Standing, standingOf } from "../../draws/next-draw.js";
 import { isNear, type Limit, mayStop, rangeLimit, urgency, validityLimit } from "../../draws/stops.js";
 import type { Found } from "../../query.js";
+import type { Sequence } from "../../state/ledger.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 import { localName, tenantOf } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
@@ -19,6 +21,8 @@ import { SharedZones } from "../tables/zone-cache.js";
 /** The node's thread is free again after this many sequences or series. */
 const ROWS_PER_SLICE = 100;
 const SLICES_PER_CALL = 10;
+/** In every time zone, a day begins at a full quarter of an hour. */
+const ZONE_STEP_MS = 15 * 60_000;
 const NEAR_MAX = 1000;
 /** Each name becomes a label of a metric. */
 const NAMES_MAX = 100;
@@ -34,6 +38,7 @@ export class StopScan {
   readonly #tables: SequenceTables;
   readonly #pause: Pause;
   #latest: Result = { time: undefined, near: [], isComplete: false, nearestByName: [] };
+  #finished: Scan | undefined;
   #running: Scan | undefined;
   #advancing: Promise<void> | undefined;
 
@@ -44,6 +49,7 @@ export class StopScan {
     this.#pause = pause;
   }
 
+  /** @param context its index is that of the last applied entry */
   async read(context: CommandContext): Promise<Found<"stops">> {
     this.#advancing ??= this.#advance(context).finally(() => {
       this.#advancing = undefined;
@@ -53,12 +59,16 @@ export class StopScan {
   }
 
   async #advance(context: CommandContext): Promise<void> {
+    if (this.#running === undefined && this.#finished?.holdsAt(context) === true) {
+      this.#latest = { ...this.#latest, time: context.time };
+      return;
+    }
     const scan = this.#running ?? new Scan(this.#state, this.#tables, context);
     // If a slice throws, the next call starts over.
     this.#running = undefined;
     for (let slice = 0; slice < SLICES_PER_CALL; slice++) {
       if ((await scan.slices.next()).done === true) {
-        this.#latest = scan.result();
+        [this.#finished, this.#latest] = [scan, scan.result()];
         return;
       }
       await this.#pause();
@@ -75,11 +85,19 @@ class Scan {
   readonly #near = new MostUrgent(NEAR_MAX);
   readonly #byName = { range: new MostUrgent(NAMES_MAX), validity: new MostUrgent(NAMES_MAX) };
   #nearCount = 0;
+  /** A reservation that expires frees its numbers without an entry. */
+  #hasPools = false;
 
   constructor(state: StateStore, tables: SequenceTables, context: CommandContext) {
     this.#state = state;
     this.#tables = tables;
     this.#context = context;
+  }
+
+  /** Whether a new scan would find the same. */
+  holdsAt({ index, time }: CommandContext): boolean {
+    const isSameDay = Math.floor(time / ZONE_STEP_MS) === Math.floor(this.#context.time / ZONE_STEP_MS);
+    return index === this.#context.index && isSameDay && !this.#hasPools;
   }
 
   result(): Result {
@@ -93,78 +111,98 @@ class Scan {
 
   async *#walk(): AsyncGenerator<void, void, undefined> {
     const zones = new SharedZones();
-    const prefixes: string[] = [];
+    const definitions: Definition[] = [];
     let rows = 0;
     for await (const { value } of eachRow(this.#state, definitionRange(""))) {
       const definition = zones.decode(value);
-      if (mayStop(definition, localDate(this.#context.time, definition.zoneTransitions)))
-        prefixes.push(definition.prefix);
+      if (mayStop(definition, this.#today(definition))) definitions.push(definition);
       if (++rows % ROWS_PER_SLICE !== 0) continue;
-      yield* this.#walkSeries(this.#checkSequences(prefixes.splice(0)));
+      yield* this.#walkSeries(definitions.splice(0));
       yield;
     }
-    yield* this.#walkSeries(this.#checkSequences(prefixes));
+    yield* this.#walkSeries(definitions);
   }
 
-  async *#walkSeries(sequences: readonly Omit<SeriesRef, "scopeKey">[]): AsyncGenerator<void, void, undefined> {
+  /** Checks the sequences together with their first series, so that most are read only once. */
+  async *#walkSeries(definitions: readonly Definition[]): AsyncGenerator<void, void, undefined> {
+    if (definitions.length === 0) return;
+    const prefixes = definitions.map(({ prefix }) => prefix);
+    const ranges = definitions
+      .filter(({ scope, resetRule }) => scope !== "global" || resetRule !== "never")
+      .map((definition) => seriesRangeFrom(definition.prefix, periodOf(this.#today(definition), definition)));
     const series: SeriesRef[] = [];
-    for (const { prefix, period } of sequences) {
-      for await (const row of eachRow(this.#state, seriesRangeFrom(prefix, period))) {
-        if (series.push(seriesOfRow(row)) < ROWS_PER_SLICE) continue;
-        this.#checkSeries(series.splice(0));
-        yield;
-      }
-    }
-    this.#checkSeries(series);
-  }
-
-  /** The current rows, until the next `await`. They have their own caches, so that a scan evicts no busy sequence. */
-  #view(): SequenceTables {
     this.#tables.writeBack();
-    return new SequenceTables(scratchOver(this.#state));
-  }
-
-  /** @returns the sequences that have more counters than today's unscoped one, with their current periods */
-  #checkSequences(prefixes: readonly string[]): Omit<SeriesRef, "scopeKey">[] {
-    if (prefixes.length === 0) return [];
-    const tables = this.#view();
-    return prefixes.flatMap((prefix) => {
-      const sequence = tables.sequence(prefix);
-      if (sequence === undefined || tables.isSuspended(tenantOf(prefix))) return [];
-      const { definition, ledger } = sequence;
-      const today = localDate(this.#context.time, definition.zoneTransitions);
-      const standing = standingOf(tables, { sequence, scope: EMPTY_SCOPE }, this.#context);
-      this.#note(validityLimit(definition, today));
-      this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }));
-      const hasMore = definition.scope !== "global" || ledger.latestDay > periodEndDays(today, definition);
-      return hasMore ? [{ prefix, period: standing.period }] : [];
-    });
-  }
-
-  #checkSeries(series: readonly SeriesRef[]): void {
-    if (series.length === 0) return;
-    const tables = this.#view();
-    for (const { prefix, period, scopeKey } of series) {
-      const sequence = tables.sequence(prefix);
-      if (sequence === undefined) continue;
-      const { definition } = sequence;
-      const scope = scopeValuesOf(definition.scope, scopeKey);
-      if (scope === undefined) continue;
-      const first = dayOfPeriod(period, definition);
-      const today = localDate(this.#context.time, definition.zoneTransitions);
-      const isLater = first !== undefined && daysFromCivil(first) > daysFromCivil(today);
-      if (!isLater && scopeKey === "") continue;
-      const standing = standingOf(tables, { sequence, scope, date: isLater ? first : today }, this.#context);
-      // The row may be from an earlier reset rule, or from a deleted sequence of this name.
-      if (standing.period !== period || standing.series === undefined) continue;
-      this.#note(rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }));
+    for await (const row of eachRowIn(this.#state, ranges)) {
+      if (series.push(seriesOfRow(row)) <= ROWS_PER_SLICE) continue;
+      this.#check(prefixes.splice(0), series.splice(0));
+      yield;
     }
+    this.#check(prefixes, series);
+  }
+
+  #check(prefixes: readonly string[], series: readonly SeriesRef[]): void {
+    this.#tables.writeBack();
+    // These tables have their own caches, so that a scan evicts no busy sequence. They are stale after an `await`.
+    const tables = new SequenceTables(scratchOver(this.#state));
+    const drawing = (prefix: string) => (tables.isSuspended(tenantOf(prefix)) ? undefined : tables.sequence(prefix));
+    for (const sequence of prefixes.map(drawing)) if (sequence !== undefined) this.#checkSequence(tables, sequence);
+    for (const one of series) {
+      const sequence = drawing(one.prefix);
+      if (sequence !== undefined) this.#checkSeries(tables, sequence, one);
+    }
+  }
+
+  /** Its validity, and today's counter: the only one, or the one that a new site would start. */
+  #checkSequence(tables: SequenceTables, sequence: Sequence): void {
+    const { definition } = sequence;
+    const standing = this.#standing(tables, { sequence, scope: EMPTY_SCOPE });
+    this.#note(validityLimit(definition, this.#today(definition)));
+    this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }));
+  }
+
+  #checkSeries(tables: SequenceTables, sequence: Sequence, { period, scopeKey }: SeriesRef): void {
+    const { definition } = sequence;
+    const scope = scopeValuesOf(definition.scope, scopeKey);
+    const first = dayOfPeriod(period, definition);
+    const isLater = first !== undefined && daysFromCivil(first) > daysFromCivil(this.#today(definition));
+    if (scope === undefined || (!isLater && scopeKey === "")) return;
+    const standing = this.#standing(tables, { sequence, scope, date: isLater ? first : undefined });
+    // The row may be from an earlier reset rule, or from a deleted sequence of this name.
+    if (standing.period !== period || standing.series === undefined) return;
+    this.#note(rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }));
+  }
+
+  #standing(tables: SequenceTables, prospect: Prospect): Standing {
+    const standing = standingOf(tables, prospect, this.#context);
+    if (prospect.sequence.definition.gapPolicy === "reuse" && standing.series?.pooled) this.#hasPools = true;
+    return standing;
+  }
+
+  #today({ zoneTransitions }: Definition): CivilDate {
+    return localDate(this.#context.time, zoneTransitions);
   }
 
   #note(limit: Limit | undefined): void {
     if (limit === undefined) return;
     this.#byName[limit.kind].add(localName(limit.definition.prefix), limit);
     if (isNear(limit)) this.#near.add(String(this.#nearCount++), limit);
+  }
+}
+
+/** The rows of many small ranges. A scan for each would cost several times as much as reading past the rows between them. */
+async function* eachRowIn(state: StateStore, ranges: readonly RowRange[]): AsyncGenerator<StateRow> {
+  const left = ranges.toSorted((a, b) => (a.gte < b.gte ? 1 : -1));
+  const lt = left[0]?.lt ?? "";
+  let after = "";
+  for (let range = left.at(-1); range !== undefined; range = left.at(-1)) {
+    const limit = 2 * ROWS_PER_SLICE;
+    const rows = await scanRows(state, { gte: after < range.gte ? range.gte : `${after} `, lt, limit });
+    for (const row of rows) {
+      while (row.key >= (left.at(-1)?.lt ?? lt)) left.pop();
+      if (row.key >= (left.at(-1)?.gte ?? lt)) yield row;
+      after = row.key;
+    }
+    if (rows.length < limit) return;
   }
 }
 
