@@ -1,17 +1,19 @@
 import { connect, type Socket } from "node:net";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { pidsOf } from "../measured-cluster.js";
 import { readMetrics } from "../metrics.js";
 import { processorSeconds } from "../processor-time.js";
 import { streamLoad } from "../stream-load.js";
+import { measureDigest } from "./digest.js";
 import { fillWithDocuments } from "./documents.js";
 import { measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
 import { agreedLeader, change } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";
 import { compareStates } from "./same-state.js";
-import type { Findings, Scenario, Table } from "./scenario.js";
+import type { Findings, Scenario, ScenarioContext, Table } from "./scenario.js";
 
 /** The stock API's key when no client has its own. */
 const STOCK_KEY = "demo";
@@ -151,12 +153,27 @@ async function memoryHeldByReaders(cluster: LocalCluster, dataDir: string, prefi
   return Math.max(0, largest(samples) - before);
 }
 
+async function manyDocuments(context: ScenarioContext): Promise<Findings> {
+  const shape = { nodes: 3, dataDir: join(context.folder, "documents"), ports: await context.ports(3) };
+  const cluster = await context.cluster(shape);
+  const filled = await fillWithDocuments(cluster, context.parameters.draws, context.say);
+  await cluster.stop();
+  context.say("a digest of all rows ...");
+  const digest = await measureDigest(context, shape);
+  return {
+    tables: [...filled.tables, ...digest.tables],
+    faults: [...filled.faults, ...digest.faults],
+    misses: [...filled.misses, ...digest.misses],
+  };
+}
+
 export const scale: Scenario = {
   name: "scale",
   about: "millions of documents, large calls, an idle cluster, and readers that stopped reading",
   defaults: { draws: 3_000_000, seconds: 10 },
   tls: "never",
-  async run({ parameters, say, folder, ports, cluster: startCluster }): Promise<Findings> {
+  async run(context): Promise<Findings> {
+    const { parameters, say, folder, ports, cluster: startCluster } = context;
     const { seconds } = parameters;
     const stockPort = (await ports(1))(1).rest;
     const env = (id: number) => (id === 1 ? { INVENTORY_PORT: String(stockPort) } : {});
@@ -169,7 +186,7 @@ export const scale: Scenario = {
     const held = await memoryHeldByReaders(cluster, folder, "EXPORTED");
     const states = await compareStates(cluster);
     await cluster.stop();
-    const documents = await fillWithDocuments(await startCluster({ nodes: 3 }), parameters.draws, say);
+    const documents = await manyDocuments(context);
     const misses = calls
       .filter(([, draw, livez]) => Math.max(Number(draw), Number(livez)) > WAIT_MAX_MS)
       .map(([name]) => `during ${name}, a call waited longer than ${WAIT_MAX_MS} ms`);

@@ -53,7 +53,7 @@ export interface ReplicaOptions {
   readonly logTailEntries?: number;
   /** The rate limit shared by all snapshots that this node sends. */
   readonly snapshotBytesPerSecond?: number;
-  /** The state's rows are compared with the peers' at every multiple of this index, and at each day's first entry. */
+  /** Replaces the schedule of health/rows-digest.ts with every multiple of this index, for tests. */
   readonly rowsDigestIntervalEntries?: number;
   /** How long one turn applies entries; absent: LIMITS. Simulated nodes have 0, and pause after every command. */
   readonly applyMsPerTurnMax?: number;
@@ -167,6 +167,8 @@ export const LIMITS = {
   doubtPauseMs: 1_000,
   /** The rate limit for hashing rows in the background. */
   rowsDigestBytesPerSecond: 16_777_216,
+  /** Draws wait while a page of rows is decoded and hashed. */
+  rowsDigestPageBytes: 16_384,
   /** After this long without a connection, a node tries the member's other address. */
   addressTimeoutMs: 3_000,
 } as const;

@@ -21,6 +21,8 @@ export const LOG_LEVELS = {
   clusterHistory: 9,
   /** The digest also covers the machines' audit links. */
   linksDigest: 9,
+  /** Digests of all rows get rarer as the log grows (replica/health/rows-digest.ts). */
+  rarerRowsDigests: 12,
 } as const;
 
 export function logSupports(level: number, feature: keyof typeof LOG_LEVELS): boolean {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { DAY_MS } from "../../../lib/time.js";
 import type { LogIndex } from "../../core/types.js";
+import { logSupports } from "../../state-machine/feature-levels.js";
 import type { StateRow, StateView } from "../../storage/state-store.js";
 import type { StateDigest } from "../../transport/transport.js";
 import type { ReplicaContext } from "../lifecycle.js";
@@ -39,8 +40,9 @@ export class RowsDigest {
   /** Whether every node hashes its rows at this entry. One that is still hashing earlier rows skips it. */
   isDue({ index, previousTime }: AppliedEntry): boolean {
     const { options, replicated } = this.#context;
-    const interval = options.rowsDigestIntervalEntries ?? DEFAULTS.rowsDigestIntervalEntries;
-    return (index % interval === 0 || isNextDay(previousTime, replicated.time)) && this.#views.length === 0;
+    const interval = options.rowsDigestIntervalEntries;
+    const isCounted = interval === undefined ? isScheduled(index, replicated.level) : index % interval === 0;
+    return (isCounted || isNextDay(previousTime, replicated.time)) && this.#views.length === 0;
   }
 
   /** The state store holds exactly the state at `index`, with no flush in flight. */
@@ -69,7 +71,7 @@ export class RowsDigest {
       onRows(undefined);
       return;
     }
-    view.next(LIMITS.snapshotChunkBytes, (failure, rows) => {
+    view.next(LIMITS.rowsDigestPageBytes, (failure, rows) => {
       if (this.#isStopped) return;
       if (failure !== undefined) {
         this.#close();
@@ -108,6 +110,24 @@ export class RowsDigest {
   #close(): void {
     for (const view of this.#views.splice(0)) view.close();
   }
+}
+
+/**
+ * Under steady load the rows grow with the log, and so does the time that a digest takes. Each is therefore this many
+ * times further into the log than the one before, which keeps their share of the time constant.
+ */
+const SCHEDULE_GROWTH = 8;
+
+/**
+ * Whether the rows are hashed at this index. It can't depend on what a node measures: if two nodes differ at an entry
+ * that the third one skips, no majority decides. Older versions hash at every interval, for the same reason.
+ */
+export function isScheduled(index: LogIndex, level: number): boolean {
+  if (index % DEFAULTS.rowsDigestIntervalEntries !== 0) return false;
+  if (!logSupports(level, "rarerRowsDigests")) return true;
+  let scheduled: number = DEFAULTS.rowsDigestIntervalEntries;
+  while (scheduled < index) scheduled *= SCHEDULE_GROWTH;
+  return scheduled === index;
 }
 
 /** Whether an entry starts a new UTC day. It uses entry times, so all nodes agree. A cluster's first entry doesn't. */
