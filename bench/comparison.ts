@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { disagreement, type LoadOutcome, warmUpInFlight } from "./load.js";
+import { disagreement, type LoadOutcome, warmUpInFlight, withWork } from "./load.js";
 import { processorSeconds } from "./processor-time.js";
 import type { OtherSystem, RunningSystem } from "./systems/other-system.js";
 
@@ -66,14 +66,18 @@ export class Others {
 
   /** The running systems, each with its load generator. */
   get contenders(): (Contender & Pick<RunningSystem, "goClient">)[] {
-    return this.#running.map(({ system: { name, guarantee }, running }) => ({
-      system: name,
-      guarantee,
-      pids: () => running.pids,
-      draw: (...load) => running.draw(...load),
-      count: (counter) => running.count(counter),
-      ...(running.goClient && { goClient: running.goClient }),
-    }));
+    return this.#running.flatMap(({ system: { name, guarantee }, running }) => {
+      const contender: Contender = {
+        system: name,
+        guarantee,
+        pids: () => running.pids,
+        draw: (...load) => running.draw(...load),
+        count: (counter) => running.count(counter),
+      };
+      const { goClient, drawAndWork } = running;
+      const working = drawAndWork === undefined ? [] : [{ ...contender, system: withWork(name), draw: drawAndWork }];
+      return [{ ...contender, ...(goClient && { goClient }) }, ...working];
+    });
   }
 
   async stop(): Promise<void> {

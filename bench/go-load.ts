@@ -39,7 +39,8 @@ export type GoSystem = "folio" | "etcd";
 
 /** A program of go/: goroutines that share one client, which knows all nodes. */
 export interface GoClient {
-  inLoop(addresses: readonly string[]): Draws;
+  /** @param workMs how long each caller works after a draw */
+  inLoop(addresses: readonly string[], workMs?: number): Draws;
   atRandom(addresses: readonly string[], counter: string, plan: ArrivalPlan): Promise<ArrivalOutcome>;
 }
 
@@ -59,7 +60,10 @@ export async function buildGoClient(system: GoSystem, guard: Guard): Promise<GoC
     return JSON.parse(await runProgram(program, parameters, seconds * 1000 + GRACE_MS)) as ArrivalOutcome;
   };
   return {
-    inLoop: (addresses) => (counter, callers, seconds) => run(addresses, counter, seconds, { callers }),
+    inLoop:
+      (addresses, workMs = 0) =>
+      (counter, callers, seconds) =>
+        run(addresses, counter, seconds, { callers, work: `${workMs}ms` }),
     atRandom: (addresses, counter, { ratePerSecond, seconds }) =>
       run(addresses, counter, seconds, { rate: ratePerSecond }),
   };

@@ -16,6 +16,13 @@ export function warmUpInFlight(inFlight: number): number {
   return Math.max(inFlight, WARM_UP_IN_FLIGHT_MIN);
 }
 
+/** The time that an application takes to finish its document after the draw, in the loads that include it. */
+export const WORK_MS = 5;
+
+export function withWork(system: string): string {
+  return `${system}, then ${WORK_MS} ms of work`;
+}
+
 export type Guard = "document" | "key" | "none";
 
 /** A closed-loop load with a fixed number of requests in flight. */

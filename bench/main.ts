@@ -12,7 +12,7 @@ import { getNext } from "./grpc-frame.js";
 import { h2loadLoad } from "./h2load-load.js";
 import { http2Load } from "./http2-load.js";
 import { type Kill, killLeader } from "./leader-kills.js";
-import { type LoadGenerator, medianRun, type Protocol } from "./load.js";
+import { type LoadGenerator, medianRun, type Protocol, WORK_MS, withWork } from "./load.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
 import { measure } from "./measure.js";
 import { generatedAt, leaderOf, pidsOf } from "./measured-cluster.js";
@@ -60,13 +60,18 @@ function etcdFor(options: BenchOptions) {
 
 /** The requested systems that are installed. */
 function installedSystems(options: BenchOptions): OtherSystem[] {
-  const systems: Record<SystemName, OtherSystem> = { etcd: etcdFor(options), redis, postgresql };
-  return options.against.flatMap((name) => {
-    const system = systems[name];
-    if (system.isInstalled()) return system;
-    say(`${system.name} is not installed and not compared`);
-    return [];
-  });
+  const systems: Record<SystemName, readonly OtherSystem[]> = {
+    etcd: [etcdFor(options)],
+    redis: [redis],
+    postgresql: [false, true].map((hasStandby) => postgresql({ guard: options.guard, hasStandby })),
+  };
+  return options.against
+    .flatMap((name) => systems[name])
+    .flatMap((system) => {
+      if (system.isInstalled()) return system;
+      say(`${system.name} is not installed and not compared`);
+      return [];
+    });
 }
 
 type GoClients = ReadonlyMap<GoSystem, GoClient>;
@@ -100,7 +105,9 @@ function goContenders(cluster: LocalCluster, others: Others, clients: GoClients)
     const client = goClient && clients.get(goClient.program);
     if (goClient === undefined || client === undefined) return [];
     const system = withGoClient(goClient.program === "folio" ? "Folio" : "etcd");
-    return { ...contender, system, draw: client.inLoop(goClient.addresses) };
+    const plain = { ...contender, system, draw: client.inLoop(goClient.addresses) };
+    const working = { ...contender, system: withWork(system), draw: client.inLoop(goClient.addresses, WORK_MS) };
+    return goClient.program === "folio" ? [plain, working] : [plain];
   });
 }
 
@@ -122,7 +129,8 @@ async function measureLoads(cluster: LocalCluster, others: Others, goClients: Go
   const generators = options.protocols.map((protocol) => generatorFor(protocol, options));
   const contenders = [
     ...goContenders(cluster, others, goClients),
-    ...(generators.length > 0 ? [...others.contenders, ...plainPut(others, options)] : []),
+    ...others.contenders.filter(({ goClient }) => generators.length > 0 || goClient === undefined),
+    ...(generators.length > 0 ? plainPut(others, options) : []),
   ];
   const rows: Row[] = [];
   const compared: Compared[] = [];

@@ -2,11 +2,12 @@ import { cpus } from "node:os";
 import Table from "cli-table3";
 import type { Compared } from "./comparison.js";
 import type { Kill } from "./leader-kills.js";
-import { type LoadOutcome, type Protocol, rate } from "./load.js";
+import { type LoadOutcome, type Protocol, rate, withWork } from "./load.js";
 import type { Spread } from "./many-sequences.js";
 import type { Sharing, TimeLine } from "./metrics.js";
 import type { Arrivals } from "./random-arrivals.js";
 import { ETCD } from "./systems/etcd.js";
+import { POSTGRESQL, WITH_STANDBY } from "./systems/postgresql.js";
 
 /** One measurement of the cluster beside the bare server's under the same load. */
 export interface Row extends Sharing {
@@ -184,9 +185,10 @@ export function withGoClient(system: "Folio" | "etcd"): string {
 
 export const ETCD_PLAIN_PUT = "etcd, put without a document";
 
-/** Each way to call Folio, and the rows of etcd that it is compared with. */
+/** Each way to call Folio, and the rows that it is compared with. */
 const RIVALS: Readonly<Record<string, readonly string[]>> = {
-  [withGoClient("Folio")]: [withGoClient("etcd")],
+  [withGoClient("Folio")]: [withGoClient("etcd"), POSTGRESQL, WITH_STANDBY],
+  [withWork(withGoClient("Folio"))]: [withWork(POSTGRESQL)],
   [SYSTEMS.rest]: [ETCD, ETCD_PLAIN_PUT],
   [SYSTEMS.grpc]: [ETCD],
 };

@@ -1,4 +1,4 @@
-import type { GoSystem } from "../go-load.js";
+import type { Draws, GoSystem } from "../go-load.js";
 import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../load.js";
 
 /** Another way to count, measured beside Folio. */
@@ -21,6 +21,8 @@ export interface RunningSystem {
   readonly goClient?: { readonly program: GoSystem; readonly addresses: readonly string[] };
   /** Draws from one counter, closed loop. @param style replaces the usual one, for a system with `grpc` */
   draw(counter: string, inFlight: number, seconds: number, style?: LoadStyle): Promise<LoadOutcome>;
+  /** Like `draw`, but each caller works for WORK_MS before it commits its document. */
+  readonly drawAndWork?: Draws;
   /** The counter's current value. */
   count(counter: string): Promise<number>;
   stop(): Promise<void>;

@@ -37,7 +37,7 @@ export interface PostgresqlServer {
 }
 
 /**
- * A PostgreSQL with an empty database.
+ * A PostgreSQL with an empty database, or a standby of another one.
  *
  * @param folder its own, empty
  * @param settings in addition to its defaults
@@ -45,6 +45,7 @@ export interface PostgresqlServer {
 export async function startPostgresql(
   folder: string,
   settings: Readonly<Record<string, string>>,
+  primary?: PostgresqlAddress,
 ): Promise<PostgresqlServer> {
   const programs = postgresqlPrograms();
   if (programs === undefined) throw new Error("PostgreSQL is not installed (Debian: postgresql)");
@@ -52,13 +53,26 @@ export async function startPostgresql(
   if (user.uid !== undefined && user.gid !== undefined) chownSync(folder, user.uid, user.gid);
   const data = join(folder, "data");
   const options = { ...user, cwd: folder };
-  const founding = ["--pgdata", data, "--username", "folio", "--auth", "trust", "--encoding", "UTF8", "--no-locale"];
-  execFileSync(join(programs, "initdb"), [...founding, "--no-sync"], { ...options, stdio: "pipe" });
+  const [program, ...creation] =
+    primary === undefined
+      ? ["initdb", "--auth", "trust", "--encoding", "UTF8", "--no-locale"]
+      : [
+          "pg_basebackup",
+          "--host",
+          primary.host,
+          "--port",
+          String(primary.port),
+          "--write-recovery-conf",
+          "--checkpoint",
+          "fast",
+        ];
+  const common = ["--pgdata", data, "--username", "folio", "--no-sync"];
+  execFileSync(join(programs, program), [...creation, ...common], { ...options, stdio: "pipe" });
 
   const all = { listen_addresses: "", unix_socket_directories: folder, ...settings };
   const parameters = Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
   const server = new ServerProcess(join(programs, "postgres"), ["-D", data, ...parameters], options);
-  await server.waitForOutput("ready to accept connections");
+  await server.waitForOutput(primary === undefined ? "ready to accept connections" : "started streaming WAL");
   const address = { host: folder, port: 5432, user: "folio", database: "postgres" };
   return { address, process: server, stop: () => server.stop("SIGINT") };
 }

@@ -28,7 +28,7 @@ t.test("redis-benchmark's result row is parsed, even with a comma in the command
 
 t.test("pgbench's log is parsed as one line per drawn number", (t) => {
   const log = "0 0 1000 0 1766180000 100\n1 0 3000 0 1766180000 200\n0 1 1000 0 1766180000 300\n";
-  t.match(parsePgbench(log, 2, 2), { acknowledged: 3, failed: 0, unknownMax: 2, seconds: 2, latencyMs: { p50: 1 } });
+  t.match(parsePgbench(log, 2), { acknowledged: 3, failed: 0, unknownMax: 2, seconds: 0.0031, latencyMs: { p50: 1 } });
   t.end();
 });
 

@@ -26,6 +26,7 @@ func Main(connect func(addresses []string) (Draw, error)) {
 	rate := flag.Float64("rate", 0, "calls a second at random times, instead of -callers")
 	duration := flag.Duration("duration", time.Second, "how long to draw")
 	documents := flag.Bool("documents", true, "give each draw a new, random document")
+	work := flag.Duration("work", 0, "how long a caller works on its document after each draw")
 	flag.Parse()
 	draw, err := connect(strings.Split(*addresses, ","))
 	if err != nil {
@@ -46,6 +47,7 @@ func Main(connect func(addresses []string) (Draw, error)) {
 			document = fmt.Sprintf("%016x-%019x", rand.Uint64(), rand.Uint64())
 		}
 		err := draw(ctx, *counter, document)
+		time.Sleep(*work)
 		wait := time.Since(sent)
 		lock.Lock()
 		defer lock.Unlock()
