@@ -39,8 +39,9 @@ export function camera(page: Page): (name: string) => Promise<void> {
   return async (name) => {
     if (folder === undefined) return;
     const path = join(folder, `${String(++taken).padStart(2, "0")}-${name}.png`);
-    // A test's node has no real cluster to report on.
-    const style = ".health { display: none }";
-    await page.screenshot({ path, style, fullPage: (await page.getByRole("dialog").count()) === 0 });
+    // A test's node has no real cluster to report on, and a toast would cover the page.
+    const style = ".health, .toast { display: none }";
+    const hasDialog = (await page.getByRole("dialog").count()) > 0;
+    await (hasDialog ? page : page.locator("body")).screenshot({ path, style });
   };
 }

@@ -2,13 +2,13 @@ import { useState } from "preact/hooks";
 import { Empty, Failure } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
 import { capitalised, count, pluralize, recentMonths } from "../format.js";
-import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
 import { PeriodForm } from "../sequences/closings.js";
 import { periodName, type Review } from "../sequences/report.js";
-import { useAttempt, useLoaded, useShared } from "../state.js";
+import { useLoaded, useShared } from "../state.js";
+import { ClosedReports } from "./closed-reports.js";
 import { CloseTogether } from "./close-together.js";
-import { loadAuditorFiles, loadRows, type Row, type Selection } from "./months.js";
+import { loadRows, type Row, type Selection } from "./months.js";
 
 const STATES = { work: "Needs work", ready: "Ready to close", soft: "Closed", hard: "Closed permanently" } as const;
 
@@ -75,7 +75,7 @@ function Month({ period, after }: Selection) {
       </p>
       <div class="buttons month-end">
         <CloseTogether rows={rows} period={period} onDone={refresh} />
-        <SaveTogether rows={rows} name={[period, shared.tenant, !isWhole && prefixes[0]]} />
+        <ClosedReports rows={rows} name={[period, shared.tenant, !isWhole && prefixes[0]]} />
       </div>
       {rows.length > 0 && <MonthTable rows={rows} period={period} after={after} />}
       {rows.length === 0 && isWhole && <Empty>There are no sequences yet.</Empty>}
@@ -132,10 +132,10 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
     figure("Gaps", (figures) => figures.void + figures.released + figures.skipped),
     { title: "State", cell: (row) => <State {...row} /> },
     {
-      title: "Next step",
+      title: "Actions",
       cell: ({ prefix, stage }) => (
         <a href={report(prefix)}>
-          {stage === "work" ? "Settle" : stage === "ready" ? "Review" : "Print"}
+          {stage === "work" ? "Settle" : stage === "ready" ? "Review" : "Report"}
           <span class="unseen"> {prefix}</span>
         </a>
       ),
@@ -160,32 +160,5 @@ function State({ stage, work, review }: Row) {
       <span class={stage === "work" ? "bad-text" : ""}>{isClosed ? "Closed, but needs work" : STATES[stage]}</span>
       <span class="aside">{capitalised(work.join(", "))}</span>
     </>
-  );
-}
-
-/** @param name the parts of the file's name */
-function SaveTogether({ rows, name }: { readonly rows: readonly Row[]; readonly name: readonly unknown[] }) {
-  const { connection, showToast } = useShared();
-  const attempt = useAttempt();
-  const [progress, setProgress] = useState<string>();
-  const closed = rows.flatMap(({ review }) => (review === undefined || review.figures.mode === "open" ? [] : review));
-  if (closed.length === 0) return null;
-  const save = async (): Promise<void> => {
-    setProgress("Saving …");
-    await attempt(async () => {
-      const zip = await loadAuditorFiles(connection, closed, (done, total) =>
-        setProgress(`Saving ${done} of ${total} …`),
-      );
-      const fileName = `${["month-end", ...name].filter(Boolean).join("-").replace(":", "@")}.zip`;
-      saveAs(zip, fileName);
-      showToast(`Saved ${fileName}, with the auditor's file for ${pluralize(closed.length, "closed sequence")}`);
-    });
-    setProgress(undefined);
-  };
-  const isAll = closed.length === rows.length;
-  return (
-    <button type="button" class={isAll ? "primary" : ""} disabled={progress !== undefined} onClick={() => void save()}>
-      {progress ?? `Save ${pluralize(closed.length, "file")} for the auditor`}
-    </button>
   );
 }

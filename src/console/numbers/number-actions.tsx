@@ -9,8 +9,7 @@ import { useShared } from "../state.js";
 const ACTIONS = {
   confirm: {
     action: "Confirm",
-    about:
-      "Use this if the number is on a document. Afterwards it can only be voided. Once any number of a month is confirmed, its report counts those that aren't.",
+    about: "Use this if the number is on a document. It stays in use, and can no longer be released.",
     done: "is confirmed",
   },
   release: {
@@ -58,6 +57,10 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, check, onDon
       save={settle}
     >
       <p>{about}</p>
+      {/* A list of unconfirmed numbers only appears where others are confirmed already. */}
+      {kind === "confirm" && check === undefined && (
+        <p class="hint">If this is the month's first confirmation, its other numbers will be listed as unconfirmed.</p>
+      )}
       {kind !== "confirm" && <ReasonField example="the order was cancelled" />}
     </DialogButton>
   );

@@ -64,13 +64,15 @@ export function RecentNumbers({ prefix, round }: { readonly prefix: string; read
   useEffect(() => {
     if (round > 0) reload();
   }, [round, reload]);
+  const hasDates = value?.some(({ document_date: date }) => date !== "");
+  const columns = COLUMNS.filter(({ title }) => title !== "Dated" || hasDates);
   return (
     <section class="card">
       <h2>Recent numbers</h2>
       <Failure error={error} onRetry={reload} />
       {value?.length === 0 && <p class="aside">No numbers were drawn recently.</p>}
       {value !== undefined && value.length > 0 && (
-        <Table label="Recent numbers" rows={value} columns={COLUMNS} keyOf={({ message_id: id }) => id} />
+        <Table label="Recent numbers" rows={value} columns={columns} keyOf={({ message_id: id }) => id} />
       )}
     </section>
   );

@@ -24,7 +24,7 @@ function loadFigures(connection: Connection, prefix: string, period: string, sig
   return connection.call("reportPeriod", { prefix, period }, { signal, timeoutMs: TIMEOUT_MS });
 }
 
-/** Loads a period's figures, and what to do and know before it is closed. */
+/** Loads a period's report, worded as `folio report` words it, and what to do and know before it is closed. */
 export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
   const figures = await loadFigures(connection, prefix, period, signal);
   const work = [
@@ -33,6 +33,7 @@ export async function loadReview(connection: Connection, prefix: string, period:
   ];
   return {
     figures,
+    document: reportDocument(figures),
     fileName: `${reportName(figures)}.json`,
     /** A sequence with any of this is left out when several are closed together. */
     work,
@@ -40,7 +41,7 @@ export async function loadReview(connection: Connection, prefix: string, period:
   };
 }
 
-/** Loads a period's report, worded as `folio report` words it. */
+/** Loads a period's review with its unconfirmed numbers. */
 export async function loadReport(connection: Connection, prefix: string, period: string, signal: AbortSignal) {
   const review = await loadReview(connection, prefix, period, signal);
   const { figures } = review;
@@ -50,7 +51,7 @@ export async function loadReport(connection: Connection, prefix: string, period:
       mode === "soft" && first <= figures.last_day && last >= figures.first_day,
   );
   const unconfirmed = hasUnconfirmed(figures) ? await loadUnconfirmed(connection, figures, signal) : undefined;
-  return { ...review, document: reportDocument(figures), canReopen, unconfirmed };
+  return { ...review, canReopen, unconfirmed };
 }
 
 /** A failure is returned, so that it can't prevent a close. */

@@ -146,16 +146,28 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
       files.map(([name]) => name).sort(),
       ["acme", "globex", "initech"].map((id) => `${id}@INV-2026-10.json`),
     );
+    await asked("POST", "/next", { prefix: "acme:INV" });
+    await page.evaluate("window.print = () => undefined");
+    await press("Print 3 reports");
+    await page.emulateMedia({ media: "print" });
+    // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered gets printed
+    const printed = await page.locator("body").innerText();
+    await shoot("printed-reports");
+    if (process.env["FOLIO_SCREENSHOTS"]) await page.pdf({ path: "/tmp/console.pdf" });
+    await page.emulateMedia({ media: "screen" });
+    t.match(printed, /^Invoices \(acme:INV\).*\(globex:INV\).*\(initech:INV\).*Date, signature$/s);
     const folder = t.testdir();
     for (const [name, content] of files) {
       await writeFile(join(folder, name), content);
       const { stdout } = await folio(["verify", join(folder, name), "-o", "json"]);
       t.has(JSON.parse(stdout), { valid: true, checked_reports: 1 }, name);
+      const [, fingerprint] = printed.match(new RegExp(`verify ${name}\\s+Fingerprint\\s+(.+)`)) ?? [];
+      t.match((await folio(["verify", join(folder, name), "-o", "table"])).stdout, fingerprint ?? "none", "as printed");
       const report = { mode: "hard", unconfirmed: 0, closed: { generated_by: "Maria Lopez" } };
       t.has(JSON.parse(Buffer.from(content).toString()), report, name);
     }
-    await follow("Print globex:INV");
-    await see("The period is closed permanently");
+    await follow("Report globex:INV");
+    await page.locator("main").getByText("The period is closed permanently").waitFor();
     await shoot("report");
     await follow("Month-end");
     await see("Checked 1 sequence: 1 closed.");
@@ -168,6 +180,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     for (let one = 0; one < 2000; one++) await asked("POST", "/next", { prefix, document_ref: `later-${one}` });
     t.equal((await asked("POST", "/void", { prefix, counter: 2008, reason: "the order was cancelled" })).status, 200);
     await follow("Numbers");
+    await page.getByRole("table", { name: "Activity, newest first" }).waitFor();
     await page.getByLabel("A number or a document").fill("INV-0003");
     await press("Find");
     await page.locator(".lives").getByText("globex-order-703").first().waitFor();
@@ -260,7 +273,11 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
   await t.test("a key sees its own tenants, and only an operator can close", async (t) => {
     await signIn(await make("auditor", "reader", { prefixes: ["t100:*", "t201:*"] }), "month-end");
     await see("Checked 2 sequences: 1 ready to close, 1 closed.");
-    t.same(await page.locator("main button").allTextContents(), ["Show", "Save 1 file for the auditor"]);
+    t.same(await page.locator("main button").allTextContents(), [
+      "Show",
+      "Print 1 report",
+      "Save 1 file for the auditor",
+    ]);
     await signIn(await make("tom", "operator", { prefixes: ["t201:*"] }), "month-end");
     await press("Close 1 sequence permanently");
     await press("Close 1 sequence");

@@ -1,0 +1,61 @@
+import { render } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { pluralize } from "../format.js";
+import { saveAs } from "../page.js";
+import type { Review } from "../sequences/report.js";
+import { ReportSheet } from "../sequences/report-sheet.js";
+import { useAttempt, useShared } from "../state.js";
+import { loadAuditorFiles, type Row } from "./months.js";
+
+interface ClosedProps {
+  readonly rows: readonly Row[];
+  /** The parts of the ZIP file's name. Empty ones are left out. */
+  readonly name: readonly unknown[];
+}
+
+/** Prints and saves the closed rows. Every draw changes a report's fingerprint, so both use the reports that are loaded. */
+export function ClosedReports({ rows, name }: ClosedProps) {
+  const { connection, showToast } = useShared();
+  const attempt = useAttempt();
+  const [progress, setProgress] = useState<string>();
+  // On a phone, print() returns before the pages are laid out, so they stay as long as their rows do.
+  useEffect(() => () => document.querySelector(".sheets")?.remove(), []);
+  const closed = rows.flatMap(({ review }) => (review === undefined || review.figures.mode === "open" ? [] : review));
+  if (closed.length === 0) return null;
+  const files = pluralize(closed.length, "file");
+  const save = async (): Promise<void> => {
+    setProgress("Saving …");
+    await attempt(async () => {
+      const zip = await loadAuditorFiles(connection, closed, (done, total) =>
+        setProgress(`Saving ${done} of ${total} …`),
+      );
+      const fileName = `${["month-end", ...name].filter(Boolean).join("-").replace(":", "@")}.zip`;
+      saveAs(zip, fileName);
+      showToast(`Saved ${files} as ${fileName}`);
+    });
+    setProgress(undefined);
+  };
+  const kind = closed.length === rows.length ? "primary" : "";
+  return (
+    <>
+      <button type="button" class={kind} onClick={() => printAll(closed)}>
+        Print {pluralize(closed.length, "report")}
+      </button>
+      <button type="button" class={kind} disabled={progress !== undefined} onClick={() => void save()}>
+        {progress ?? `Save ${files} for the auditor`}
+      </button>
+    </>
+  );
+}
+
+/** Prints the reports instead of the page. */
+function printAll(reviews: readonly Review[]): void {
+  const sheets = document.querySelector(".sheets") ?? document.createElement("div");
+  sheets.className = "sheets";
+  render(
+    reviews.map((review, place) => <ReportSheet key={place} review={review} place={place} />),
+    sheets,
+  );
+  document.body.prepend(sheets);
+  print();
+}
