@@ -32,6 +32,8 @@ export async function openBrowser(t: Test): Promise<Browser> {
   return browser;
 }
 
+const HEIGHT_MAX = 1600;
+
 /** Returns a function that saves numbered pictures of the page, if FOLIO_SCREENSHOTS names a folder. The manual's come from there. */
 export function camera(page: Page): (name: string) => Promise<void> {
   const folder = process.env["FOLIO_SCREENSHOTS"];
@@ -42,6 +44,8 @@ export function camera(page: Page): (name: string) => Promise<void> {
     // A test's node has no real cluster to report on, and a toast would cover the page.
     const style = ".health, .toast { display: none }";
     const hasDialog = (await page.getByRole("dialog").count()) > 0;
-    await (hasDialog ? page : page.locator("body")).screenshot({ path, style });
+    const height = Math.min(HEIGHT_MAX, await page.evaluate<number>("document.body.offsetHeight"));
+    const whole = { fullPage: true, clip: { x: 0, y: 0, width: page.viewportSize()?.width ?? 0, height } };
+    await page.screenshot({ path, style, ...(!hasDialog && whole) });
   };
 }

@@ -1,17 +1,29 @@
 import type { AuditEntry } from "../../admin/responses.js";
 import { describeNumbers, recordText } from "../api/audit-record.js";
 import { instant } from "../format.js";
+import { NumberLink } from "./number-link.js";
 
-/** Lists audit records, one per line. */
-export function Records({ records }: { readonly records: readonly AuditEntry[] }) {
+/** Lists audit records, one per line. @param hasLinks a line's first number links to its page */
+export function Records({ records, hasLinks }: { readonly records: readonly AuditEntry[]; readonly hasLinks?: true }) {
   return (
     <ol class="log">
       {records.map((record) => (
         <li key={record.message_id}>
           <time>{instant(record.time)}</time>{" "}
-          {describeNumbers(record) !== "" && <span class="sequence">{record.prefix}</span>} {recordText(record)}
+          {describeNumbers(record) !== "" && <span class="sequence">{record.prefix}</span>}{" "}
+          {hasLinks ? <LinkedText record={record} /> : recordText(record)}
         </li>
       ))}
     </ol>
+  );
+}
+
+function LinkedText({ record }: { readonly record: AuditEntry }) {
+  const { prefix, first_full_number: first = "" } = record;
+  return (
+    <>
+      {first !== "" && <NumberLink prefix={prefix} text={first} />}
+      {recordText(record).slice(first.length)}
+    </>
   );
 }

@@ -77,7 +77,7 @@ function DocumentRecords({ term, patterns, hasNumbers }: Search & { readonly has
   return (
     <section class="card lives">
       <h2>{term}</h2>
-      <Records records={value.records} />
+      <Records records={value.records} hasLinks />
       {!value.isComplete && (
         <a href={linkTo(["numbers"], { document_ref: term })}>Look for earlier numbers of this document</a>
       )}

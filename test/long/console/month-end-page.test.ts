@@ -153,7 +153,6 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered gets printed
     const printed = await page.locator("body").innerText();
     await shoot("printed-reports");
-    if (process.env["FOLIO_SCREENSHOTS"]) await page.pdf({ path: "/tmp/console.pdf" });
     await page.emulateMedia({ media: "screen" });
     t.match(printed, /^Invoices \(acme:INV\).*\(globex:INV\).*\(initech:INV\).*Date, signature$/s);
     const folder = t.testdir();
@@ -175,17 +174,21 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     await see("Checked 3 sequences: 3 closed.");
   });
 
-  await t.test("a number is found after 2 000 other draws and a void", async (t) => {
+  await t.test("a document is found after 2 000 other draws and a void", async (t) => {
     const prefix = "globex:INV";
     for (let one = 0; one < 2000; one++) await asked("POST", "/next", { prefix, document_ref: `later-${one}` });
     t.equal((await asked("POST", "/void", { prefix, counter: 2008, reason: "the order was cancelled" })).status, 200);
     await follow("Numbers");
     await page.getByRole("table", { name: "Activity, newest first" }).waitFor();
-    await page.getByLabel("A number or a document").fill("INV-0003");
+    await page.getByLabel("A number or a document").fill("globex-order-703");
     await press("Find");
-    await page.locator(".lives").getByText("globex-order-703").first().waitFor();
+    const found = page.locator(".lives");
+    await found.getByText(/INV-0003 drawn by .* for globex-order-703/).waitFor();
     t.equal(await page.getByText("No number or document matches").count(), 0);
     await shoot("search");
+    await found.getByRole("link", { name: "INV-0003" }).click();
+    await page.getByRole("heading", { name: "INV-0003 of globex:INV confirmed" }).waitFor();
+    await shoot("number");
   });
 
   await t.test("a number of the last hour is confirmed on its own page", async (t) => {
