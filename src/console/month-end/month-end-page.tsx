@@ -6,8 +6,8 @@ import { linkTo } from "../router.js";
 import { PeriodForm } from "../sequences/closings.js";
 import { periodName, type Review } from "../sequences/report.js";
 import { useLoaded, useShared } from "../state.js";
-import { ClosedReports } from "./closed-reports.js";
 import { CloseTogether } from "./close-together.js";
+import { ClosedReports } from "./closed-reports.js";
 import { loadRows, type Row, type Selection } from "./months.js";
 
 const STATES = { work: "Needs work", ready: "Ready to close", soft: "Closed", hard: "Closed permanently" } as const;

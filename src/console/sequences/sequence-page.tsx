@@ -20,8 +20,8 @@ import { DrawButton, useCanDraw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
 import { RecentNumbers } from "./recent-numbers.js";
-import { SequenceForm } from "./sequence-form.js";
 import { NoNextNumber, RefusalNote } from "./refusal.js";
+import { SequenceForm } from "./sequence-form.js";
 import { Snippets } from "./snippets.js";
 import { UnconfirmedNumbers } from "./unconfirmed.js";
 
