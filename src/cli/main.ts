@@ -12,13 +12,14 @@ const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly 
 exitOnBrokenPipe();
 if (process.env[WORKER_MARKER] === undefined) ignoreHangup();
 else ignoreStopSignals();
-const args = process.argv.slice(2);
+const isInImage = process.env["FOLIO_CONTAINER"] === "true";
+// `docker exec` needs the program's name, and `docker run` adds it, so both forms are accepted.
+const args = process.argv.slice(isInImage && process.argv[2] === "folio" ? 3 : 2);
 if (args.length === 1 && args[0] === "--version") {
   // Print the version without loading any command.
   process.stdout.write(`${version}\n`);
 } else {
-  if (process.env["FOLIO_CONTAINER"] === "true")
-    (await import("./serve/container-env.js")).adaptToContainer(process.env);
+  if (isInImage) (await import("./serve/container-env.js")).adaptToContainer(process.env);
   const code = await (args[0] === "node" ? runNode() : (await import("./commands.js")).runFolio(version, args));
   // A successful command may have set its own exit code.
   if (code !== exitCode.ok) process.exitCode = code;

@@ -52,10 +52,16 @@ export async function runProgram(program: Command, args: readonly string[]): Pro
  */
 function formatError(error: FolioError): string {
   const field = error.field === "" || error.message.includes(error.field) ? "" : `${error.field}: `;
-  const hint = error.code === "UNAUTHENTICATED" ? "; set FOLIO_API_KEY to your key" : "";
-  const sentence = `folio: ${error.code}: ${field}${oneLine(error.message)}${hint}`;
+  const sentence = `folio: ${error.code}: ${field}${oneLine(error.message)}${hintFor(error)}`;
   if (error.isUnreached) return `${sentence}; set the nodes' addresses with --server or FOLIO_SERVER`;
   return error.requestId === "" ? sentence : `${sentence} (request ${error.requestId})`;
+}
+
+function hintFor({ code, message }: FolioError): string {
+  if (code === "UNAUTHENTICATED") return "; set FOLIO_API_KEY to your key";
+  return message.includes("This port requires TLS")
+    ? " in --server or FOLIO_SERVER, and name ca.crt in --ca or FOLIO_CA"
+    : "";
 }
 
 function oneLine(text: string): string {

@@ -8,6 +8,7 @@ import { credentials } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { FolioRestClient } from "../../../src/client/rest/client.js";
 import { GetNextRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
+import { folio } from "../../cli/harness/command-line.js";
 import { certifyNode, testAuthority, watched } from "../../lib/certificates.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startTestServer } from "../harness/rest.js";
@@ -51,6 +52,9 @@ t.test("clients that trust the CA can draw over TLS; plaintext clients get an er
   const answer = await fetch(`http://127.0.0.1:${port}/livez`);
   t.equal(answer.status, 400);
   t.match(await answer.text(), /https:\/\//);
+  await t.rejects(draw(`http://127.0.0.1:${port}`), { message: /This port requires TLS: use https:/ });
+  const { stderr } = await folio(["next", "SG", "--server", `127.0.0.1:${port}`]);
+  t.match(stderr, /requires TLS: use https:.* in --server or FOLIO_SERVER, and name ca.crt in --ca/);
 });
 
 t.test("the Kubernetes and Docker health probes pass with or without TLS", async (t) => {
