@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { type Abandonment, describeArchive, type HistoryFacts, startAfresh } from "../../node/recovery/archives.js";
@@ -59,6 +59,7 @@ function describeState({ state, replaced_by: successor, restored_from: origins }
 interface StartAfreshOptions {
   readonly keep?: string;
   readonly yes?: true;
+  readonly output: OutputFormat;
 }
 
 export function startAfreshCommand(): Command {
@@ -70,11 +71,16 @@ export function startAfreshCommand(): Command {
       "give up only the histories that compete with this one, and take it back if it was given up",
     )
     .option("--yes", "skip the confirmation prompt")
+    .addOption(
+      // Not addOutputOption: scripts have always got text from this command.
+      new Option("-o, --output <format>", "table, or json: what was done").choices(["table", "json"]).default("table"),
+    )
     .addHelpText("after", AFRESH_HELP)
-    .action(async (location: string | undefined, { keep, yes }: StartAfreshOptions) => {
+    .action(async (location: string | undefined, { keep, yes, output }: StartAfreshOptions) => {
       const done = await startAfresh(localPorts(terminal), { location, keep }, yes ? undefined : confirm).catch(
         asFailure,
       );
+      if (output === "json") return writeJson({ done });
       for (const sentence of done) writeLine(sentence);
     });
 }

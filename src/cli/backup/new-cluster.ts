@@ -21,7 +21,3 @@ export function writeSeries(report: NewClusterReport["cluster"]): void {
 export function writeAdvice({ cluster: { reminder }, notes }: NewClusterReport): void {
   for (const paragraph of reminder === undefined ? notes : [reminder, ...notes]) writeLine(`\n${paragraph}`);
 }
-
-export function commandsJson({ commands }: NewClusterReport) {
-  return { start_command: commands.start, drill_command: commands.drill };
-}

@@ -7,11 +7,12 @@ import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { commandsJson, writeAdvice, writeSeries } from "./new-cluster.js";
+import { writeAdvice, writeSeries } from "./new-cluster.js";
 import { asFailure, notice, peerAddress, terminal } from "./terminal.js";
 
 interface RecoverOptions extends RecoveryOrder {
   readonly yes?: true;
+  readonly nextSteps: boolean;
   readonly output: OutputFormat;
 }
 
@@ -30,6 +31,7 @@ export function recoverCommand(): Command {
         .argParser(safetyDistance)
         .default(0),
     )
+    .option("--no-next-steps", "don't print instructions for starting the node")
     .option("--yes", "skip the confirmation prompt");
   return addOutputOption(command)
     .addHelpText("after", HELP)
@@ -39,7 +41,7 @@ export function recoverCommand(): Command {
         if (options.yes === undefined) await confirm();
       }).catch(asFailure);
       const { cluster, before } = recovered;
-      if (options.output === "json") writeJson({ ...cluster, before, ...commandsJson(recovered) });
+      if (options.output === "json") writeJson({ ...cluster, before, start_command: recovered.commands.start });
       else writeReport(recovered, options);
     });
 }
@@ -80,5 +82,5 @@ function writeReport(recovered: Recovered, options: RecoverOptions): void {
   writeProperties(shown);
   writeSeries(recovered.cluster);
   writeAdvice(recovered);
-  writeLine(`\n${recovered.nextSteps}`);
+  if (options.nextSteps) writeLine(`\n${recovered.nextSteps}`);
 }

@@ -13,7 +13,7 @@ import { until } from "../base/dates.js";
 import { version as entryIndex, nodeId, safetyDistance } from "../base/option-values.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { commandsJson, writeAdvice, writeSeries } from "./new-cluster.js";
+import { writeAdvice, writeSeries } from "./new-cluster.js";
 import { asFailure, peerAddress, terminal } from "./terminal.js";
 
 interface RestoreOptions extends Omit<RestoreOrder, "source"> {
@@ -68,6 +68,12 @@ export function restoreCommand(): Command {
       "--compare-with <folders...>",
       "data folders of stopped nodes to check; the restore fails if it would reissue numbers found in them",
     )
+    .addOption(
+      new Option(
+        "--drill",
+        "rehearse beside production: print a start command that leaves its archive alone",
+      ).conflicts("replace"),
+    )
     .option("--keep-keys", "keep the backup's API keys; by default they are revoked")
     .option("--no-next-steps", "don't print instructions for starting the node")
     .option("--dry-run", "verify and describe the source without restoring it");
@@ -85,7 +91,7 @@ export function restoreCommand(): Command {
 }
 
 const HELP = `
-Unless this is a drill, stop the old cluster first, or both would issue the same numbers: its members are not contacted. If the command fails, the
+Unless this is a --drill, stop the old cluster first, or both would issue the same numbers: its members are not contacted. If the command fails, the
 folders are unchanged. If it is interrupted, no node starts a cluster there until you run it again.
 
 --replace first checks that the safety distance covers every number in the data that it replaces. It keeps that data in
@@ -112,10 +118,11 @@ function writePreview({ facts, advice }: Preview, { output }: RestoreOptions): v
 }
 
 function writeResult(restored: Restored, options: RestoreOptions): void {
-  const { node, backup, archive, moved, warning } = restored;
+  const { node, backup, archive, moved, warning, commands } = restored;
   const cluster = { ...restored.cluster, safety_distance: restored.safetyDistance };
   if (options.output === "json") {
-    writeJson({ ...cluster, backup, archive, moved_aside: moved, warning, ...commandsJson(restored) });
+    const start = { start_command: commands.start, drill_command: commands.drill };
+    writeJson({ ...cluster, backup, archive, moved_aside: moved, warning, ...start });
     return;
   }
   writeLine(`Restored into ${node.dataDir}, as node ${node.nodeId} of a new cluster, from this backup:`);
@@ -126,6 +133,6 @@ function writeResult(restored: Restored, options: RestoreOptions): void {
   writeSeries(cluster);
   if (moved.length > 0) writeLine(`\nThe old data is in ${moved.join(", ")}. Delete it when you no longer need it.`);
   writeLine(`\n${warning}`);
-  writeAdvice(restored);
+  if (!options.drill) writeAdvice(restored);
   if (options.nextSteps) writeLine(`\n${restored.nextSteps}`);
 }

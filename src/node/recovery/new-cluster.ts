@@ -23,7 +23,7 @@ export interface NewClusterReport {
 }
 
 export interface StartCommands {
-  /** Starts the node as production. */
+  /** Starts the node as what it was restored for: production, or a drill. */
   readonly start: string;
   /** Starts it without touching production's archive. */
   readonly drill: string;
@@ -34,6 +34,7 @@ export interface StartCommands {
 interface Start extends StartingNode {
   /** The archive that was restored. */
   readonly source?: string | undefined;
+  readonly isDrill?: boolean;
   /** The old cluster's voters. PEERS lists them, so that the node notices if they are still running. */
   readonly others?: readonly { readonly id: number; readonly address: string }[];
 }
@@ -100,7 +101,7 @@ To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=
 }
 
 /** @param archive production's; "" if none is known */
-function startCommands({ nodeId, dataDir, address, others = [] }: Start, archive: string): StartCommands {
+function startCommands({ nodeId, dataDir, address, others = [], isDrill }: Start, archive: string): StartCommands {
   const colon = address.lastIndexOf(":");
   const peers = [{ id: nodeId, address }, ...others].sort((a, b) => a.id - b.id);
   const settings = Object.entries({
@@ -112,30 +113,30 @@ function startCommands({ nodeId, dataDir, address, others = [] }: Start, archive
   }).map(([name, value]) => `${name}=${shellWord(value)}`);
   const backupTo = archive === "" ? [] : [`BACKUP_TO=${shellWord(archive)}`];
   const command = (...variables: readonly string[]) => `${variables.join(" ")} folio node`;
+  const drill = command(...settings, "BACKUP_TO=");
   return {
-    start: command(...settings, ...backupTo),
-    drill: command(...settings, "BACKUP_TO="),
+    start: isDrill ? drill : command(...settings, ...backupTo),
+    drill,
     join: command("NODE_ID=<id>", `JOIN=${shellWord(address)}`, "DATA_DIR=<empty-folder>", ...backupTo),
   };
 }
 
-function nextSteps({ others }: Start, { start, drill, join }: StartCommands, archive: string): string {
+function nextSteps({ others, isDrill }: Start, { start, join }: StartCommands, archive: string): string {
+  if (isDrill) {
+    return `Start the drill with ADMIN_API_KEYS and free ports in PORT and GRPC_PORT. Look up a recent document, then delete its folder:
+  ${start}`;
+  }
   const unknown = archive === "" ? "\nIf the old cluster had BACKUP_TO, add it here and on the other nodes." : "";
   const instead = others?.length ? "the new members instead of the old" : "all of them";
   // A recovery takes over a node of production, so it is never a drill.
   const forDrill =
-    others === undefined
-      ? `
-
-For a drill, leave production running, and start the node without production's archive. Any other node of the drill also needs an empty BACKUP_TO:
-  ${drill}`
-      : "";
-  return `Start the node (with the same HOST, PORT, GRPC_PORT and keys as before):
+    others === undefined ? "This starts production. For a drill, restore again with --drill instead.\n" : "";
+  return `${forDrill}Start the node (with the same HOST, PORT, GRPC_PORT and keys as before):
   ${start}${unknown}
 
 It starts as a single-node cluster. Add more nodes, each with its own id and an empty folder. They become voters automatically:
   ${join}
 
 Once they have joined, list ${instead} in this node's PEERS. If PEERS lists only
-this node and its data is lost, it creates a new cluster that starts counting from 1 again.${forDrill}`;
+this node and its data is lost, it creates a new cluster that starts counting from 1 again.`;
 }

@@ -17,6 +17,8 @@ export interface RestoreOrder extends Partial<StartingNode>, SourceOptions {
   readonly replace?: true | readonly string[];
   readonly compareWith?: readonly string[];
   readonly keepKeys?: true;
+  /** The node will run beside production. */
+  readonly drill?: true;
 }
 
 export interface Preview {
@@ -164,13 +166,13 @@ async function restoreInto(
   if (safetyDistance === "auto" && outgrown.length > 0) ports.notice(outgrownWarning(outgrown));
   const backup = describeRestored(file, report);
   return {
-    ...describeNewCluster(ports, report, { ...node, source: source.archive?.location }),
+    ...describeNewCluster(ports, report, { ...node, source: source.archive?.location, isDrill: order.drill === true }),
     node,
     safetyDistance: report.safetyDistance,
     backup,
     archive: source.archive,
     moved,
-    warning: repeatWarning(report, backup.may_be_stale),
+    warning: order.drill ? DRILL_WARNING : repeatWarning(report, backup.may_be_stale),
   };
 }
 
@@ -229,6 +231,9 @@ function describeRestored(file: string, { backup, time, rows, bytes }: RestoreRe
   return { ...describeBackup(file, backup), newest_entry_at: instantText(time), rows, bytes };
 }
 
+const DRILL_WARNING =
+  "This is a drill: leave production running, and let no client reach this node, whose numbers may repeat production's.";
+
 function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, isStale: boolean): string {
   const stale = isStale ? " The backup may be stale: its node could not confirm that it was up to date." : "";
   const missing =
@@ -237,7 +242,7 @@ function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, is
       : "and will be issued again, because --safety-distance is 0";
   // Not the time of the backup itself: a node that was cut off lacks draws from before then.
   return (
-    `Unless this is a drill, stop all nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
+    `Stop all nodes of the old cluster ${backup.clusterId} before you start this one: both would issue the same numbers.` +
     `${stale} Numbers drawn after ${instantText(knownUntil)}, its newest entry, are not in the backup ${missing}.`
   );
 }

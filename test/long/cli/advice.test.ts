@@ -58,10 +58,10 @@ async function machine(t: Test) {
   return { root, archive, dataDir, paste, start, drawAndStop, address: `127.0.0.1:${ports(1).peer}` };
 }
 
-/** The start commands: production's, the other nodes', and the drill's. */
+/** The start commands: the first node's and the other nodes'. */
 function startCommands(output: string) {
-  const [start = "", join = "", drill = ""] = output.match(/NODE_ID=.* folio node$/gm) ?? [];
-  return { start, drill, join };
+  const [start = "", join = ""] = output.match(/NODE_ID=.* folio node$/gm) ?? [];
+  return { start, join };
 }
 
 function fill(command: string, values: Readonly<Record<string, string>>): string {
@@ -98,9 +98,12 @@ t.test("a drill's command leaves the shell's archive alone, and the log and doct
   await drawAndStop(start(), 5);
   const node = ["--data-dir", join(root, "drill"), "--node-id", "1", "--address", address];
   const env = { BACKUP_TO: archive };
-  const { stdout } = await folio(["restore", archive, ...node, "--safety-distance", "0", "-o", "table"], env);
-  t.match(stdout, "Unless this is a drill, stop all nodes of the old cluster");
-  const drill = paste(startCommands(stdout).drill, 1, env);
+  const restore = ["restore", archive, ...node, "--drill", "--safety-distance", "0", "-o", "table"];
+  t.match(await folio([...restore, "--replace"], env), { code: 2, stderr: /--drill.*--replace/ });
+  const { stdout } = await folio(restore, env);
+  t.notMatch(stdout, /stop all nodes|end-skipping/i);
+  t.equal(startCommands(stdout).join, "", "there is only one command");
+  const drill = paste(startCommands(stdout).start, 1, env);
   t.equal(await drill.draw(), 6);
   t.match(drill.log(), "was restored from an archive, but BACKUP_TO isn't set");
   const report = JSON.parse((await folio(["doctor", "--server", drill.url, "-o", "json"])).stdout);

@@ -39,6 +39,14 @@ t.test(
     t.same(await draw(after.node, "SG", 1), [16]);
     t.not(after.node.backend.cluster().clusterId, clusterId);
     await after.node.stop(1000);
+    const again = ["recover", "--new-cluster", "--yes", ...place];
+    const fields = Object.keys(JSON.parse((await folio([...again, "-o", "json"])).stdout));
+    t.same(
+      fields.filter((field) => field.endsWith("_command")),
+      ["start_command"],
+      "a recovery is never a drill",
+    );
+    t.notMatch((await folio([...again, "--no-next-steps", "-o", "table"])).stdout, "folio node");
   },
 );
 

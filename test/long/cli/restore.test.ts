@@ -24,8 +24,7 @@ t.test("restore creates the first node of a new cluster, which continues from wh
     readonly backup: { readonly cluster_id: string };
   };
   t.match(report, {
-    warning:
-      /^Unless this is a drill, stop all nodes of the old cluster [0-9a-f]{32} .* issued again, because --safety-distance is 0\.$/,
+    warning: /^Stop all nodes of the old cluster [0-9a-f]{32} .* issued again, because --safety-distance is 0\.$/,
   });
   t.match(report, { members: [{ id: 1, kind: "voter", address: "127.0.0.1:7070" }], series: [] });
   t.match(report.cluster_id, /^[0-9a-f]{32}$/);
@@ -48,10 +47,7 @@ t.test("restore advances every counter by a safety distance, and prints it and t
   t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
   t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
   t.match(stdout, "JOIN=127.0.0.1:7070");
-  t.match(
-    stdout,
-    /\n\nUnless this is a drill, stop all nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/,
-  );
+  t.match(stdout, /\n\nStop all nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
   t.match(
     stdout,
     /\nThe API keys of erp were revoked\. .*\nTo regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>/,

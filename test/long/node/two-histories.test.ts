@@ -106,7 +106,8 @@ t.test("an abandoned drill stays abandoned when its log is deleted, and its numb
 
   const shown = await folio(["start-afresh", world.archive, "--keep", production]);
   t.match(shown, { code: 2, stdout: new RegExp(`would give up[^]*${drill}[^]*last entry`) });
-  t.match(await folio(["start-afresh", world.archive, "--keep", production, "--yes"]), { code: 0 });
+  const json = await folio(["start-afresh", world.archive, "--keep", production, "--yes", "-o", "json"]);
+  t.match(JSON.parse(json.stdout), { done: [/^Abandoned cluster/] });
   await until(() => waiting.backend.cluster().ready);
   await waiting.stop();
   await rm(join(world.archive, drill, "log"), { recursive: true, force: true });

@@ -39,7 +39,12 @@ t.test("production starts with the shell's BACKUP_TO, or else with the archive t
   t.match(startWith(""), " BACKUP_TO=/copy folio node");
 });
 
-t.test("no command with production's archive follows the drill's", async (t) => {
-  const { nextSteps, commands } = describeNewCluster(shellWith("archive"), REPORT, NODE);
-  t.ok(nextSteps.endsWith(`also needs an empty BACKUP_TO:\n  ${commands.drill}`));
+t.test("a restore prints either production's commands or the drill's", async (t) => {
+  const commands = (text: string) => text.match(/BACKUP_TO=\S* folio node/g);
+  const { nextSteps } = describeNewCluster(shellWith("archive"), REPORT, NODE);
+  t.match(nextSteps, /^This starts production\. For a drill, restore again with --drill/);
+  t.same(commands(nextSteps), Array(2).fill("BACKUP_TO=/home/archive folio node"));
+  const drill = describeNewCluster(shellWith("archive"), REPORT, { ...NODE, isDrill: true });
+  t.same(commands(drill.nextSteps), ["BACKUP_TO= folio node"]);
+  t.equal(drill.commands.start, drill.commands.drill);
 });

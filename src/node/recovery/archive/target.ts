@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, mkdir, open, readdir, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { isUnderCompose } from "../../../lib/advice.js";
 import { publishFile, syncDirectory } from "../../../lib/atomic-file.js";
 import type { ArchiveLocation } from "../../config/parsers.js";
 import type { Bytes, Listing } from "./layout.js";
@@ -20,7 +21,10 @@ export function isFolderHanging(): boolean {
 }
 
 function missingFolder(): Error {
-  return Object.assign(new Error("the folder doesn't exist"), { code: "ENOENT" });
+  const hint = isUnderCompose()
+    ? " in the container; for a folder of the host, set FOLIO_ARCHIVE_DIR in .env instead of BACKUP_TO"
+    : "";
+  return Object.assign(new Error(`the folder doesn't exist${hint}`), { code: "ENOENT" });
 }
 
 /** The S3 library is only loaded for an S3 location. */
