@@ -47,6 +47,7 @@ x-node: &node
 # These lines of .env are for Compose itself. If they reached the nodes, changing one would restart them all at once.
 x-not-for-nodes: &not-for-nodes
   COMPOSE_PROFILES: ""
+  FOLIO_ARCHIVE_DIR: ""
   FOLIO_BACKUP_KEY: ""
   FOLIO_GRAFANA_PASSWORD: ""
   FOLIO_KEEP_BACKUPS: ""
@@ -59,6 +60,9 @@ x-common: &common
 # BACKUP_TO can also be s3://bucket/path. An empty value turns the archive off.
 x-archive: &archive
   BACKUP_TO: ${BACKUP_TO-/archive}
+
+# FOLIO_ARCHIVE_DIR replaces the volume with a folder of this machine.
+x-archive-volume: &archive-volume "${FOLIO_ARCHIVE_DIR:-archive}:/archive"
 
 # HOST and the ports are fixed, because .env may also be used for a node outside of a container.
 x-settings: &settings
@@ -136,7 +140,7 @@ services:
       NODE_ID: "1"
       ADVERTISE_ADDRESS: folio-1
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}0:8080", "127.0.0.1:9090:9090"]
-    volumes: ["folio-1:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls"]
+    volumes: ["folio-1:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls"]
 
   folio-2:
     <<: *node
@@ -145,7 +149,7 @@ services:
       NODE_ID: "2"
       ADVERTISE_ADDRESS: folio-2
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}1:8080", "127.0.0.1:9091:9090"]
-    volumes: ["folio-2:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls"]
+    volumes: ["folio-2:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls"]
 
   folio-3:
     <<: *node
@@ -154,7 +158,7 @@ services:
       NODE_ID: "3"
       ADVERTISE_ADDRESS: folio-3
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}2:8080", "127.0.0.1:9092:9090"]
-    volumes: ["folio-3:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls"]
+    volumes: ["folio-3:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls"]
 
   folio-4:
     <<: *node
@@ -164,7 +168,7 @@ services:
       NODE_ID: "4"
       ADVERTISE_ADDRESS: folio-4
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}3:8080", "127.0.0.1:9093:9090"]
-    volumes: ["folio-4:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls"]
+    volumes: ["folio-4:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls"]
 
   folio-5:
     <<: *node
@@ -174,7 +178,7 @@ services:
       NODE_ID: "5"
       ADVERTISE_ADDRESS: folio-5
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}4:8080", "127.0.0.1:9094:9090"]
-    volumes: ["folio-5:/data", "archive:/archive", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls"]
+    volumes: ["folio-5:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls"]
 
   # None without --scale, and at most ten (the ports below). They serve reads and forward draws, but never vote.
   learner:
@@ -188,7 +192,7 @@ services:
       ADVERTISE_ADDRESS: auto
       LEAVE: "true"
     # Each container keeps its data in its own anonymous volume.
-    volumes: ["archive:/archive", /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls"]
+    volumes: [*archive-volume, /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls"]
     ports: ["127.0.0.1:8090-8099:8080", "127.0.0.1:9100-9109:9090"]
 
   # Stock and four stores, on the ports the old inventory system used. cluster/stores.env moves the nodes above to other ports.
@@ -200,7 +204,7 @@ services:
       INVENTORY_PORT: "8081"
       INVENTORY_METRICS_PORT: "9080"
     ports: ["127.0.0.1:8081:8081", "127.0.0.1:9080:9080"]
-    volumes: ["stock:/data", "archive:/archive", /tmp, *learner-certificate]
+    volumes: ["stock:/data", *archive-volume, /tmp, *learner-certificate]
     networks: { default: { aliases: [inventory-management-system] } }
 
   store-s1:
@@ -212,7 +216,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8083:8083", "127.0.0.1:3010:3010"]
-    volumes: ["store-s1:/data", "archive:/archive", /tmp, *learner-certificate]
+    volumes: ["store-s1:/data", *archive-volume, /tmp, *learner-certificate]
 
   store-s2:
     <<: *shop
@@ -223,7 +227,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8084:8083", "127.0.0.1:3011:3010"]
-    volumes: ["store-s2:/data", "archive:/archive", /tmp, *learner-certificate]
+    volumes: ["store-s2:/data", *archive-volume, /tmp, *learner-certificate]
 
   store-s3:
     <<: *shop
@@ -234,7 +238,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8085:8083", "127.0.0.1:3012:3010"]
-    volumes: ["store-s3:/data", "archive:/archive", /tmp, *learner-certificate]
+    volumes: ["store-s3:/data", *archive-volume, /tmp, *learner-certificate]
 
   store-s4:
     <<: *shop
@@ -245,7 +249,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8086:8083", "127.0.0.1:3013:3010"]
-    volumes: ["store-s4:/data", "archive:/archive", /tmp, *learner-certificate]
+    volumes: ["store-s4:/data", *archive-volume, /tmp, *learner-certificate]
 
   # Keeps seven daily backups; docs/operations/containers.md#back-up-and-restore
   backup:
@@ -269,10 +273,10 @@ services:
       FOLIO_SERVER: folio-1:8080,folio-2:8080,folio-3:8080
       # Default: the first of ADMIN_API_KEYS.
       FOLIO_API_KEY: ${FOLIO_BACKUP_KEY:-}
-    volumes: ["backups:/data", /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/ca.crt:}/tls/ca.crt"]
+    volumes: ["backups:/data", /tmp, &authority "${FOLIO_CERTS:+${FOLIO_CERTS:-}/ca.crt:}/tls/ca.crt"]
 
-  # For `cluster/compose.sh restore`, which stops the nodes first.
-  restore:
+  # For `cluster/compose.sh restore` and `recover`, which stop the nodes first.
+  restore: &restore
     image: folio:local
     pull_policy: never
     profiles: [restore]
@@ -284,7 +288,7 @@ services:
     environment:
       <<: [*common, *archive]
     volumes:
-      - archive:/archive
+      - *archive-volume
       - backups:/backups:ro
       - folio-1:/data
       - folio-2:/nodes/2
@@ -293,6 +297,12 @@ services:
       - folio-5:/nodes/5
       - /tmp
 
+  # For `cluster/compose.sh drill`. It has none of the nodes' volumes, and can only read the archive and the backups.
+  drill:
+    <<: *restore
+    init: true
+    volumes: ["${FOLIO_ARCHIVE_DIR:-archive}:/archive:ro", "backups:/backups:ro", /data, /tmp]
+
   # One address for all nodes; docs/operations/containers.md#one-address-for-all-nodes
   proxy:
     image: haproxy:3.2-alpine
@@ -300,6 +310,9 @@ services:
     restart: unless-stopped
     logging: *logging
     read_only: true
+    environment:
+      TLS_DIR: &tls-dir ${FOLIO_TLS_DIR:-${TLS_DIR:-}}
+      TRUSTED_PROXIES: ${FOLIO_TRUSTED_PROXIES:-${TRUSTED_PROXIES:-}}
     ports: ["127.0.0.1:8000:8000", "127.0.0.1:9000:9000"]
     volumes: ["./cluster/proxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
 
@@ -309,10 +322,14 @@ services:
     profiles: [monitoring]
     restart: unless-stopped
     logging: *logging
-    command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.retention.time=30d"]
+    entrypoint: [sh, /etc/prometheus/start-prometheus.sh]
+    command: ["--storage.tsdb.path=/prometheus/data", "--storage.tsdb.retention.time=30d"]
+    environment:
+      TLS_DIR: *tls-dir
+      MONITORING_KEYS: ${FOLIO_MONITORING_KEYS:-${MONITORING_KEYS:-}}
     # 9090 and up are gRPC of the nodes.
     ports: ["127.0.0.1:9190:9090"]
-    volumes: ["./cluster/monitoring:/etc/prometheus:ro", "prometheus:/prometheus"]
+    volumes: ["./cluster/monitoring:/etc/prometheus:ro", "prometheus:/prometheus", *authority]
 
   grafana:
     image: grafana/grafana:12.1.1

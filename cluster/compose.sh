@@ -13,6 +13,10 @@ Usage: cluster/compose.sh COMMAND
                                          Default: the archive if there is one, otherwise the newest file in that volume
                                          --cluster ID chooses one of the archive's histories
                                          Other options, such as --until and --keep-keys, go to `folio restore`
+  recover [NODE] --safety-distance N     continue with one node's data after losing the majority; asks first, unless you add --yes
+                                         NODE: such as folio-2. Default: the survivor with the newest log
+  drill [SOURCE]                         restore and start a copy beside production, show its newest document, and remove it
+                                         It takes the same sources and options as restore
   certs [HOSTS]                          create or renew certificates in ./certs
                                          HOSTS: extra host names that clients use, comma-separated
 
@@ -30,7 +34,12 @@ compose() { docker compose --profile '*' "$@"; }
 # The services that have a container and match the pattern, in order.
 services() { compose ps --all --format '{{.Service}}' | grep -E "^($1)$" | sort -u; }
 
-voters() { { printf 'folio-%s\n' 1 2 3 && services 'folio-[0-9]+'; } | sort -u; }
+# The services that `docker compose up` would start: those without a profile, and those of COMPOSE_PROFILES.
+enabled() { docker compose config --services | grep -E "^($1)$" | sort; }
+
+voters() { { enabled 'folio-[0-9]+' && services 'folio-[0-9]+'; } | sort -u; }
+
+build_if_missing() { [ -n "$(docker image ls --quiet folio:local)" ] || docker compose build; }
 
 is_healthy() { [ "$(compose ps --format '{{.Health}}' "$1")" = healthy ]; }
 
@@ -77,15 +86,83 @@ upgrade() {
   for service in $(services 'stock|store-.*|backup'); do compose up -d --no-deps "$service"; done
   learners=$(compose ps --quiet learner | wc -l)
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
+  # These only restart if their TLS settings or their key have changed.
+  for service in $(compose ps --format '{{.Service}}' proxy prometheus); do compose up -d --no-deps "$service"; done
 }
 
-# Runs a shell command in the `restore` service.
-in_restore() { compose run --rm -T --entrypoint sh restore -ec "$@"; }
+# Runs a shell command in a temporary container of a service.
+run_in() {
+  container=$1 && shift
+  compose run --rm -T --no-deps --entrypoint sh "$container" -ec "$@"
+}
+
+# Like `folio restore --replace`, this keeps the old data, beside which no node creates a cluster. The signing key stays.
+SET_ASIDE='
+  for folder; do
+    cd "$folder"
+    aside=before-restore-$(date -u +%Y-%m-%dT%H-%M-%S.000Z)
+    for name in store-sales state state-* claim log restoring recovering; do
+      if [ -e "$name" ]; then mkdir -p "$aside" && mv "$name" "$aside"; fi
+    done
+  done
+  sync'
+
+# Stops everything that has a copy of the data. Monitoring, the proxy and the daily backups keep running.
+stop_nodes() {
+  nodes=$(voters) others=$(services 'learner|stock|store-.*')
+  running=$(compose ps --quiet --status running --status restarting $nodes $others)
+  compose stop $nodes $others
+}
+
+# Ends the script if the nodes' data couldn't be replaced.
+give_up() {
+  case $2 in
+    # With these codes, `folio` has refused before it changed anything.
+    2 | 4)
+      [ -z "$running" ] || docker start $running >/dev/null
+      fail "nothing was $1, and the nodes that were running have been started again" "$2"
+      ;;
+    *) fail "the data could not be $1, and the nodes are stopped: fix the cause and run this again" "$2" ;;
+  esac
+}
+
+# Starts what stop_nodes has stopped, and the services of COMPOSE_PROFILES that have no container, as on a new machine.
+# A node that is given as the second argument starts before the others.
+start_new_cluster() {
+  learners=$(compose ps --all --quiet learner | wc -l)
+  stores=$({ enabled 'stock|store-.*' && services 'stock|store-.*'; } | sort -u)
+  missing=$(enabled '.*' | grep -vxE 'folio-[0-9]+|learner|stock|store-.*|restore|drill' | grep -vxF "$(services '.*')" || true)
+  for store in $stores; do run_in "$store" "$SET_ASIDE" sh /data </dev/null; done
+  # Learners keep the old cluster's data in their containers.
+  compose rm --force --volumes $nodes $others
+  for group in ${2:-} "$nodes"; do
+    compose up -d --wait --wait-timeout 300 $group || fail "the data is $1, but the nodes aren't ready: see docker compose logs"
+  done
+  [ -z "$stores$missing" ] || compose up -d --no-deps $stores $missing
+  [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
+  echo "The cluster is $1."
+}
+
+# Sets $answer, unless --yes has.
+ask() {
+  if [ -z "$answer" ]; then
+    printf '%s Type "yes": ' "$1" >&2
+    read -r answer || true
+  fi
+}
+
+require_distance() {
+  hint=$1 && shift
+  case " $* " in
+    *' --safety-distance'[\ =]*) ;;
+    *) fail "add --safety-distance N: more than any sequence $hint" 2 ;;
+  esac
+}
 
 # Prefers the archive, unless it doesn't know the backups' cluster: then a new cluster has started since they were made.
 # The archive still knows a replaced cluster whose folder was deleted. Options that only fit an archive always choose it.
 default_source() {
-  in_restore '
+  run_in "$tool" '
     archive=${FOLIO_BACKUP_TO:-$BACKUP_TO}
     [ -n "$archive" ] || exec echo /backups
     case "$archive $1" in s3://* | *" --cluster"* | *" --until"*) exec echo "$archive" ;; esac
@@ -97,18 +174,32 @@ default_source() {
     echo /backups' sh "$*" </dev/null
 }
 
+# Sets $source to a place in the containers, or $local_file to a file on this machine.
+find_source() {
+  build_if_missing
+  create_backups_volume
+  for path in "$source" "$caller/$source"; do
+    if [ -f "$path" ]; then local_file=$path; fi
+  done
+  case $source in
+    '') source=$(default_source "$@") ;;
+    /* | s3://*) ;;
+    *) source=/backups/$source ;;
+  esac
+}
+
 # Runs `folio restore` on $source. A file on this machine arrives on stdin.
 folio_restore() {
   set -- -o table "$@"
   if [ -n "$local_file" ]; then
-    in_restore 'cat >/tmp/folio.backup; exec folio restore /tmp/folio.backup "$@"' sh "$@" <"$local_file"
+    run_in restore 'cat >/tmp/folio.backup; exec folio restore /tmp/folio.backup "$@"' sh "$@" <"$local_file"
   else
     compose run --rm -T restore restore "$source" "$@" </dev/null
   fi
 }
 
 restore() {
-  source='' local_file='' answer='' is_dry_run=''
+  tool=restore source='' local_file='' answer='' is_dry_run=''
   case ${1:--} in -*) ;; *) source=$1 && shift ;; esac
   for option; do
     shift
@@ -120,20 +211,8 @@ restore() {
       *) set -- "$@" "$option" ;;
     esac
   done
-  case " $* " in
-    *' --safety-distance'[\ =]*) ;;
-    *) [ -n "$is_dry_run" ] || fail "add --safety-distance N: more than any sequence has drawn since the backup, or auto" 2 ;;
-  esac
-  [ -n "$(docker image ls --quiet folio:local)" ] || docker compose build
-  create_backups_volume
-  for path in "$source" "$caller/$source"; do
-    if [ -f "$path" ]; then local_file=$path; fi
-  done
-  case $source in
-    '') source=$(default_source "$@") ;;
-    /* | s3://*) ;;
-    *) source=/backups/$source ;;
-  esac
+  [ -n "$is_dry_run" ] || require_distance "has drawn since the backup, or auto" "$@"
+  find_source "$@"
   # Without --data-dir: after an earlier restore it would be compared with that folder, which a running node has locked.
   preview=$(folio_restore "$@" --dry-run)
   case "$is_dry_run $* " in
@@ -145,34 +224,94 @@ restore() {
       ;;
     *) printf '%s\n' "$preview" ;;
   esac
-  if [ -z "$answer" ]; then
-    printf 'This stops all nodes and replaces their data with this backup. Type "yes": ' >&2
-    read -r answer || true
-  fi
+  ask "This stops all nodes and replaces their data with this backup."
   [ "$answer" = yes ] || fail "nothing was changed" 2
-  nodes=$(voters) others=$(services 'learner|stock|store-.*')
-  running=$(compose ps --quiet --status running $nodes $others)
-  compose stop $nodes $others
-  status=0
+  stop_nodes
   folio_restore --data-dir /data --node-id 1 --address folio-1:7070 --no-next-steps "$@" \
-    --replace /nodes/2 /nodes/3 /nodes/4 /nodes/5 || status=$?
-  case $status in
-    0) ;;
-    # With these codes, `folio restore` has refused before it changed anything.
-    2 | 4)
-      [ -z "$running" ] || docker start $running >/dev/null
-      fail "nothing was restored, and the nodes that were running have been started again" "$status"
-      ;;
-    *) fail "the restore failed, and the nodes are stopped: fix the cause and run it again" "$status" ;;
+    --replace /nodes/2 /nodes/3 /nodes/4 /nodes/5 || give_up restored $?
+  start_new_cluster restored
+}
+
+# Where the `restore` service has a node's volume.
+folder_of() { if [ "$1" = 1 ]; then echo /data; else echo "/nodes/$1"; fi; }
+
+# What `folio recover` says about the nodes with these ids before it asks. Each line starts with the id.
+survey() {
+  run_in restore '
+    for id; do
+      folder=/nodes/$id
+      [ "$id" != 1 ] || folder=/data
+      [ -e "$folder/log" ] || continue
+      folio recover --new-cluster --data-dir "$folder" --node-id "$id" 2>&1 | grep -v "pass --yes" | sed "s/^/$id /"
+    done' sh "$@" </dev/null
+}
+
+# Sets $survivor to the id of the node with the newest log: the highest term, then the highest index.
+choose_survivor() {
+  logs=$(echo "$surveys" | sed -n 's/^\([0-9]\) log ends at entry \([0-9]*\) of term \([0-9]*\).*/\3 \2 \1/p')
+  clusters=$(echo "$surveys" | sed -n 's/^[0-9] node .* in cluster \([0-9a-f]*\) .*/\1/p' | sort -u | wc -l)
+  survivor=$(echo "$logs" | sort -k1,1n -k2,2n | tail -n 1 | cut -d ' ' -f 3)
+  echo "$surveys" | sed -nE 's/^([0-9]) (node .* in cluster|log ends|folio:)/folio-\1: \2/p'
+  if [ -n "$survivor" ] && [ "$clusters" -eq 1 ]; then return; fi
+  if [ -z "$survivor" ]; then
+    echo "There is no usable data to continue with. To restore a backup, run: cluster/compose.sh restore --safety-distance auto" >&2
+  else
+    echo "The nodes' data is from different clusters. Name the node to continue with, such as folio-2." >&2
+  fi
+  give_up recovered 2
+}
+
+recover() {
+  candidates='1 2 3 4 5' answer=''
+  case ${1:--} in
+    folio-[1-5]) candidates=${1#folio-} && shift ;;
+    -*) ;;
+    *) fail "NODE is $1; expected folio-1 to folio-5" 2 ;;
   esac
-  # Learners keep the old cluster's data in their containers.
-  compose rm --force --volumes $nodes $others
-  compose up -d --wait --wait-timeout 300 $nodes || fail "the data is restored, but the nodes aren't ready: see docker compose logs folio-1"
-  echo "The cluster is restored."
+  for option; do
+    shift
+    case $option in
+      --yes) answer=yes ;;
+      -h | --help) usage && exit ;;
+      --safety-distance | --safety-distance=* | [!-]*) set -- "$@" "$option" ;;
+      *) fail "recover has no option $option" 2 ;;
+    esac
+  done
+  require_distance "may have drawn since the survivor's newest entry" "$@"
+  build_if_missing
+  create_backups_volume
+  # A running node has locked its data.
+  stop_nodes
+  trap 'give_up recovered 2' INT
+  surveys=$(survey $candidates) || give_up recovered 2
+  choose_survivor
+  if [ -z "$answer" ]; then echo && echo "$surveys" | sed -n "s/^$survivor //p"; fi
+  ask "This continues with only the data of folio-$survivor, and moves that of the other nodes aside."
+  [ "$answer" = yes ] || give_up recovered 2
+  trap - INT
+  compose run --rm -T restore recover --new-cluster --data-dir "$(folder_of "$survivor")" --node-id "$survivor" \
+    "$@" --yes --no-next-steps -o table </dev/null || give_up recovered $?
+  rest=$(for id in 1 2 3 4 5; do [ "$id" = "$survivor" ] || folder_of "$id"; done)
+  run_in restore "$SET_ASIDE" sh $rest </dev/null || give_up recovered 1
+  case $survivor in
+    # The first three are empty, and would create a cluster if they didn't find this one.
+    4 | 5) start_new_cluster recovered "folio-$survivor" ;;
+    *) start_new_cluster recovered ;;
+  esac
+}
+
+drill() {
+  tool=drill source='' local_file=''
+  case ${1:--} in -*) ;; *) source=$1 && shift ;; esac
+  case " $* " in *' -h '* | *' --help '*) usage && exit ;; esac
+  find_source "$@"
+  [ -z "$local_file" ] || source=-
+  run_in drill "$(cat cluster/drill.sh)" sh "$source" "$@" <"${local_file:-/dev/null}"
 }
 
 # As root, so that only root can read ca.key, and only the image's user the nodes' keys.
 certs() {
+  build_if_missing
   docker run --rm --user 0 --network none -v "$PWD/certs:/certs" --entrypoint sh folio:local -ec '
     folio certs /certs --joiners --hosts "$1" --peers 1=folio-1:7070,2=folio-2:7070,3=folio-3:7070,4=folio-4:7070,5=folio-5:7070
     chown -R 1000 /certs/node-*' sh "${1:-}"
@@ -183,6 +322,8 @@ cd "$(dirname "$0")/.."
 case ${1:-}:$# in
   upgrade:1) upgrade ;;
   restore:*) shift && restore "$@" ;;
+  recover:*) shift && recover "$@" ;;
+  drill:*) shift && drill "$@" ;;
   certs:[12]) certs "${2:-}" ;;
   --help:1) usage ;;
   *) usage >&2 && exit 2 ;;

@@ -48,6 +48,8 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
+      # Otherwise the test needs these programs on the runner.
+      - run: docker compose --profile proxy --profile monitoring pull proxy prometheus
       - run: npm run test:containers
       - run: npm test -- --grep Compose test/deploy/earlier-images.ts
       - uses: actions/upload-artifact@v4

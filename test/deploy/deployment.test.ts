@@ -30,7 +30,13 @@ function startedBy(file: Compose, profile: string | undefined): [string, Compose
 }
 
 /** Compose's own variables are set to "", so that .env can't change them. */
-const FOR_COMPOSE = ["COMPOSE_PROFILES", "FOLIO_BACKUP_KEY", "FOLIO_GRAFANA_PASSWORD", "FOLIO_KEEP_BACKUPS"];
+const FOR_COMPOSE = [
+  "COMPOSE_PROFILES",
+  "FOLIO_ARCHIVE_DIR",
+  "FOLIO_BACKUP_KEY",
+  "FOLIO_GRAFANA_PASSWORD",
+  "FOLIO_KEEP_BACKUPS",
+];
 
 function unreadVariables(node: ComposeNode): readonly string[] {
   const known = [...variableNames, ...FOR_COMPOSE, "NODE_ENV", "FOLIO_CONTAINER", "FOLIO_COMPOSE", "FOLIO_SERVER"];
@@ -162,14 +168,16 @@ t.test("the load balancer routes requests to every node that is ready, and to no
   );
   t.strictSame(
     lines(grpc),
-    founders.map((name) => `${name} ${name}:${grpcPort} proto h2 check-proto h1 port ${port}`),
+    [" proto h2 check-proto h1", ""].flatMap((plain) =>
+      founders.map((name) => `${name} ${name}:${grpcPort}${plain} port ${port}`),
+    ),
   );
   t.match(read("cluster/proxy/haproxy.cfg"), "option httpchk GET /ready\n");
   const proxy = startedBy(three, "proxy").find(([name]) => name === "proxy")?.[1];
   const binds = [...read("cluster/proxy/haproxy.cfg").matchAll(/^ {2}bind :(\d+)/gm)].map(([, bound]) => bound);
   t.strictSame(
     proxy?.ports,
-    binds.map((bound) => `127.0.0.1:${bound}:${bound}`),
+    [...new Set(binds)].map((bound) => `127.0.0.1:${bound}:${bound}`),
   );
   t.strictSame(proxy?.volumes, ["./cluster/proxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]);
   t.end();
@@ -264,6 +272,12 @@ t.test("all nodes and the restore service share one archive, unless .env overrid
   t.same(targets({ BACKUP_TO: "s3://a/b" }), Array(12).fill("s3://a/b"));
   t.same(targets({ FOLIO_BACKUP_TO: "s3://a/b" }), Array(12).fill("s3://a/b"));
   t.same(targets({ BACKUP_TO: "" }), Array(12).fill(""));
+  const mounts = Object.entries(compose({ FOLIO_ARCHIVE_DIR: "/share" }).services).flatMap(([name, { volumes }]) =>
+    volumes
+      .filter((volume) => volume.includes(":/archive"))
+      .map((volume) => (name === "drill" ? [name, volume] : volume)),
+  );
+  t.same(mounts, [...Array(12).fill("/share:/archive"), ["drill", "/share:/archive:ro"]]);
   t.equal(three.volumes["archive"], null, "the archive is an ordinary volume, which `down --volumes` deletes");
   t.match(
     instructions("RUN").join("\n"),

@@ -7,10 +7,14 @@ import { localPorts, whyPortIsTaken } from "../../../src/cli/launcher/ports.js";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import { appendLog } from "../../runner/node-logs.js";
+import type { Terminal } from "../terminal.js";
 
 /** The project's name in docker-compose.yml. */
 const PROJECT = "folio";
 const LABEL = `label=com.docker.compose.project=${PROJECT}`;
+
+/** What the profiles `proxy` and `monitoring` publish. */
+export const PORTS = { rest: 8000, grpc: 9000, prometheus: 9190 };
 
 /** Runs docker. @returns its trimmed output */
 function docker(...parameters: readonly string[]) {
@@ -28,7 +32,9 @@ export async function skipReason(): Promise<string | undefined> {
   if (`${containers.text}${volumes.text}` !== "") {
     return `the Docker engine has containers or volumes of a project "${PROJECT}", which this would delete`;
   }
-  for (const port of [1, 2, 3, 4, 5].flatMap((id) => [localPorts(id).rest, localPorts(id).grpc])) {
+  for (const port of [1, 2, 3, 4, 5]
+    .flatMap((id) => [localPorts(id).rest, localPorts(id).grpc])
+    .concat(Object.values(PORTS))) {
     if ((await whyPortIsTaken(port, "127.0.0.1")) !== undefined) return `port ${port} is in use here`;
   }
   return undefined;
@@ -52,6 +58,10 @@ export function runningOf(service: string): readonly string[] {
     .filter(Boolean);
 }
 
+export function hasImage(name: string): boolean {
+  return docker("image", "inspect", name).ok;
+}
+
 export function imageOf(container: string): string {
   return docker("inspect", "--format", "{{.Image}}", container).text;
 }
@@ -61,6 +71,16 @@ function keepContainerLogs(): void {
   for (const name of names) {
     const { stdout, stderr } = spawnSync("docker", ["logs", "--tail=2000", name], { timeout: 30_000 });
     appendLog(name, `${stdout}${stderr}`);
+  }
+}
+
+/** Shows the end of each container's log if the work fails. */
+export async function showingLogs(t: Test, terminal: Terminal, work: () => Promise<void>): Promise<void> {
+  try {
+    await work();
+  } catch (error) {
+    t.comment((await terminal.attempt("docker compose --profile '*' logs --tail 10 | cut -c -600")).output);
+    throw error;
   }
 }
 
@@ -77,7 +97,7 @@ export function clonedFolder(t: Test, settings: string): string {
     const all = ["--profile", "*", "down", "--volumes", "--remove-orphans", "--timeout", "1"];
     spawnSync("docker", ["compose", ...all], { cwd: folder, stdio: "ignore", timeout: WAIT_MS });
     docker("volume", "rm", "--force", `${PROJECT}_backups`, ...seenVolumes);
-    // The certificates belong to root.
+    // These belong to other users.
     docker(
       "run",
       "--rm",
@@ -87,6 +107,7 @@ export function clonedFolder(t: Test, settings: string): string {
       "folio:local",
       "-rf",
       "/clone/certs",
+      "/clone/archive",
     );
     rmSync(folder, { recursive: true, force: true });
   });

@@ -5,9 +5,10 @@ import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
-import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
+import { once, serves, within } from "../../cluster/harness/wait.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
-import { clonedFolder, imageOf, noteVolumes, runningOf, skipReason } from "./engine.js";
+import { clonedFolder, imageOf, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
+import { surviveDisasters } from "./production.js";
 
 // Types the Compose commands of docs/operations/containers.md into a real Docker engine.
 
@@ -114,7 +115,7 @@ async function start(cluster: Cluster): Promise<void> {
 
 async function backUp(cluster: Cluster): Promise<void> {
   await cluster.type(/--profile backups/);
-  await cluster.type(/ cp /);
+  await cluster.type(/ cp backup/);
   cluster.t.match(readdirSync(join(cluster.folder, "backups")), [/^folio-.*\.backup$/]);
 }
 
@@ -144,12 +145,12 @@ async function loseVolume(cluster: Cluster): Promise<void> {
 
 /** To another image, and to TLS, which all later steps then use. */
 async function upgrade(cluster: Cluster): Promise<void> {
-  const { t, folder, terminal } = cluster;
+  const { t, folder } = cluster;
   await cluster.type(/--scale/);
   t.ok(await serves(`http://${await cluster.type(/ port /)}`), "a learner serves requests");
   const images = () => ["folio-1", "folio-2", "folio-3", "learner"].flatMap(runningOf).map(imageOf);
   const before = images();
-  await terminal.type("cluster/compose.sh certs");
+  await cluster.type(/ certs$/);
   appendFileSync(join(folder, ".env"), TLS_SETTINGS);
   appendFileSync(join(folder, "LICENSE"), "\n");
   await cluster.underLoad(THREE, () => cluster.type(/upgrade/), true);
@@ -170,15 +171,12 @@ async function previewRestore(cluster: Cluster): Promise<void> {
   await cluster.hasVoters(THREE);
 }
 
-async function loseAllVolumes(cluster: Cluster): Promise<void> {
-  const { t, terminal } = cluster;
-  await terminal.type("docker compose --profile '*' down --timeout 1");
-  await terminal.type("docker volume rm folio_folio-1 folio_folio-2 folio_folio-3 && docker compose up -d");
-  const reason = () => fetch(`${rest(1)}/ready`).then((response) => response.text(), String);
-  await eventually("the nodes wait for a restore", async () => /would issue them again/.test(await reason()));
-  t.match(await draw(1), "node 1: 503");
+async function restore(cluster: Cluster): Promise<void> {
   await cluster.type(RESTORE, "yes\n");
   await cluster.hasVoters(THREE);
+  const others = runningOf("learner").length + runningOf("backup").length;
+  cluster.t.equal(others, 3, "the learners and the daily backups run again");
+  await cluster.terminal.type("docker compose rm -sfv learner");
 }
 
 /** After a restore, the archive has two histories. */
@@ -191,8 +189,9 @@ async function chooseHistory(cluster: Cluster): Promise<void> {
   const [old, current] = (await histories()).map(({ cluster_id }) => cluster_id);
   const preview = (options = "") => terminal.type(`${page.find(/--dry-run/)} ${options}`);
   t.match(await preview(`--cluster ${old}`), `/archive/${old}/`);
-  const afresh = await terminal.attempt(list.replace(/archive$/, `start-afresh --keep ${old}`));
+  const afresh = await terminal.attempt(list.replace(/archive$/, `folio start-afresh --keep ${old} -o table`));
   t.match(afresh, { code: 2, output: `confirm with --yes to abandon cluster ${current}` });
+  t.match(await terminal.attempt(`BACKUP_TO=/host/folder ${list}`), { output: "set FOLIO_ARCHIVE_DIR in .env" });
   await terminal.read(`docker compose exec folio-1 rm -r /archive/${old}`);
   t.match(await preview(), `/archive/${current}/`, "a deleted history doesn't make its backup files the default");
   await terminal.type(`${page.find(RESTORE)} --cluster ${current} --yes`);
@@ -217,14 +216,14 @@ async function restoreOnNewMachine(cluster: Cluster): Promise<void> {
     { code: 4, output: "nothing was restored" },
     "without the archive, a second restore from the same backup is rejected",
   );
-  await cluster.type(/^docker compose up -d --wait$/);
+  await terminal.type("docker compose up -d --wait");
   await cluster.hasVoters(THREE);
 }
 
 async function startAfresh(cluster: Cluster): Promise<void> {
   const { t, terminal } = cluster;
   await terminal.type("docker compose down --volumes --timeout 1");
-  await cluster.type(/^docker compose up -d --wait$/);
+  await terminal.type("docker compose up -d --wait");
   t.equal(await draw(1), 1);
   const copy =
     "-v folio_backups:/to -v $PWD/backups:/from --entrypoint sh folio:local -c 'install -o 1000 /from/* /to'";
@@ -238,27 +237,22 @@ async function startAfresh(cluster: Cluster): Promise<void> {
   t.match(until, "/archive/", "--until selects the archive");
 }
 
-async function continueWithSurvivor(cluster: Cluster): Promise<void> {
-  await cluster.type(/down$/);
-  await cluster.terminal.type(`${page.find(/ recover /)} --yes`);
-  await cluster.type(/volume rm/);
-  await cluster.type(/^docker compose up -d --wait$/);
-  await cluster.hasVoters(THREE);
-}
-
 const reason = await skipReason();
 const skip = reason === undefined || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: ${reason}`;
 
 t.test("the documented Compose steps work", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   const cluster = new Cluster(t);
-  try {
-    const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
-    const disasters = [loseAllVolumes, chooseHistory, restoreOnNewMachine, continueWithSurvivor, startAfresh];
-    for (const step of [...routine, ...disasters]) await step(cluster);
-  } catch (error) {
-    t.comment((await cluster.terminal.attempt("docker compose --profile '*' logs --tail 10 | cut -c -300")).output);
-    throw error;
-  }
-  t.same(page.unused, [], "the test ran every command on the page");
+  const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
+  await showingLogs(t, cluster.terminal, async () => {
+    for (const step of [...routine, restore, chooseHistory, restoreOnNewMachine, startAfresh]) await step(cluster);
+  });
 });
+
+// In this file, because only one test at a time can use the engine.
+t.test("a production setup survives disasters by following the printed advice", { skip }, async (t) => {
+  if (reason !== undefined) throw new Error(reason);
+  await surviveDisasters(t, page);
+});
+
+t.test("the tests ran every command on the page", { skip }, async (t) => t.same(page.unused, []));

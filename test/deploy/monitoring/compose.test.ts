@@ -34,7 +34,7 @@ t.test(
     for (const [name, { image, ports = [], volumes = [] }] of monitoring) {
       t.match(image, /:v?\d+\.\d+\.\d+$/, name);
       for (const port of ports) t.match(port, /^127\.0\.0\.1:/, name);
-      for (const [source = ""] of volumes.map((volume) => volume.split(":"))) {
+      for (const [source = ""] of volumes.map((volume) => volume.replace(/^\$\{FOLIO_CERTS.*\}/, "").split(":"))) {
         t.ok(
           source.startsWith(".") ? existsSync(join(root, source)) : source.startsWith("/") || source in compose.volumes,
           source,
