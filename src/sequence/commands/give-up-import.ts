@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { indexInAudit } from "../draws/allocate.js";
-import { endOf, forgetEnd, openEnd } from "../draws/list-ends.js";
+import { endOf, openEnd, openEnds } from "../draws/list-ends.js";
 import { awaitsRestoreSkip } from "../draws/skips.js";
 import { type Refused, refused } from "../refusal.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -41,13 +41,11 @@ function applyGiveUp(state: SequenceState, command: GiveUpImport, context: Comma
   if (awaitsRestoreSkip(state, series, end.since)) {
     return refused("CONFLICT", "fullNumber", "listEndRestored", { number });
   }
-  if (series === undefined) {
-    state.putListEnd(command, undefined);
-    state.indexUnfinished(command, false);
-  } else {
-    forgetEnd(state, series);
-    state.putSeries(series);
-  }
+  // The previous system has still issued the numbers of an earlier, shorter list.
+  const listEnd = openEnds(end.replaced, series);
+  if (series === undefined) state.putListEnd(command, listEnd);
+  else state.putSeries(Object.assign(series, { listEnd }));
+  state.indexUnfinished(command, listEnd?.note !== undefined);
   indexInAudit(state, sequence, context.index);
   return { kind: "importGivenUp", messageId: messageIdOf(context) };
 }

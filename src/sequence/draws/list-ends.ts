@@ -27,6 +27,8 @@ export interface LastListed {
 
 /** A call's own series, and as many from the rest of its list. */
 export const ENDS_MAX = 2000;
+/** How many replaced ends a series keeps. It is stored data, so changing it needs a level. */
+const REPLACED_MAX = 9;
 
 /**
  * Notes each end that an import could reach. The others are left out, because the import will be rejected there.
@@ -51,10 +53,11 @@ export function noteEnds(
     const series = state.series(prefix, name.period, name.scopeKey);
     const earlier = endOf(state, name, series);
     if (counter <= Math.max(series?.guard ?? NO_FLOOR, earlier?.counter ?? NO_FLOOR) || isDrawing(series)) continue;
-    let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined };
+    let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined, replaced: undefined };
     if (context.rules.recordsListEnds) {
       const fullNumber = numberRenderer(sequence.definition, place.date, normalizedScope(end, context.rules))(counter);
-      listEnd = { ...listEnd, note: { messageId: messageIdOf(context), principal, time: context.time, fullNumber } };
+      const note = { messageId: messageIdOf(context), principal, time: context.time, fullNumber };
+      listEnd = { ...listEnd, note, replaced: openEnds(earlier, series) };
       state.indexUnfinished(name, true);
       noted.push(fullNumber);
     }
@@ -66,6 +69,16 @@ export function noteEnds(
     state.putLedger(sequence);
   }
   return noted;
+}
+
+/** The end and the highest of those that it replaced, without any that the series has passed. */
+export function openEnds(
+  end: ListEnd | undefined,
+  series: Series | undefined,
+  max = REPLACED_MAX,
+): ListEnd | undefined {
+  if (end === undefined || max === 0 || end.counter <= (series?.guard ?? NO_FLOOR)) return undefined;
+  return { ...end, replaced: openEnds(end.replaced, series, max - 1) };
 }
 
 /** @returns undefined if the caller couldn't import this number */

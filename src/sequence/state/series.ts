@@ -76,6 +76,8 @@ export interface ListEnd {
   readonly since: number;
   /** undefined if it was noted before `recordsListEnds`. */
   readonly note: EndNote | undefined;
+  /** The lower end that this one replaced. It applies again if this one is given up. */
+  readonly replaced: ListEnd | undefined;
 }
 
 /** The audit record that noted an end. */

@@ -123,6 +123,33 @@ t.test("giving up an end works under a profile, moves no counter, and is audited
   t.same((await asked("GET", "/gaps/INV")).body["gaps"], []);
 });
 
+t.test("giving up an end brings back the lower one that it replaced", async (t) => {
+  for (const level of [11, 12]) {
+    const { send, world, giveUp, ends } = await desk(t);
+    world.level = level;
+    await send(["2026-1"], { last_numbers: ["2026-500", "2027-40"] });
+    world.level = 12;
+    await send(["2026-2"], { last_numbers: ["2026-9999", "2027-9999"] });
+    await send(["2026-3"], { last_numbers: ["2026-99999"] });
+    for (const typo of ["2026-99999", "2026-9999", "2027-9999"]) t.match(await giveUp(typo), { status: 200 });
+    t.same(await ends(), ["2026-500", "2027-40"]);
+    t.equal(world.number("INV"), "2026-501", "the previous system has issued the numbers up to 500");
+    t.equal(world.number("INV", { documentDate: "2027-01-02" }), "2027-41");
+  }
+});
+
+t.test("a series remembers ten ends, and none that an import has reached", async (t) => {
+  const { send, world, giveUp, ends } = await desk(t);
+  for (let end = 10; end <= 20; end++) await send(["2026-1"], { last_numbers: [`2026-${end}`] });
+  for (let end = 20; end > 10; end--) t.match(await giveUp(`2026-${end}`), { status: 200 });
+  t.same(await ends(), []);
+  for (const end of ["2026-2", "2026-9999"]) await send(["2026-1"], { last_numbers: [end] });
+  await send(["2026-2"]);
+  await giveUp("2026-9999");
+  t.same(await ends(), []);
+  t.equal(world.number("INV"), "2026-3");
+});
+
 t.test("an end can't be given up once a draw has skipped, or a lost draw may have", async (t) => {
   const { send, world, giveUp, noteRestore, endSkipping } = await desk(t);
   await send(["2026-1"], { last_numbers: ["2026-9", "2027-5000"] });

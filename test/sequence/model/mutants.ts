@@ -341,8 +341,8 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "kept-end",
     "a draw skips to an end that was given up",
     "commands/give-up-import",
-    "forgetEnd(state, series);",
-    "",
+    "openEnds(end.replaced, series)",
+    "end",
   ),
   mutant(
     "lost-explanation",

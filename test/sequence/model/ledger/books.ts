@@ -158,6 +158,8 @@ export interface ListEnd {
   readonly since: number;
   /** The call that noted it; undefined below level 12. */
   readonly notedBy: Call | undefined;
+  /** The lower ends that it replaced from level 12 on, highest first. */
+  readonly replaced: readonly ListEnd[];
 }
 
 export interface Sequence {

@@ -130,7 +130,9 @@ function noteEnds(books: Books, call: Call<Import>): void {
     const earlier = listEndOf(target);
     const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
     if (isInvalid || isDrawing || counter <= Math.max(series?.guard ?? -1, earlier?.counter ?? -1)) continue;
-    const end = { since: entryIndex(call), ...earlier, counter, notedBy: call.level >= 12 ? call : undefined };
+    const notedBy = call.level >= 12 ? call : undefined;
+    const replaced = notedBy && earlier ? [earlier, ...earlier.replaced].slice(0, 9) : [];
+    const end = { since: entryIndex(call), ...earlier, counter, notedBy, replaced };
     if (end.notedBy) noted.push(numberFormat(prefix, settings, date, scope)(counter));
     sequence.listEnds.set(`${target.period}/${target.scopeKey}`, end);
     const form = sequence.forms.at(-1) as Form;
@@ -141,7 +143,7 @@ function noteEnds(books: Books, call: Call<Import>): void {
   expectSame(call, "noted ends", Object(call.result).notedEnds ?? [], noted);
 }
 
-/** Giving up forgets the end and nothing else, which the later draws show. */
+/** Giving up brings back the end before it and changes nothing else, which the later draws show. */
 export function judgeGiveUp(books: Books, call: Call<Extract<Command, { readonly kind: "giveUpImport" }>>): void {
   const { prefix, period, scopeKey, counter } = call.command;
   const sequence = books.sequence(prefix);
@@ -153,7 +155,10 @@ export function judgeGiveUp(books: Books, call: Call<Extract<Command, { readonly
     "CONFLICT: the counter has passed the end": counter <= (series?.guard ?? -1),
     "CONFLICT: lost draws may have passed the end": books.skips.some((skip) => skip.since > since),
   };
-  if (books.wasAccepted(call, must)) sequence?.listEnds.delete(`${period}/${scopeKey}`);
+  if (!books.wasAccepted(call, must)) return;
+  const [lower, ...replaced] = end?.replaced.filter((one) => one.counter > (series?.guard ?? -1)) ?? [];
+  if (lower === undefined) sequence?.listEnds.delete(`${period}/${scopeKey}`);
+  else sequence?.listEnds.set(`${period}/${scopeKey}`, { ...lower, replaced });
 }
 
 function isParsedOtherwise(books: Books, { prefix, sharedVersion }: Import): boolean {

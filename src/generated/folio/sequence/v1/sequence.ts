@@ -826,7 +826,11 @@ export interface ListEnd {
   /** The entry in which the import began. */
   since: number;
   /** Level 12. */
-  note: EndNote | undefined;
+  note:
+    | EndNote
+    | undefined;
+  /** Level 12: the lower end that this one replaced. */
+  replaced: ListEnd | undefined;
 }
 
 /** The audit record that noted a ListEnd. */
@@ -8157,7 +8161,7 @@ export const StoredSeries: MessageFns<StoredSeries> = {
 };
 
 function createBaseListEnd(): ListEnd {
-  return { counter: 0, since: 0, note: undefined };
+  return { counter: 0, since: 0, note: undefined, replaced: undefined };
 }
 
 export const ListEnd: MessageFns<ListEnd> = {
@@ -8170,6 +8174,9 @@ export const ListEnd: MessageFns<ListEnd> = {
     }
     if (message.note !== undefined) {
       EndNote.encode(message.note, writer.uint32(26).fork()).join();
+    }
+    if (message.replaced !== undefined) {
+      ListEnd.encode(message.replaced, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -8209,6 +8216,14 @@ export const ListEnd: MessageFns<ListEnd> = {
             }
 
             message.note = EndNote.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.replaced = ListEnd.decode(reader, reader.uint32());
             continue;
           }
         }
