@@ -1,4 +1,4 @@
-import { CheckpointFault, parseCheckpoints, type SignedCheckpoint } from "./checkpoint.js";
+import { CheckpointFault, parseCheckpoints, type SignedCheckpoint, type TrustedKeys } from "./checkpoint.js";
 import { ExportCheck, type ExportReport, type Fault } from "./export.js";
 import { ReportCheck, type SavedReport } from "./report.js";
 
@@ -13,7 +13,7 @@ const STRINGS = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 export function verifyAuditorFile(
   text: string,
   file: SavedReport,
-  { others, trustedKey }: { readonly others: readonly SignedCheckpoint[]; readonly trustedKey: string | undefined },
+  { others, trustedKeys }: { readonly others: readonly SignedCheckpoint[]; readonly trustedKeys: TrustedKeys },
 ): ExportReport {
   const faults: Fault[] = [];
   const add = (kind: Fault["kind"], detail: string) => faults.push({ kind, line: undefined, detail });
@@ -21,7 +21,8 @@ export function verifyAuditorFile(
   if (countStrings(text) !== countStrings(JSON.stringify(file))) add("inserted", "a field appears twice");
   let own: SignedCheckpoint | undefined;
   try {
-    [own] = parseCheckpoints(file, trustedKey);
+    [own] = parseCheckpoints(file, trustedKeys);
+    if (own === undefined) add("figure", "the report has no checkpoint");
   } catch (error) {
     if (!(error instanceof CheckpointFault)) throw error;
     add("checkpoint", error.message);
@@ -44,7 +45,7 @@ export function verifyAuditorFile(
     add("missing", `records needed by the report: ${expected}; records in the file: ${present}`);
   if (records.length > 0 && found.prefix !== prefix)
     add("altered", `the records belong to ${found.prefix}, not ${prefix}`);
-  if (figures.firstRecord === 0 && !found.isBeginningProven)
+  if (own !== undefined && figures.firstRecord === 0 && !found.isBeginningProven)
     add("altered", "the checkpoint doesn't cover the records that predate the hash chain");
   for (const detail of figures.end()) add("figure", detail);
   // The chain check's line numbers don't correspond to lines in this file.

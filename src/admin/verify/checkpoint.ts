@@ -12,36 +12,38 @@ export class CheckpointFault extends Error {
   override readonly name = "CheckpointFault";
 }
 
+/** The only public keys to accept; undefined: the key that each checkpoint names. */
+export type TrustedKeys = readonly string[] | undefined;
+
 const TEXTS = ["cluster_id", "prefix", "link", "time", "public_key", "signature"] as const;
 
 /**
  * Parses checkpoints and checks their signatures.
  * @param text a response of GET /checkpoints, or one of its checkpoints
- * @param trustedKey the only key to accept; undefined: the key that each checkpoint names
  * @throws CheckpointFault
  */
-export function readCheckpoints(text: string, trustedKey: string | undefined): readonly SignedCheckpoint[] {
+export function readCheckpoints(text: string, trustedKeys: TrustedKeys): readonly SignedCheckpoint[] {
   let body: unknown;
   try {
     body = JSON.parse(text);
   } catch {
     throw new CheckpointFault("invalid JSON: expected a response from GET /checkpoints");
   }
-  return parseCheckpoints(body, trustedKey);
+  return parseCheckpoints(body, trustedKeys);
 }
 
 /** Like `readCheckpoints`, for JSON that has been parsed. @throws CheckpointFault */
-export function parseCheckpoints(body: unknown, trustedKey: string | undefined): readonly SignedCheckpoint[] {
+export function parseCheckpoints(body: unknown, trustedKeys: TrustedKeys): readonly SignedCheckpoint[] {
   const { checkpoints: listed, journal, earlier } = Object(body) as Readonly<Record<string, unknown>>;
   const found: readonly unknown[] = Array.isArray(listed) ? [...listed, journal ?? []].flat() : [body];
-  const verified = [earlier ?? []].flat().map((one) => verifyCheckpoint(Object(one), trustedKey));
+  const verified = [earlier ?? []].flat().map((one) => verifyCheckpoint(Object(one), trustedKeys));
   return found.map((match) => {
-    const checkpoint = verifyCheckpoint(Object(match), trustedKey);
+    const checkpoint = verifyCheckpoint(Object(match), trustedKeys);
     return { ...checkpoint, earlier: verified.find(({ prefix }) => prefix === checkpoint.prefix) };
   });
 }
 
-function verifyCheckpoint(fields: Readonly<Record<string, unknown>>, trustedKey: string | undefined): SignedCheckpoint {
+function verifyCheckpoint(fields: Readonly<Record<string, unknown>>, trustedKeys: TrustedKeys): SignedCheckpoint {
   const { record } = fields;
   const missing = TEXTS.find((name) => typeof fields[name] !== "string");
   if (missing !== undefined || typeof record !== "number") {
@@ -57,8 +59,9 @@ function verifyCheckpoint(fields: Readonly<Record<string, unknown>>, trustedKey:
     publicKey: text("public_key"),
   };
   const label = `the checkpoint of ${checkpoint.prefix || "the journal"} at ${record}`;
-  if (trustedKey !== undefined && checkpoint.publicKey !== trustedKey) {
-    throw new CheckpointFault(`${label} was signed with a different key: ${checkpoint.publicKey}`);
+  if (trustedKeys?.includes(checkpoint.publicKey) === false) {
+    const advice = "Each node has its own key: pass all that `folio checkpoints --keys` lists";
+    throw new CheckpointFault(`${label} was signed with a different key: ${checkpoint.publicKey}. ${advice}`);
   }
   if (!isSigned(checkpointText(checkpoint), checkpoint.publicKey, text("signature"))) {
     throw new CheckpointFault(`${label} has an invalid signature`);

@@ -43,12 +43,12 @@ export class ReportCheck {
   /** The texts that the records give for the counters that an unsealed report names, by `seriesId` and counter. */
   readonly #texts = new Map<string, { number?: unknown; document?: unknown }>();
 
+  /** @param checkpoint undefined if it is missing or was rejected, which the caller reports */
   constructor(report: SavedReport, checkpoint: SignedCheckpoint | undefined, zone: ZoneLookup) {
     this.#report = report;
     this.hasValidChecksum = SEALED_FIELDS.some((field) => field in report);
     this.firstRecord = this.hasValidChecksum ? Number(report["first_record"]) : 0;
-    if (checkpoint === undefined) this.#faults.push("the report has no checkpoint");
-    else {
+    if (checkpoint !== undefined) {
       const { prefix, record, time } = checkpoint;
       this.#faults.push(...differences({ prefix, record, time }, report, "", "its checkpoint says"));
       if (this.hasValidChecksum && !hasValidChecksum(report, checkpoint))

@@ -23,6 +23,7 @@ import {
 } from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
 import { type Listing, writeListing, writePages } from "../output/output.js";
+import { listSigningKeys } from "./signing-keys.js";
 
 type Format = NonNullable<Request<"exportRecords">["format"]>;
 
@@ -180,6 +181,7 @@ const MONTHS: Listing = {
 interface CheckpointsOptions extends ConnectionOptions {
   readonly limit?: number;
   readonly after?: string;
+  readonly keys?: true;
 }
 
 export function checkpointsCommand(): Command {
@@ -191,13 +193,21 @@ export function checkpointsCommand(): Command {
       "sequences per page, 1 to 1000; default: 100, or all sequences for CSV output",
       pageLimit,
     )
-    .option("--after <prefix>", "start after this sequence (the `next` value from the previous page)");
-  return addServerOptions(command, ["folio checkpoints INV -o json > INV-checkpoint.json"]).action(
-    async (prefix: string | undefined, options: CheckpointsOptions) => {
-      const client = connect(options);
-      await writePages(options, CHECKPOINTS, (page) => pages(client, "listCheckpoints", { prefix, ...page }));
-    },
-  );
+    .option("--after <prefix>", "start after this sequence (the `next` value from the previous page)")
+    .addOption(
+      new Option("--keys", "list each node's public key instead, for `folio verify --key`").conflicts([
+        "limit",
+        "after",
+      ]),
+    );
+  return addServerOptions(command, [
+    "folio checkpoints INV -o json > INV-checkpoint.json",
+    "folio checkpoints --keys",
+  ]).action(async (prefix: string | undefined, options: CheckpointsOptions) => {
+    if (options.keys) return listSigningKeys(prefix, options);
+    const client = connect(options);
+    await writePages(options, CHECKPOINTS, (page) => pages(client, "listCheckpoints", { prefix, ...page }));
+  });
 }
 
 const CHECKPOINTS: Listing = {

@@ -7,7 +7,12 @@ import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
 import { countCells, fingerprint, type PeriodReport, periodName } from "../../admin/period-report.js";
 import { verifyAuditorFile } from "../../admin/verify/auditor-file.js";
 import { BackupCheck } from "../../admin/verify/backup.js";
-import { CheckpointFault, readCheckpoints, type SignedCheckpoint } from "../../admin/verify/checkpoint.js";
+import {
+  CheckpointFault,
+  readCheckpoints,
+  type SignedCheckpoint,
+  type TrustedKeys,
+} from "../../admin/verify/checkpoint.js";
 import { ExportCheck, type ExportReport, type Fault } from "../../admin/verify/export.js";
 import { isReport, ReportCheck, type SavedReport } from "../../admin/verify/report.js";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
@@ -18,7 +23,7 @@ import { formatCell, writeRows } from "../output/tables.js";
 
 interface VerifyOptions {
   readonly checkpoint: readonly string[];
-  readonly key?: string;
+  readonly key?: readonly string[];
   readonly part?: true;
   readonly output: OutputFormat;
 }
@@ -30,6 +35,7 @@ export function verifyCommand(): Command {
       "<file>",
       "a file from `folio close`, an NDJSON export or a backup; - reads an export from standard input",
     )
+    .argument("[files...]", "more files, each checked on its own")
     .option(
       "--checkpoint <file>",
       "a file with the saved output of `folio checkpoints`, or a period report; may be repeated",
@@ -37,18 +43,58 @@ export function verifyCommand(): Command {
       [],
     )
     .option("--part", "accept a partial export (made with --from or --period)")
-    .option("--key <public-key>", "only accept checkpoints signed with this key");
+    .option(
+      "--key <public-key>",
+      "only accept checkpoints signed with this key, from `folio checkpoints --keys`; may be repeated, or a comma-separated list",
+      (keys: string, before: readonly string[] = []) => [...before, ...keys.split(",")],
+    );
   return addOutputOption(command)
     .addHelpText(
       "after",
-      `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json\n${exitCodeHelp}`,
+      `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json\n${exitCodeHelp}`,
     )
     .action(verify);
 }
 
-async function verify(path: string, options: VerifyOptions): Promise<void> {
+async function verify(first: string, more: readonly string[], options: VerifyOptions): Promise<void> {
   const saved: SavedCheckpoints[] = [];
   for (const file of options.checkpoint) saved.push(await loadCheckpoints(file, options.key));
+  if (more.length > 0) return verifyMany([...new Set([first, ...more])], saved, options);
+  const outcome = await verifyOne(first, saved, options);
+  if (!outcome.valid) process.exitCode = exitCode.conflict;
+  if (options.output === "json") writeJson(outcome);
+}
+
+/** A file that can't be checked doesn't stop the others. */
+async function verifyMany(paths: readonly string[], saved: readonly SavedCheckpoints[], options: VerifyOptions) {
+  const isTable = options.output === "table";
+  const files: (Outcome & { readonly file: string })[] = [];
+  for (const file of paths) {
+    if (isTable) writeLine(`${formatCell(file)}:`);
+    try {
+      const outcome = await verifyOne(file, saved, options);
+      if (!outcome.valid) process.exitCode = exitCode.conflict;
+      files.push({ file, ...outcome });
+    } catch (error) {
+      if (!(error instanceof CommandFailure)) throw error;
+      // A file that was altered matters more than one that couldn't be read.
+      if (process.exitCode !== exitCode.conflict) process.exitCode = error.exitCode;
+      if (isTable) writeLine(formatCell(error.message));
+      files.push({ file, valid: false, error: error.message });
+    }
+    if (isTable) writeLine("");
+  }
+  const failed = files.filter(({ valid }) => !valid).map(({ file }) => formatCell(file));
+  if (!isTable) writeJson({ valid: failed.length === 0, files });
+  else if (failed.length === 0) writeLine(`All ${files.length} files are valid.`);
+  else writeLine(`${failed.length} of ${files.length} files failed: ${failed.join(", ")}`);
+}
+
+/** A file's result as JSON. */
+type Outcome = { readonly valid: boolean } & Readonly<Record<string, unknown>>;
+
+/** Checks a file, and prints the result if the output is a table. */
+async function verifyOne(path: string, saved: readonly SavedCheckpoints[], options: VerifyOptions): Promise<Outcome> {
   const checkpoints = saved.flatMap((file) => file.checkpoints);
   const start = await readStart(path);
   if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(path, checkpoints, options.output);
@@ -60,10 +106,11 @@ async function verify(path: string, options: VerifyOptions): Promise<void> {
     throw new CommandFailure(exitCode.usage, `none of the checkpoints belongs to ${report.prefix}`);
   }
   const isValid = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
-  if (!isValid) process.exitCode = exitCode.conflict;
-  if (options.output === "json") return writeJson({ ...toJson(report, isValid), checked_reports: checked });
-  writeReport(report);
-  for (const note of isValid ? notes : []) writeLine(formatCell(note));
+  if (options.output === "table") {
+    writeReport(report);
+    for (const note of isValid ? notes : []) writeLine(formatCell(note));
+  }
+  return { ...toJson(report, isValid), checked_reports: checked };
 }
 
 interface SavedCheckpoints {
@@ -95,7 +142,7 @@ function verifyFile(
       `${path} is a report that doesn't include its records. To verify it against an export, run: ${advice}`,
     );
   }
-  const report = verifyAuditorFile(text, body, { others, trustedKey: options.key });
+  const report = verifyAuditorFile(text, body, { others, trustedKeys: options.key });
   return { report, checked: 1, notes: report.faults.length > 0 ? [] : confirmation(body) };
 }
 
@@ -181,15 +228,12 @@ async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint
   }
   const { entries, last, provenTo, faults } = found.end();
   const isValid = faults.length === 0;
-  if (!isValid) process.exitCode = exitCode.conflict;
-  if (output === "json") {
-    const proven = { last_entry: last ?? null, proven_to_entry: provenTo ?? null };
-    writeJson({ valid: isValid, entries, ...proven, faults });
-    return;
+  if (output === "table") {
+    for (const fault of faults) writeLine(fault);
+    if (!isValid) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
+    else writeVerdict({ what: `${entries} entries`, unit: "entry", provenTo, last: last ?? 0 });
   }
-  for (const fault of faults) writeLine(fault);
-  if (!isValid) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
-  else writeVerdict({ what: `${entries} entries`, unit: "entry", provenTo, last: last ?? 0 });
+  return { valid: isValid, entries, last_entry: last ?? null, proven_to_entry: provenTo ?? null, faults };
 }
 
 /** Prints the verdict, including what the file alone can't prove. */
@@ -224,10 +268,10 @@ function collect(file: string, before: readonly string[]): readonly string[] {
   return [...before, file];
 }
 
-async function loadCheckpoints(path: string, key: string | undefined): Promise<SavedCheckpoints> {
+async function loadCheckpoints(path: string, keys: TrustedKeys): Promise<SavedCheckpoints> {
   try {
     const text = await readFile(path, "utf8");
-    const checkpoints = readCheckpoints(text, key);
+    const checkpoints = readCheckpoints(text, keys);
     const body: unknown = JSON.parse(text);
     return { checkpoints, report: isReport(body) ? body : undefined };
   } catch (error) {
@@ -236,7 +280,7 @@ async function loadCheckpoints(path: string, key: string | undefined): Promise<S
   }
 }
 
-function toJson({ accounts, faults, ...report }: ExportReport, isValid: boolean): object {
+function toJson({ accounts, faults, ...report }: ExportReport, isValid: boolean): Outcome {
   return {
     valid: isValid,
     prefix: report.prefix,

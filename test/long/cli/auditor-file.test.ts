@@ -75,7 +75,7 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
 
   await t.test("any edit to the auditor's file fails verification", async (t) => {
     const all = [...edits(file)];
-    const options = { others: [], trustedKey: undefined };
+    const options = { others: [], trustedKeys: undefined };
     const missed = all.filter(
       ({ edited }) => verifyAuditorFile(JSON.stringify(edited), Object(edited), options).faults.length === 0,
     );
