@@ -2,7 +2,13 @@ import { calls, options, records, requestFields, wrapped } from "./model.mjs";
 
 const TYPES = { text: "str", flag: "bool", int32: "int", int64: "int", enum: "bool", map: "Mapping[str, str]" };
 /** Options that fields.py converts to text. */
-const WIDER_TYPES = { document_ref: "Union[str, int, UUID]", document_date: "Union[str, date]" };
+const WIDER_TYPES = {
+  document_ref: "Union[str, int, UUID]",
+  document_date: "Union[str, date]",
+  ...Object.fromEntries(
+    ["drawn_before", "drawn_since", "from_time", "to_time"].map((name) => [name, "Union[str, datetime]"]),
+  ),
+};
 const FOLDER = "clients/python/src/folio_numbers";
 
 const remark = (comment) => (comment === undefined ? [] : wrapped(comment, "    #: "));
@@ -89,7 +95,8 @@ function methodLines(call, isAsync) {
   const { name, rpc, parameters, options: taken, send, record, part } = call;
   const placed = parameters.filter(({ name: one, isOmissible }) => one !== "number" && !isOmissible);
   const required = (taken?.fields ?? []).filter((field) => field.isRequired);
-  const text = (field) => `${field.name}: ${field.compound ? `options.${field.compound}` : TYPES[field.type]}`;
+  const typeOf = (field) => WIDER_TYPES[field.name] ?? TYPES[field.type];
+  const text = (field) => `${field.name}: ${field.compound ? `options.${field.compound}` : typeOf(field)}`;
   const given = `**given: Unpack[options.${taken?.name ?? "CallOptions"}]`;
   const all = ["self", ...placed.map(text), ...(required.length > 0 ? ["*"] : []), ...required.map(text), given];
   const converter = `records.${snake(record.name)}_of`;
@@ -206,7 +213,7 @@ export function python() {
       "",
       "from __future__ import annotations",
       "",
-      "from datetime import date",
+      "from datetime import date, datetime",
       "from typing import Literal, Optional, TypedDict, Union",
       "from uuid import UUID",
       "",
@@ -224,7 +231,9 @@ export function python() {
       "",
       "from __future__ import annotations",
       "",
-      "from typing import TYPE_CHECKING, Optional",
+      "from datetime import date, datetime",
+      "from typing import TYPE_CHECKING, Optional, Union",
+      "from uuid import UUID",
       "",
       "from . import calls, options, records",
       "from .fields import present",

@@ -20,6 +20,8 @@ const released = surfaceOf(
   "rest POST:/next json.mode\ttakes=string\toneOf=soft | hard",
   "rest POST:/next 200.counter\tgives=integer\talways",
   "config set argument:0\tmany=false\trequired",
+  "Client.find document_ref\ttype=Union[str, int]",
+  "Drawn.counter\ttype=int",
 );
 
 function surfaceOf(...lines: readonly string[]): Surface {
@@ -49,6 +51,8 @@ t.test("every breaking API change is detected and named", async (t) => {
     ["pattern=^[a-z]+$", "pattern=^[a-c]+$", /`pattern=/],
     ["gives=integer\talways", "gives=integer", /has no `always` now/],
     ["gives=integer", "gives=integer | null", /`gives=integer \| null` now/],
+    ["type=Union[str, int]", "type=str", /document_ref has `type=str` now/],
+    ["type=int", "type=Union[int, str]", /Drawn\.counter has `type=Union/],
     ["argument:0\tmany=false", "argument:0\tmany=true", /`many=true` now/],
     [
       "rest POST:/next\n",
@@ -69,6 +73,7 @@ t.test("additions and relaxed limits aren't reported as breaking changes", async
     ["rest POST:/next\n", "rest POST:/next\nrest POST:/void json\trequired\nrest POST:/void\n"],
     ["takes=integer", "takes=integer | null"],
     ["maximum=1000", "maximum=10000"],
+    ["type=Union[str, int]", "type=Union[str, int, UUID]"],
     ["\tmaxLength=50\tpattern=^[a-z]+$", ""],
     ["oneOf=soft | hard", "oneOf=soft | hard | open"],
     ["json.prefix\ttakes=string\trequired", "json.prefix\ttakes=string"],

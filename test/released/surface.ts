@@ -28,7 +28,9 @@ export function read(text: string): Surface {
 export function breaksOf(released: Surface, now: Surface): readonly string[] {
   const changed = [...released].flatMap(([name, traits]) => {
     const found = now.get(name);
-    return found === undefined ? [`${name} is gone`] : changesOf(traits, found).map((change) => `${name} ${change}`);
+    return found === undefined
+      ? [`${name} is gone`]
+      : changesOf(name, traits, found).map((change) => `${name} ${change}`);
   });
   const added = [...now]
     .filter(([name, traits]) => !released.has(name) && traits.includes("required") && released.has(parentOf(name)))
@@ -40,13 +42,14 @@ function parentOf(name: string): string {
   return name.replace(/[ .][^ .]+$/, "");
 }
 
-function changesOf(released: readonly Trait[], now: readonly Trait[]): readonly string[] {
+function changesOf(name: string, released: readonly Trait[], now: readonly Trait[]): readonly string[] {
   const before = byKey(released);
   const after = byKey(now);
   const keys = new Set([...before.keys(), ...after.keys()]);
   return [...keys].flatMap((key) => {
     const [old, found] = [before.get(key), after.get(key)];
     if (old === found || isHarmless(key, old, found)) return [];
+    if (key === "type" && isWiderParameter(name, old, found)) return [];
     return [`has ${traitText(key, found)} now, and had ${traitText(key, old)}`];
   });
 }
@@ -61,6 +64,13 @@ function isHarmless(key: string, old: string | undefined, now: string | undefine
   if (old === undefined || now === undefined) return false;
   if (key === "takes") return isWithin(old, now);
   return key === "gives" && isWithin(now, old);
+}
+
+/** A Python method may take further types. Its name is followed by the parameter's. */
+function isWiderParameter(name: string, old = "", now = ""): boolean {
+  const members = (type: string) =>
+    type.replace(/^Union\[([\w, ]+)\]$/, (_, all: string) => all.replaceAll(", ", " | "));
+  return /\.\w+ \w+$/.test(name) && isWithin(members(old), members(now));
 }
 
 function isWithin(some: string, all: string): boolean {

@@ -1,4 +1,5 @@
 import unittest
+from datetime import date, datetime, timedelta, timezone
 from types import SimpleNamespace
 from typing import Any, cast, get_args, get_type_hints
 
@@ -86,3 +87,30 @@ class Placeholders(unittest.TestCase):
         with self.assertLogs("folio_numbers") as logs:
             calls.draw("GetNext", wire.GetNextRequest(document_ref="00000000-0000-0000-0000-000000000000"), {}, str)
         self.assertIn('ends in "00000000-', logs.output[0])
+
+
+class Times(unittest.TestCase):
+    def test_a_datetime_with_a_time_zone_is_sent_wherever_a_time_is_taken(self) -> None:
+        # Before 1893, Berlin's offset had seconds, which RFC 3339 can't express.
+        for zone in (timezone.utc, timezone(timedelta(minutes=53, seconds=28))):
+            moment = datetime(2026, 11, 20, 8, 0, 0, 1000, timezone.utc).astimezone(zone)
+            for request, names in (
+                (wire.ListUnconfirmedRequest(), ("drawn_before", "drawn_since")),
+                (wire.AuditRequest(), ("from_time", "to_time")),
+                (wire.ExportRecordsRequest(), ("from_time", "to_time")),
+            ):
+                fields.fill(request, dict.fromkeys(names, moment))
+                self.assertEqual({getattr(request, name) for name in names}, {"2026-11-20T08:00:00.001000+00:00"})
+
+    def test_the_error_names_only_types_that_the_field_takes(self) -> None:
+        time = "drawn_before must be a datetime with a time zone, or a str such as 2026-11-20T08:00:00Z, not "
+        day = "document_date must be a date, or a str such as 2026-11-20, not "
+        for request, name, value, message in (
+            (wire.ListUnconfirmedRequest(), "drawn_before", datetime(2026, 11, 20), time + "a naive datetime"),
+            (wire.ListUnconfirmedRequest(), "drawn_before", date(2026, 11, 20), time + "date"),
+            (wire.ListUnconfirmedRequest(), "drawn_before", 1795161600, time + "int"),
+            (wire.GetNextRequest(), "document_date", datetime.now(timezone.utc), day + "datetime"),
+        ):
+            with self.subTest(message), self.assertRaises(FolioError) as raised:
+                fields.fill(request, {name: value})
+            self.assertEqual((raised.exception.message, raised.exception.field), (message, name))

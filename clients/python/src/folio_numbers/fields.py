@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import date, datetime
+from datetime import date, datetime, timezone
 from typing import Any, Mapping
 from uuid import UUID
 
@@ -13,6 +13,8 @@ from .errors import FolioError
 
 _TEXT = FieldDescriptor.CPPTYPE_STRING
 _FLAG = FieldDescriptor.CPPTYPE_BOOL
+_TIMES = ("drawn_before", "drawn_since", "from_time", "to_time")
+_DAYS = ("document_date", "valid_from", "valid_until")
 
 
 def present(message: Any, name: str) -> Any:
@@ -47,16 +49,19 @@ def fill(message: Message, given: Mapping[str, Any]) -> None:
             elif repeated:
                 messages = [dict(one) for one in value]
             else:
-                setattr(message, name, _as_text(value) if field.cpp_type == _TEXT else value)
-        except (TypeError, ValueError) as error:
+                setattr(message, name, _as_text(name, value) if field.cpp_type == _TEXT else value)
+        except (TypeError, ValueError, OverflowError) as error:
             problem = f"{name} must be {_expected(field, repeated, value)}"
             raise FolioError("VALIDATION_ERROR", problem, field=name) from error
         for one in messages:
             fill(getattr(message, name).add(), one)
 
 
-def _as_text(value: Any) -> Any:
-    """Converts ids and dates, whose text is unambiguous. The day of a datetime depends on a time zone, so it is rejected."""
+def _as_text(name: str, value: Any) -> Any:
+    """Converts ids, dates and times whose text is unambiguous. A naive datetime, or a datetime's day, depends on a time zone."""
+    if name in _TIMES:
+        is_aware = isinstance(value, datetime) and value.utcoffset() is not None
+        return value.astimezone(timezone.utc).isoformat() if is_aware else value
     is_date = isinstance(value, date) and not isinstance(value, datetime)
     return str(value) if is_date or isinstance(value, UUID) or type(value) is int else value
 
@@ -65,7 +70,12 @@ def _expected(field: FieldDescriptor, repeated: bool, value: Any) -> str:
     if repeated:
         return "a list of strings" if field.message_type is None else "a list of dicts"
     if field.cpp_type == _TEXT and not isinstance(value, str):
-        return f"a str, int, UUID or date, not {type(value).__name__}"
+        given = type(value).__name__
+        if field.name in _TIMES:
+            given = "a naive datetime" if isinstance(value, datetime) and value.utcoffset() is None else given
+            return f"a datetime with a time zone, or a str such as 2026-11-20T08:00:00Z, not {given}"
+        kinds = "a date, or a str such as 2026-11-20" if field.name in _DAYS else "a str, int, UUID or date"
+        return f"{kinds}, not {given}"
     if field.cpp_type == _TEXT:
         return "a str without unpaired Unicode surrogates"
     if field.cpp_type == _FLAG:

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from datetime import date
+from datetime import date, datetime
 from typing import Literal, Optional, TypedDict, Union
 from uuid import UUID
 
@@ -144,7 +144,7 @@ class GapOptions(CallOptions, total=False):
 
 class UnconfirmedOptions(CallOptions, total=False):
     #: RFC 3339, inclusive: when your system started to confirm its numbers. Empty for no lower limit.
-    drawn_since: Optional[str]
+    drawn_since: Optional[Union[str, datetime]]
     #: The `next` value of the previous page.
     after: Optional[str]
     #: 1 to 1000; 100 if absent.
@@ -261,9 +261,9 @@ class GiveUpImportOptions(CallOptions, total=False):
 
 class ExportOptions(CallOptions, total=False):
     #: RFC 3339, inclusive.
-    from_time: Optional[str]
+    from_time: Optional[Union[str, datetime]]
     #: RFC 3339, exclusive.
-    to_time: Optional[str]
+    to_time: Optional[Union[str, datetime]]
     #: Instead of from_time and to_time: 2026 (a fiscal year), 2026-Q4, 2026-11, 2026-W47 or 2026-11-20.
     period: Optional[str]
 
@@ -284,9 +284,9 @@ class AuditOptions(CallOptions, total=False):
     correlation_id: Optional[str]
     generated_by: Optional[str]
     #: RFC 3339, inclusive.
-    from_time: Optional[str]
+    from_time: Optional[Union[str, datetime]]
     #: RFC 3339, exclusive.
-    to_time: Optional[str]
+    to_time: Optional[Union[str, datetime]]
 
 
 class EventsOptions(CallOptions, total=False):

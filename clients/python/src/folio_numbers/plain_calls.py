@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Optional
+from datetime import date, datetime
+from typing import TYPE_CHECKING, Optional, Union
+from uuid import UUID
 
 from . import calls, options, records
 from .fields import present
@@ -53,7 +55,7 @@ class PlainCalls:
         return self._run(calls.read("ListGaps", wire.ListGapsRequest(), fields, records.gap_page_of))
 
     def unconfirmed(
-        self, prefix: str, *, drawn_before: str, **given: Unpack[options.UnconfirmedOptions]
+        self, prefix: str, *, drawn_before: Union[str, datetime], **given: Unpack[options.UnconfirmedOptions]
     ) -> records.UnconfirmedPage:
         """Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty
         and still have a `next`.
@@ -62,7 +64,7 @@ class PlainCalls:
         return self._run(calls.read("ListUnconfirmed", wire.ListUnconfirmedRequest(), fields, records.unconfirmed_page_of))
 
     def find(
-        self, prefix: str, document_ref: str, **given: Unpack[options.CallOptions]
+        self, prefix: str, document_ref: Union[str, int, UUID], **given: Unpack[options.CallOptions]
     ) -> Optional[records.DrawnBatch]:
         """Looks up a document's numbers without drawing any. There are none if it never had any, or they were
         released or voided.
@@ -141,7 +143,7 @@ class PlainCalls:
         return self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
 
     def correct_date(
-        self, prefix: str, document_date: str, *, reason: str, **given: Unpack[options.CorrectDateOptions]
+        self, prefix: str, document_date: Union[str, date], *, reason: str, **given: Unpack[options.CorrectDateOptions]
     ) -> records.CorrectedDate:
         """Corrects a document's date, in an open period and within its number's series (operators). Repeating it
         changes nothing.
@@ -218,7 +220,7 @@ class AsyncPlainCalls:
         return await self._run(calls.read("ListGaps", wire.ListGapsRequest(), fields, records.gap_page_of))
 
     async def unconfirmed(
-        self, prefix: str, *, drawn_before: str, **given: Unpack[options.UnconfirmedOptions]
+        self, prefix: str, *, drawn_before: Union[str, datetime], **given: Unpack[options.UnconfirmedOptions]
     ) -> records.UnconfirmedPage:
         """Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty
         and still have a `next`.
@@ -227,7 +229,7 @@ class AsyncPlainCalls:
         return await self._run(calls.read("ListUnconfirmed", wire.ListUnconfirmedRequest(), fields, records.unconfirmed_page_of))
 
     async def find(
-        self, prefix: str, document_ref: str, **given: Unpack[options.CallOptions]
+        self, prefix: str, document_ref: Union[str, int, UUID], **given: Unpack[options.CallOptions]
     ) -> Optional[records.DrawnBatch]:
         """Looks up a document's numbers without drawing any. There are none if it never had any, or they were
         released or voided.
@@ -308,7 +310,7 @@ class AsyncPlainCalls:
         return await self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
 
     async def correct_date(
-        self, prefix: str, document_date: str, *, reason: str, **given: Unpack[options.CorrectDateOptions]
+        self, prefix: str, document_date: Union[str, date], *, reason: str, **given: Unpack[options.CorrectDateOptions]
     ) -> records.CorrectedDate:
         """Corrects a document's date, in an open period and within its number's series (operators). Repeating it
         changes nothing.
