@@ -7,8 +7,6 @@ export interface TenantFinding {
   readonly message: string;
 }
 
-const REMEDY = "if that is a mistake, fix the caller, suspend the wrong tenant, and set tenant_required";
-
 /** The id without what a spreadsheet or a typist easily changes: letter case, punctuation at its ends, and leading zeros. */
 export function plainId(id: string): string {
   return id.toLowerCase().replace(/^[._0-]+(?=.)|(?<=.)[._-]+$/g, "");
@@ -28,8 +26,17 @@ export function isPlaceholder(id: string): boolean {
 /**
  * The tenant ids that were probably created by mistake. Each pair that differs in letter case is reported once.
  * @param suspects the ids to check against `tenants`
+ * @param drawsAddTenants some shared definition lacks `tenant_required`, so setting it would help
  */
-export function tenantFindings(tenants: readonly string[], suspects = tenants): readonly TenantFinding[] {
+export function tenantFindings(
+  tenants: readonly string[],
+  suspects = tenants,
+  drawsAddTenants = false,
+): readonly TenantFinding[] {
+  const steps = drawsAddTenants
+    ? ", suspend the wrong tenant, and set tenant_required"
+    : " and suspend the wrong tenant";
+  const remedy = `if that is a mistake, fix the caller${steps}`;
   const suspected = new Set(suspects);
   const spellings = new Map<string, string>();
   for (const tenant of [...tenants.filter((id) => !suspected.has(id)), ...suspected]) {
@@ -37,10 +44,10 @@ export function tenantFindings(tenants: readonly string[], suspects = tenants): 
   }
   return [...suspected].flatMap((tenant): TenantFinding[] => {
     if (isPlaceholder(tenant)) {
-      return [{ kind: "placeholder", tenant, message: `the tenant ${tenant} looks like a missing id: ${REMEDY}` }];
+      return [{ kind: "placeholder", tenant, message: `the tenant ${tenant} looks like a missing id: ${remedy}` }];
     }
     const other = spellings.get(tenant.toLowerCase()) ?? tenant;
-    const message = `the tenants ${other} and ${tenant} differ only in letter case, and count separately: ${REMEDY}`;
+    const message = `the tenants ${other} and ${tenant} differ only in letter case, and count separately: ${remedy}`;
     return other === tenant ? [] : [{ kind: "letterCase", tenant, other, message }];
   });
 }

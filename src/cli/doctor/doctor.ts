@@ -7,7 +7,7 @@ import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
-import { CommandFailure, errorCode, FORBIDDEN } from "../../admin/errors.js";
+import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { first, items, pages } from "../../admin/pages.js";
 import type { AuditEntry } from "../../admin/responses.js";
@@ -17,6 +17,7 @@ import type { AuditChoice } from "../../sequence/audit-trail.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
+import { ANY } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { addMonitoringKeyOption, onlyAt, type ProbeOptions, probeNodes } from "./probe-nodes.js";
@@ -108,7 +109,15 @@ const NOTES_MAX = 100;
 
 async function tenantNotes(options: ProbeOptions): Promise<string[]> {
   try {
-    const findings = tenantFindings((await findTenants(connect(options))).map(({ tenant }) => tenant));
+    const client = connect(options);
+    const ids = (await findTenants(client)).map(({ tenant }) => tenant);
+    if (tenantFindings(ids).length === 0) return [];
+    const shared = items(client, "listSequences", { prefix: ANY });
+    const open = await unless(
+      FORBIDDEN,
+      first(shared, (one) => one.per_tenant && !one.tenant_required),
+    );
+    const findings = tenantFindings(ids, ids, open !== undefined);
     return findings.slice(0, NOTES_MAX).map(({ message }) => message);
   } catch (error) {
     return isUnsupported(error) ? [] : [`couldn't check the tenants' ids: ${(error as Error).message}`];

@@ -161,7 +161,10 @@ export function watchTenants(backend: Pick<Backend, "query">, logger: Logger) {
       read += tenants.length;
       after = next;
     }
-    for (const { message, ...finding } of tenantFindings(alike, ids)) logger.warn(finding, message);
+    if (tenantFindings(alike, ids).length === 0) return read;
+    let isOpen = false;
+    for await (const one of definitionsOf(backend, ANY)) isOpen ||= one.perTenant && !one.tenantRequired;
+    for (const { message, ...finding } of tenantFindings(alike, ids, isOpen)) logger.warn(finding, message);
     return read;
   }, logger);
   const onDrawn = ({ created, definition }: Drawn): void => {

@@ -390,5 +390,10 @@ t.test("the log warns when a draw, an import or a reset creates a doubtful or de
     await watched.propose(command);
   }
   await until(() => lines.length >= 2);
-  t.match(lines, [/deleted sequence left:INV again/, /org_ab and Org_ab differ/]);
+  t.match(lines, [/deleted sequence left:INV again/, /org_ab and Org_ab differ.*set tenant_required$/]);
+
+  for (const prefix of ["INV", "CN"]) world.configured(prefix, { tenantRequired: true });
+  await watched.propose(reset("Fine:INV", 5));
+  await until(() => lines.length >= 3);
+  t.match(lines[2], /Fine differ.*suspend the wrong tenant$/, "it doesn't advise a setting that is set");
 });

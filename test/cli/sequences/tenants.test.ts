@@ -169,6 +169,15 @@ t.test("doctor has notes, not findings, for suspicious tenant ids and explained 
   t.same(await repeats(), { findings: 1, notes: [] }, "a later reset isn't covered by the earlier explanation");
 });
 
+t.test("doctor advises tenant_required only while a shared definition lacks it", async (t) => {
+  const { json, world } = await office(t, "acme", "ACME");
+  t.match((await json("doctor")).notes, [/differ only in letter case.*set tenant_required$/]);
+  for (const { prefix, per_tenant: isShared } of (await json("config list *")).sequences) {
+    if (isShared) world.configured(prefix, { tenantRequired: true });
+  }
+  t.match((await json("doctor")).notes, [/differ only in letter case.*suspend the wrong tenant$/]);
+});
+
 t.test("an operator restarts a deleted tenant only by answering yes or with --restart-deleted", async (t) => {
   const { script, types, asked } = await office(t, "acme");
   const { key } = (await asked("POST", "/keys", { name: "billing", role: "operator" })).body;
