@@ -263,7 +263,7 @@
     - update_config: { prefix: "${prefix}", change: { per_tenant: true, tenant_required: true } }
       gives: { per_tenant: true }
     - add_tenant: { tenant: "t${prefix}" }
-      gives: { tenant: "t${prefix}", restarted: [] }
+      gives: { tenant: "t${prefix}", restarted: [], warning: null }
     - suspend_tenant: { tenant: "t${prefix}", reason: unpaid }
       gives: { suspended: true, changed: true, warning: null }
     - tenants: { search: "t${prefix}", limit: 1 }
@@ -288,6 +288,8 @@
       fails: { code: CONFLICT, field: restart_deleted }
     - add_tenant: { tenant: "t${prefix}", restart_deleted: true }
       gives: { restarted: ["t${prefix}:${prefix}"] }
+    - add_tenant: { tenant: "T${prefix}" }
+      gives: { warning: /differ only in letter case/ }
 
 - name: numbers that were never confirmed are listed, and a document's number is found without a draw
   steps:

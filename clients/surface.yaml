@@ -69,7 +69,7 @@ records:
   DeletedSequence: { of: DeleteSequenceResponse }
   Tenant: { of: Tenant }
   TenantPage: { of: ListTenantsResponse }
-  AddedTenant: { of: AddTenantResponse }
+  AddedTenant: { of: AddTenantResponse, later: warning }
   ChangedTenant: { of: ChangeTenantResponse }
   Closing: { of: Closing }
   ClosedPeriod: { of: ClosePeriodResponse, extends: Closing, fields: message period }

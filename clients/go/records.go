@@ -573,6 +573,8 @@ type AddedTenant struct {
 	Existing []string
 	// The created sequences that had been deleted.
 	Restarted []string
+	// Present if the id looks like a missing one, or differs from another tenant's only in letter case.
+	Warning *string
 }
 
 func addedTenantOf(message *sequentialid.AddTenantResponse) AddedTenant {
@@ -581,6 +583,7 @@ func addedTenantOf(message *sequentialid.AddTenantResponse) AddedTenant {
 		Created:   append([]string{}, message.GetCreated()...),
 		Existing:  append([]string{}, message.GetExisting()...),
 		Restarted: append([]string{}, message.GetRestarted()...),
+		Warning:   message.Warning,
 	}
 }
 

@@ -1,3 +1,5 @@
+import { type Found } from "../../sequence/query.js";
+import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { Type } from "typebox";
 import { restartRefusal } from "../../sequence/commands/configure.js";
 import { rulesAt } from "../../sequence/levels.js";
@@ -9,6 +11,7 @@ import { definitionsOf } from "../endpoint/results.js";
 import {
   flagField,
   PAGE_LIMIT_DEFAULT,
+  PAGE_LIMIT_MAX,
   pageLimitField,
   reasonField,
   tenantField,
@@ -69,6 +72,11 @@ const ADD_TENANT = defineEndpoint({
     restarted: Type.Array(Type.String(), {
       description: "The created sequences that had been deleted. They count from their start again",
     }),
+    warning: Type.Optional(
+      Type.String({
+        description: "Present if the id looks like a missing one, or differs from another tenant's only in letter case",
+      }),
+    ),
   }),
   example: { request: {}, response: { tenant: "acme", created: ["acme:INV"], existing: [], restarted: [] } },
   handler: async ({ tenant, restart_deleted: option }, { backend, caller, propose }) => {
@@ -78,6 +86,7 @@ const ADD_TENANT = defineEndpoint({
     // Only REST can omit the option, and administrators' programs rely on the restart there.
     const mayRestart = option ?? isAdministrator;
     const { existing, missing } = await copiesOf(backend, tenant, mayRestart);
+    const [doubt] = tenantFindings(await idsContaining(backend, tenant), [tenant]);
     const [created, restarted]: [string[], string[]] = [[], []];
     // Apply checks again, because a sequence can be created and deleted in between.
     const guard = !mayRestart && rulesAt(backend.cluster().level).keepsDeleted && { keepsDeleted: true };
@@ -88,10 +97,23 @@ const ADD_TENANT = defineEndpoint({
       (done.created ? created : existing).push(prefix);
       if (done.created && done.definition.version > 1) restarted.push(prefix);
     }
-    if (created.length + existing.length > 0) return { tenant, created, existing, restarted };
+    if (created.length + existing.length > 0)
+      return { tenant, created, existing, restarted, ...(doubt && { warning: doubt.message }) };
     throw new Problem("NOT_FOUND", "there is no per-tenant definition to copy: set per_tenant on a sequence first");
   },
 });
+
+/** The tenants whose id contains the text, in any letter case. */
+async function idsContaining(backend: Backend, search: string): Promise<readonly string[]> {
+  const ids: string[] = [];
+  const query = { kind: "tenants", search, limit: PAGE_LIMIT_MAX, patterns: [withTenant(ANY, ANY)] } as const;
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: Found<"tenants"> = (await backend.query({ ...query, after }, "local")).answer;
+    ids.push(...page.tenants.map(({ tenant }) => tenant));
+    after = page.next;
+  }
+  return ids;
+}
 
 function fieldName(field: string): string {
   return field === "restartDeleted" ? "restart_deleted" : "tenant";

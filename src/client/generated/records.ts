@@ -371,6 +371,8 @@ export interface AddedTenant {
   readonly existing: readonly string[];
   /** The created sequences that had been deleted. */
   readonly restarted: readonly string[];
+  /** Present if the id looks like a missing one, or differs from another tenant's only in letter case. */
+  readonly warning: string | undefined;
 }
 
 export const addedTenantOf: (message: wire.AddTenantResponse) => AddedTenant = toNumbers;

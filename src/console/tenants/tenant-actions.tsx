@@ -1,3 +1,4 @@
+import { sentence } from "../format.js";
 import { useState } from "preact/hooks";
 import { findTenants } from "../../admin/audit-reader.js";
 import { CallFailure } from "../api/connection.js";
@@ -21,7 +22,7 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
       setWarned(id);
       throw new Error(`${twin.tenant} already exists. If ${id} is a different company, choose “Add tenant” again.`);
     }
-    const { created, restarted } = await connection
+    const { created, restarted, warning } = await connection
       .call("addTenant", { tenant: id, restart_deleted: deleted === id })
       .catch(async (failure: unknown) => {
         if (!(failure instanceof CallFailure) || failure.field !== "restart_deleted") throw failure;
@@ -31,6 +32,7 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
       });
     if (restarted.length > 0)
       showToast(`${restarted.join(", ")} had been deleted. Import its old numbers, or they repeat.`, "bad");
+    else if (warning !== undefined && twin === undefined) showToast(sentence(warning), "bad");
     else showToast(created.length === 0 ? `${id} already has every shared sequence` : `Created ${created.join(", ")}`);
     location.hash = linkTo(["sequences"], { tenant: id });
     reloadTenant();

@@ -639,6 +639,8 @@ export interface AddTenantResponse {
   existing: string[];
   /** The created sequences that had been deleted. */
   restarted: string[];
+  /** Present if the id looks like a missing one, or differs from another tenant's only in letter case. */
+  warning?: string | undefined;
 }
 
 export interface ChangeTenantRequest {
@@ -6979,7 +6981,7 @@ export const AddTenantRequest: MessageFns<AddTenantRequest> = {
 };
 
 function createBaseAddTenantResponse(): AddTenantResponse {
-  return { tenant: "", created: [], existing: [], restarted: [] };
+  return { tenant: "", created: [], existing: [], restarted: [], warning: undefined };
 }
 
 export const AddTenantResponse: MessageFns<AddTenantResponse> = {
@@ -6995,6 +6997,9 @@ export const AddTenantResponse: MessageFns<AddTenantResponse> = {
     }
     for (const v of message.restarted) {
       writer.uint32(34).string(v!);
+    }
+    if (message.warning !== undefined) {
+      writer.uint32(42).string(message.warning);
     }
     return writer;
   },
@@ -7044,6 +7049,14 @@ export const AddTenantResponse: MessageFns<AddTenantResponse> = {
             message.restarted.push(reader.string());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.warning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7065,6 +7078,7 @@ export const AddTenantResponse: MessageFns<AddTenantResponse> = {
     message.created = object.created?.map((e) => e) || [];
     message.existing = object.existing?.map((e) => e) || [];
     message.restarted = object.restarted?.map((e) => e) || [];
+    message.warning = object.warning ?? undefined;
     return message;
   },
 };

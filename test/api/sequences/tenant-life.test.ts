@@ -360,6 +360,20 @@ t.test("ids that differ only in case and placeholders are reported once each", a
   t.match(tenantFindings(ids, ["ORG_AB"]), [{ tenant: "ORG_AB", other: "org_ab" }]);
 });
 
+t.test("adding a tenant warns about another letter case and a missing id, over REST and gRPC", async (t) => {
+  const { post, backend, access } = await withShared(t);
+  for (const id of ["acme", "acme", "acme-2"]) t.equal((await post(`/tenants/${id}`))["warning"], undefined);
+  t.match(await post("/tenants/Acme"), {
+    created: ["Acme:CN", "Acme:INV"],
+    warning: /^the tenants acme and Acme differ only in letter case.*suspend the wrong tenant$/,
+  });
+  t.match(await post("/tenants/None"), { warning: /looks like a missing id/ });
+  const { address } = await startGrpcTestServer(t, { backend, access });
+  const client = openClient(t, { addresses: [address], apiKey: "admin-key" });
+  t.match(await client.addTenant("ACME"), { warning: /ACME differ only in letter case/ });
+  t.equal((await client.addTenant("globex")).warning, undefined);
+});
+
 t.test("the log warns when a draw, an import or a reset creates a doubtful or deleted tenant's sequence", async (t) => {
   const { world, backend, asked } = await withShared(t);
   const lines: string[] = [];

@@ -583,6 +583,8 @@ class AddedTenant:
     existing: tuple[str, ...]
     #: The created sequences that had been deleted.
     restarted: tuple[str, ...]
+    #: Present if the id looks like a missing one, or differs from another tenant's only in letter case.
+    warning: Optional[str] = ""
 
 
 def added_tenant_of(message: wire.AddTenantResponse) -> AddedTenant:
@@ -591,6 +593,7 @@ def added_tenant_of(message: wire.AddTenantResponse) -> AddedTenant:
         created=tuple(message.created),
         existing=tuple(message.existing),
         restarted=tuple(message.restarted),
+        warning=message.warning if message.HasField("warning") else None,
     )
 
 

@@ -21,16 +21,18 @@ class AddTenantRequest(_message.Message):
     def __init__(self, tenant: _Optional[str] = ..., restart_deleted: bool = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class AddTenantResponse(_message.Message):
-    __slots__ = ["created", "existing", "restarted", "tenant"]
+    __slots__ = ["created", "existing", "restarted", "tenant", "warning"]
     CREATED_FIELD_NUMBER: _ClassVar[int]
     EXISTING_FIELD_NUMBER: _ClassVar[int]
     RESTARTED_FIELD_NUMBER: _ClassVar[int]
     TENANT_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     created: _containers.RepeatedScalarFieldContainer[str]
     existing: _containers.RepeatedScalarFieldContainer[str]
     restarted: _containers.RepeatedScalarFieldContainer[str]
     tenant: str
-    def __init__(self, tenant: _Optional[str] = ..., created: _Optional[_Iterable[str]] = ..., existing: _Optional[_Iterable[str]] = ..., restarted: _Optional[_Iterable[str]] = ...) -> None: ...
+    warning: str
+    def __init__(self, tenant: _Optional[str] = ..., created: _Optional[_Iterable[str]] = ..., existing: _Optional[_Iterable[str]] = ..., restarted: _Optional[_Iterable[str]] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class AuditRequest(_message.Message):
     __slots__ = ["after", "client_id", "correlation_id", "document_ref", "from_time", "generated_by", "kind", "limit", "newest_first", "prefix", "site", "to_time"]
