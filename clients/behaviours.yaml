@@ -257,6 +257,22 @@
     - validate: { prefix: "${prefix}" }
       gives: { valid: true, series: [{ first_counter: 1, last_counter: 3, issued: 2, void: 1 }] }
 
+- name: granted ranges are set, kept by other changes, and removed by an empty list
+  steps:
+    - client: { api_key: administrator }
+    - update_config:
+        prefix: "${prefix}"
+        change: { ranges: [{ start: 0, maximum: 0 }, { start: 501, maximum: 600, valid_until: "2099-12-31" }] }
+      gives: { start: 0, maximum: 600 }
+    - update_config: { prefix: "${prefix}", change: { maximum: 600, description: Invoices } }
+      gives: { ranges: [{ start: 0, maximum: 0, valid_until: "" }, { start: 501, valid_until: "2099-12-31" }] }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 0 }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 501 }
+    - update_config: { prefix: "${prefix}", change: { ranges: [] } }
+      gives: { ranges: [] }
+
 - name: tenants are added, listed, suspended and resumed, and a deleted one only starts again on request
   steps:
     - client: { api_key: administrator }

@@ -29,13 +29,14 @@ records:
       document_date
     later: created document_date
     absent: document_date
+  GrantedRange: { of: GrantedRange, later: valid_from valid_until }
   SequenceConfig:
     of: ConfigInfo
-    later: document_required per_tenant tenant_required
+    later: document_required per_tenant tenant_required ranges
     fields: >-
       prefix template padding separator start step maximum reset_rule time_zone fiscal_year_start fiscal_year_start_day scope is_active
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description version
-      document_required per_tenant tenant_required
+      document_required per_tenant tenant_required ranges
     # Nodes of earlier versions don't report the newer settings, and use these values.
     presets:
       {
@@ -142,6 +143,7 @@ options:
   ClosingOptions: { of: ClosePeriodRequest, fields: mode! reason! who }
   OldNumber:
     { of: OldNumber, fields: full_number! count document_ref document_date, in: typescript python, plain: true }
+  GivenGrantedRange: { of: GrantedRange, fields: start! maximum! valid_from valid_until, in: typescript, plain: true }
   ImportOptions: { of: ImportNumbersRequest, fields: reason! dry_run who }
   GiveUpImportOptions: { of: GiveUpImportRequest, fields: reason! who }
   ExportOptions: { of: ExportRecordsRequest, fields: from_time to_time period }
@@ -154,7 +156,7 @@ options:
     fields: >-
       template padding separator start step maximum reset_rule time_zone fiscal_year_start fiscal_year_start_day scope is_active
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description
-      document_required per_tenant tenant_required
+      document_required per_tenant tenant_required ranges
     plain: true
     results: SequenceConfig
   UpdateOptions: { of: UpdateConfigRequest, fields: allow_overlap expected_version client_id correlation_id }

@@ -1,6 +1,8 @@
 package folio
 
-// Helpers that convert protobuf messages to result types.
+import "folio-numbers/folio/sequentialid"
+
+// Helpers that convert between protobuf messages and the callers' types.
 
 func each[Message, Record any](messages []Message, record func(Message) Record) []Record {
 	records := make([]Record, 0, len(messages))
@@ -32,4 +34,14 @@ func firstText(texts ...string) string {
 		}
 	}
 	return ""
+}
+
+// A nil slice leaves the ranges unchanged, and an empty one removes them.
+func toGrantedRanges(ranges []GrantedRange) *sequentialid.GrantedRanges {
+	if ranges == nil {
+		return nil
+	}
+	return &sequentialid.GrantedRanges{Items: each(ranges, func(one GrantedRange) *sequentialid.GrantedRange {
+		return &sequentialid.GrantedRange{Start: one.Start, Maximum: one.Maximum, ValidFrom: one.ValidFrom, ValidUntil: one.ValidUntil}
+	})}
 }

@@ -324,6 +324,9 @@ type ConfigChange struct {
 	PerTenant *bool
 	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
 	TenantRequired *bool
+	// The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span.
+	// An update replaces the whole list.
+	Ranges []GrantedRange
 }
 
 // UpdateOptions are all optional. See Ptr.

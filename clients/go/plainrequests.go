@@ -190,6 +190,7 @@ func updateConfigRequest(prefix string, change ConfigChange, options UpdateOptio
 			DocumentRequired:   change.DocumentRequired,
 			PerTenant:          change.PerTenant,
 			TenantRequired:     change.TenantRequired,
+			Ranges:             toGrantedRanges(change.Ranges),
 		},
 	}
 }

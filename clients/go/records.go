@@ -97,6 +97,24 @@ func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
 	}
 }
 
+// GrantedRange: numbers that an authority or a carrier has granted.
+type GrantedRange struct {
+	Start   int64
+	Maximum int64
+	// The first and the last valid document date, YYYY-MM-DD; empty for no limit.
+	ValidFrom  string
+	ValidUntil string
+}
+
+func grantedRangeOf(message *sequentialid.GrantedRange) GrantedRange {
+	return GrantedRange{
+		Start:      message.GetStart(),
+		Maximum:    message.GetMaximum(),
+		ValidFrom:  message.GetValidFrom(),
+		ValidUntil: message.GetValidUntil(),
+	}
+}
+
 // SequenceConfig is what GetConfig, UpdateConfig answer.
 type SequenceConfig struct {
 	Prefix    string
@@ -144,6 +162,9 @@ type SequenceConfig struct {
 	PerTenant bool
 	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
 	TenantRequired bool
+	// The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span.
+	// An update replaces the whole list.
+	Ranges []GrantedRange
 }
 
 func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
@@ -176,6 +197,7 @@ func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
 		DocumentRequired:   message.GetDocumentRequired(),
 		PerTenant:          message.GetPerTenant(),
 		TenantRequired:     message.GetTenantRequired(),
+		Ranges:             each(message.GetRanges().GetItems(), grantedRangeOf),
 	}
 }
 

@@ -71,9 +71,9 @@ function originOf(record) {
   return names.length === 0 ? "part of an answer" : `what ${names.join(", ")} answer${names.length === 1 ? "s" : ""}`;
 }
 
-function readingOf({ wire, type, record, isRepeated, isOptional, isAlways, preset, fallback }) {
+function readingOf({ wire, wrapper, type, record, isRepeated, isOptional, isAlways, preset, fallback }) {
   const value = `message.Get${pascal(wire)}()`;
-  if (record !== undefined && isRepeated) return `each(${value}, ${record.converter})`;
+  if (record !== undefined && isRepeated) return `each(${value}${wrapper ? ".GetItems()" : ""}, ${record.converter})`;
   if (record !== undefined)
     return isAlways ? `${record.converter}(${value})` : `pointed(message.${pascal(wire)}, ${record.converter})`;
   if (isRepeated) return `append([]string{}, ${value}...)`;
@@ -87,7 +87,7 @@ function optionLines({ name, base, fields }) {
   const rows = fields.map((field) => {
     return {
       name: goName(field.name),
-      value: `${field.isOptional ? "*" : ""}${TYPES[field.type]}`,
+      value: field.wrapper ? `[]${field.record.name}` : `${field.isOptional ? "*" : ""}${TYPES[field.type]}`,
       comment: field.comment,
     };
   });
@@ -114,7 +114,8 @@ function requestRows(fields, indent) {
     .map((field) => {
       // An optional string in the protocol is a plain string here.
       const isPointer = field.isOptional && field.from === "parameter";
-      return { name: `${pascal(field.wire)}:`, value: `${isPointer ? "&" : ""}${sourceOf(field)},` };
+      const value = field.wrapper ? `to${field.wrapper}(${sourceOf(field)})` : sourceOf(field);
+      return { name: `${pascal(field.wire)}:`, value: `${isPointer ? "&" : ""}${value},` };
     });
   const inner = fields.filter(({ from }) => from === "message");
   return [

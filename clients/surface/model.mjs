@@ -40,6 +40,7 @@ function readProtocol() {
       return [message.name, { name: message.name, fields, comment: comments.get(`4,${at}`) }];
     }),
   );
+  for (const field of [...messages.values()].flatMap(({ fields }) => fields)) unwrapList(field, messages);
   const local = (type) => type.split(".").at(-1);
   const rpcs = new Map(
     file.service[0].method.map(({ name, inputType, outputType }, at) => {
@@ -50,6 +51,13 @@ function readProtocol() {
     }),
   );
   return { messages, rpcs };
+}
+
+/** Callers see a message that only has `items` as that list. The protocol wraps it to tell an empty list from an absent one. */
+function unwrapList(field, messages) {
+  const [items, other] = messages.get(field.message)?.fields ?? [];
+  if (items?.name !== "items" || other !== undefined) return;
+  Object.assign(field, { wrapper: field.message, message: items.message, isRepeated: true, isOptional: false });
 }
 
 /** `wire` is its name in the protocol, `name` the one that callers know. */
@@ -95,7 +103,7 @@ export function records(language) {
         ...field,
         record: field.type === "message" ? recordOf(field.message, language) : undefined,
         isOptional: field.isOptional && presets === undefined,
-        preset: presets === undefined ? undefined : (presets[field.name] ?? zeroOf(field)),
+        preset: presets === undefined || field.isRepeated ? undefined : (presets[field.name] ?? zeroOf(field)),
         isAbsentIfEmpty: absent.split(" ").includes(field.name),
         isAlways: always.split(" ").includes(field.name),
         isLater: later.split(" ").includes(field.name),
@@ -121,8 +129,10 @@ export function options(language) {
   for (const [name, entry] of there) {
     const fields = namesIn(entry[language] ?? entry.fields).map((marked) => {
       const field = marked.replace("!", "");
+      const option = optionField(entry.of, field);
       return {
-        ...optionField(entry.of, field),
+        ...option,
+        record: option.wrapper && recordOf(option.message, language),
         isRequired: marked.endsWith("!"),
         words: table.words[field]?.split(" "),
       };

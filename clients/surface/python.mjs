@@ -54,7 +54,7 @@ function readingOf(field) {
   const ifThere = (there, otherwise) => `${there} if message.HasField("${wire}") else ${otherwise}`;
   if (record !== undefined) {
     const converter = `${snake(record.name)}_of`;
-    if (field.isRepeated) return `tuple(map(${converter}, ${value}))`;
+    if (field.isRepeated) return `tuple(map(${converter}, ${value}${field.wrapper ? ".items" : ""}))`;
     return field.isAlways ? `${converter}(present(message, "${wire}"))` : ifThere(`${converter}(${value})`, "None");
   }
   if (type === "enum") return `${value} == 0`;
@@ -85,7 +85,8 @@ function optionLines({ name, base, isPlain, fields }) {
       .filter((field) => !field.isRequired)
       .flatMap((field) => {
         const words = field.words && `Literal[${field.words.map((word) => `"${word}"`).join(", ")}]`;
-        const type = words ?? WIDER_TYPES[field.name] ?? TYPES[field.type];
+        const list = field.wrapper && `Sequence[Union[${field.record.name}, Mapping[str, object]]]`;
+        const type = words ?? list ?? WIDER_TYPES[field.name] ?? TYPES[field.type];
         return [...remark(field.comment), `    ${field.name}: Optional[${type}]`];
       }),
   ];
@@ -214,8 +215,10 @@ export function python() {
       "from __future__ import annotations",
       "",
       "from datetime import date, datetime",
-      "from typing import Literal, Optional, TypedDict, Union",
+      "from typing import Literal, Mapping, Optional, Sequence, TypedDict, Union",
       "from uuid import UUID",
+      "",
+      "from .records import GrantedRange",
       "",
       "",
       "class CallOptions(TypedDict, total=False):",

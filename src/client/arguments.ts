@@ -1,6 +1,7 @@
 import { isOneEditAway } from "../lib/similar-names.js";
 import { FolioError, VALIDATION_ERROR } from "./error.js";
 import { shapes } from "./generated/shapes.js";
+import { entriesOf, keysOf } from "./globals.js";
 
 // Checks of what callers pass. JavaScript has no compiler to do it, and protobuf would turn any value into text: a forgotten `await`
 // would give every invoice the document "[object Promise]", and so the same number.
@@ -16,6 +17,7 @@ const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value
   text: ["a string", (value) => typeof value === "string" || typeof value === "bigint" || Number.isSafeInteger(value)],
   flag: ["true or false", (value) => typeof value === "boolean"],
   number: ["a number", (value) => typeof value === "number" && !Number.isNaN(value)],
+  list: ["an array", Array.isArray],
   signal: ["an AbortSignal", (value) => typeof Object(value).throwIfAborted === "function"],
 };
 
@@ -44,7 +46,7 @@ export function checkObject<Fields>(fields: Fields, shape: Shape, name = "option
   if (tagOf(fields) !== "Object" || typeof Object(fields).then === "function")
     throw wrongType(name, "an object", fields);
   const values = fields as Readonly<Record<string, unknown>>;
-  for (const field of Object.keys(values)) {
+  for (const field of keysOf(values)) {
     if (!Object.hasOwn(shape, field) && values[field] !== undefined) checkUnknown(field, values, shape, path);
   }
   const checked: Record<string, unknown> = {};
@@ -71,7 +73,7 @@ export function checkList<Item>(items: readonly Item[], shape: Shape, name: stri
  */
 export function checkClientOptions(options: object, names: readonly string[], usesTls: boolean, advice: string): void {
   const known = [...names, "apiKey", "deadlineMs", "retry"];
-  for (const [name, value] of Object.entries(options)) {
+  for (const [name, value] of entriesOf(options)) {
     if (known.includes(name) || value === undefined) continue;
     if (/^(ssl|tls)$/i.test(name) && value && !usesTls) {
       const message = `${name} is not a known option, so calls would not be encrypted: ${advice}`;
@@ -127,7 +129,7 @@ function wrongType(name: string, expected: string, value: unknown): FolioError {
 function checkUnknown(field: string, values: Readonly<Record<string, unknown>>, shape: Shape, path: string): void {
   const isOptionOfAnotherCall = Object.values(shapes).some((other) => Object.hasOwn(other, field));
   if (isOptionOfAnotherCall) return;
-  const missing = Object.keys(shape).filter((name) => shape[name] !== "ignored" && values[name] === undefined);
+  const missing = keysOf(shape).filter((name) => shape[name] !== "ignored" && values[name] === undefined);
   const meant = findMeant(field, missing);
   if (meant !== undefined)
     throw rejection(path + field, `${path}${field} is not a known option. Did you mean ${meant}?`);

@@ -1,3 +1,5 @@
+import { monotonicMs } from "./globals.js";
+
 /** How long a node that failed is skipped while others are available. */
 const REST_MS = 1000;
 
@@ -46,7 +48,7 @@ export class LoadBalancer<Node> {
 
   /** Picks the next node that isn't being skipped; if all are, the one that failed first. */
   #next(calls: "draws" | "others"): Turn<Node> {
-    const now = performance.now();
+    const now = monotonicMs();
     let chosen = this.#positions[calls];
     for (let offset = 0; offset < this.#nodes.length; offset += 1) {
       const index = (this.#positions[calls] + offset) % this.#nodes.length;
@@ -61,7 +63,7 @@ export class LoadBalancer<Node> {
   }
 
   failed(turn: Turn<Node>): void {
-    this.#restingUntil[turn.index] = performance.now() + REST_MS;
+    this.#restingUntil[turn.index] = monotonicMs() + REST_MS;
     this.#doesNotLead(turn);
   }
 

@@ -1,6 +1,7 @@
 import { checkValue, invalid } from "./arguments.js";
 import type { LoadBalancer, Turn } from "./balancer.js";
 import { FolioError, INTERNAL_ERROR, isLateTurn, NOT_EXECUTED, OUTCOME_UNKNOWN } from "./error.js";
+import { monotonicMs } from "./globals.js";
 
 /**
  * Whether a call can be retried after an unknown outcome.
@@ -91,14 +92,14 @@ export async function withFailover<Node, Result>(
   attempt: (node: Node, timeoutMs: number) => Promise<Result>,
 ): Promise<Result> {
   requireDeadline(limits.deadlineMs);
-  const endsAt = performance.now() + limits.deadlineMs;
+  const endsAt = monotonicMs() + limits.deadlineMs;
   const lastBeginsAt = endsAt - Math.min(LAST_ATTEMPT_MIN_MS, limits.deadlineMs / 4);
   const share = repeatability === "once" ? 1 : attemptsInDeadline;
   const attemptMs = Math.max(Math.min(ATTEMPT_MIN_MS, limits.deadlineMs / 2), limits.deadlineMs / share);
   let unknown: FolioError | undefined;
   let unreached = 0;
   for (let count = 1; ; count += 1) {
-    const timeoutMs = Math.max(1, Math.min(endsAt - performance.now(), attemptMs));
+    const timeoutMs = Math.max(1, Math.min(endsAt - monotonicMs(), attemptMs));
     const turn = balancer.take({ isDraw: draw !== undefined, isRetry: count > 1 });
     const outcome = await attemptOnce(balancer, turn, () => attempt(turn.node, timeoutMs));
     if (outcome.ok) return outcome.result;
@@ -110,7 +111,7 @@ export async function withFailover<Node, Result>(
       balancer.closed ||
       unreached >= unreachedMax(balancer, limits) ||
       count >= limits.attemptsMax ||
-      performance.now() + delayMs >= lastBeginsAt;
+      monotonicMs() + delayMs >= lastBeginsAt;
     if (over || !mayRepeat(error, repeatability)) {
       throw unreached === count ? unreachedError(error, balancer) : finalError(error, unknown, repeatability);
     }

@@ -1,5 +1,9 @@
-import { invalid, snakeCase } from "./arguments.js";
+import type { GrantedRanges } from "../generated/sequentialid/sequential_id.js";
+import { checkList, invalid, snakeCase } from "./arguments.js";
 import { FolioError, INTERNAL_ERROR } from "./error.js";
+import type { GivenGrantedRange } from "./generated/options.js";
+import { shapes } from "./generated/shapes.js";
+import { entriesOf, fromEntries } from "./globals.js";
 
 /**
  * Converts between bigint on the wire and the callers' safe integers. A value that doesn't fit is an error, in either
@@ -42,13 +46,24 @@ export function optionalInt32(value: number | undefined, field: string): number 
   throw invalid(field, "must be an integer of at most 2^31-1");
 }
 
+export function toGrantedRanges(ranges: readonly GivenGrantedRange[] | undefined) {
+  return (ranges && {
+    items: checkList(ranges, shapes.GivenGrantedRange, "ranges").map((range) => ({
+      validFrom: "",
+      validUntil: "",
+      ...range,
+      ...integers(optionalInt64, range, "start", "maximum"),
+    })),
+  }) as GrantedRanges | undefined;
+}
+
 /** Converts the fields that have the same name in the request. */
 export function integers<Name extends string, Wire>(
   convert: (value: number | undefined, field: string) => Wire,
   source: { readonly [Key in NoInfer<Name>]?: number | undefined },
   ...names: readonly Name[]
 ): Record<Name, Wire> {
-  return Object.fromEntries(names.map((name) => [name, convert(source[name], name)])) as Record<Name, Wire>;
+  return fromEntries(names.map((name) => [name, convert(source[name], name)])) as Record<Name, Wire>;
 }
 
 /** Fills in the fields that a node didn't send. */
@@ -56,8 +71,8 @@ export function withPresets<Fields extends object, Presets extends { [Name in ke
   fields: Fields,
   presets: Presets,
 ) {
-  const filled = Object.entries(presets).map(([name, preset]) => [name, fields[name as keyof Fields] ?? preset]);
-  return Object.fromEntries(filled) as { [Name in keyof Presets & keyof Fields]-?: NonNullable<Fields[Name]> };
+  const filled = entriesOf(presets).map(([name, preset]) => [name, fields[name as keyof Fields] ?? preset]);
+  return fromEntries(filled) as { [Name in keyof Presets & keyof Fields]-?: NonNullable<Fields[Name]> };
 }
 
 /** Asserts that a response has a required part. */
@@ -71,7 +86,7 @@ export function present<Part>(part: Part | undefined, field: string): Part {
  * @throws FolioError VALIDATION_ERROR
  */
 export function requireUnicode(request: object): void {
-  for (const [name, value] of Object.entries(request)) {
+  for (const [name, value] of entriesOf(request)) {
     if (typeof value === "object" && value !== null) requireUnicode(value);
     if (typeof value !== "string" || !/\p{Surrogate}/u.test(value)) continue;
     throw invalid(name, "must not contain unpaired Unicode surrogates");

@@ -1,4 +1,5 @@
 import { FolioError, INTERNAL_ERROR, isLateTurn, OUTCOME_UNKNOWN, withDocument, withKey } from "./error.js";
+import { monotonicMs } from "./globals.js";
 import type { DrawGuard } from "./transport.js";
 
 /** A cluster keeps a lane for at least this long. By the wall clock, which also runs while the machine sleeps. */
@@ -51,7 +52,7 @@ export class Lanes {
     send: Send<Request, Response>,
     isRenewed = false,
   ): Promise<Response> {
-    const endsAt = performance.now() + deadlineMs;
+    const endsAt = monotonicMs() + deadlineMs;
     const lane = this.#take();
     const idempotencyKey = `~${lane.name}~${lane.turn}~${randomHex(6)}`;
     try {
@@ -66,7 +67,7 @@ export class Lanes {
         // Nothing was drawn. The lane has expired, or a copy of this client uses it.
         this.#client = undefined;
         this.#free = [];
-        return this.#draw(request, Math.max(1, endsAt - performance.now()), send, true);
+        return this.#draw(request, Math.max(1, endsAt - monotonicMs()), send, true);
       }
       // A lane in doubt is never used again, so that the key in the error keeps finding its number.
       if (error.code !== OUTCOME_UNKNOWN && error.code !== INTERNAL_ERROR) this.#free.push(lane);

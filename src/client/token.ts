@@ -1,6 +1,7 @@
 import { invalid } from "./arguments.js";
 import { FolioError, NOT_EXECUTED } from "./error.js";
 import { requireDeadline } from "./failover.js";
+import { monotonicMs } from "./globals.js";
 
 /** An access token, or a function that returns a valid one. The function runs once for each call, so it should cache. */
 export type Token = string | (() => string | Promise<string>);
@@ -16,7 +17,7 @@ export async function withToken<Result>(
 ): Promise<Result> {
   if (typeof token !== "function") return send(token === undefined ? token : toBearer(token), deadlineMs);
   requireDeadline(deadlineMs);
-  const endsAt = performance.now() + deadlineMs;
+  const endsAt = monotonicMs() + deadlineMs;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const fresh = await new Promise((resolve, reject) => {
     timer = setTimeout(reject, Math.min(deadlineMs, 2 ** 31 - 1));
@@ -27,7 +28,7 @@ export async function withToken<Result>(
       throw new FolioError(NOT_EXECUTED, "the token function failed or timed out", { field: "token", cause });
     })
     .finally(() => clearTimeout(timer));
-  return send(toBearer(fresh), Math.max(1, endsAt - performance.now()));
+  return send(toBearer(fresh), Math.max(1, endsAt - monotonicMs()));
 }
 
 /** An empty token is an error: without the header, the call would run with the API key's permissions. */

@@ -139,6 +139,8 @@ const SINCE = {
   importsAfterRetries: 12,
   /** Noting a list's end leaves a record, which the gap names, and a command gives an end up. */
   recordsListEnds: 12,
+  /** A definition can list its granted ranges (draws/ranges.ts). */
+  ranges: 12,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -39,14 +39,15 @@ const FROM: Readonly<Record<string, number>> = {
 };
 
 for (const mutant of RULE_MUTANTS) {
+  const hasRanges = mutant.bug.startsWith("range-");
   t.test(`the model-based test fails when ${mutant.name}`, async (t) => {
     let life = FROM[mutant.bug] ?? 0;
     const failure = await withMutatedModule(mutant, "test/sequence/model/run.js", (mutated: ModelModule) =>
-      mutated.playLives({ seed: 1, from: life, count: LIVES_MAX, shrinks: false, onLife: () => life++ }),
+      mutated.playLives({ seed: 1, from: life, count: LIVES_MAX, hasRanges, shrinks: false, onLife: () => life++ }),
     );
     t.ok(failure !== undefined, `in life ${life}: ${failure?.split("\n").at(-1)}`);
     t.equal(
-      await playLives({ seed: 1, from: life, count: 1, shrinks: false }),
+      await playLives({ seed: 1, from: life, count: 1, hasRanges, shrinks: false }),
       undefined,
       "the same run passes without the mutation",
     );

@@ -5,7 +5,7 @@ from typing import Any, cast, get_args, get_type_hints
 
 from google.protobuf.message import Message
 
-from folio_numbers import FolioError, calls, fields, options
+from folio_numbers import FolioError, GrantedRange, calls, fields, options
 from folio_numbers.stubs.sequentialid import sequential_id_pb2 as wire
 
 
@@ -62,7 +62,7 @@ class Requests(unittest.TestCase):
         # What is one request and one answer is generated from the same fields.
         for call in (
             calls.reset("x", 1, "x", given(options.ResetOptions), len),
-            calls.update_config("x", given(options.ConfigChange), given(options.UpdateOptions), len),
+            calls.update_config("x", {**given(options.ConfigChange), "ranges": [given(GrantedRange)]}, given(options.UpdateOptions), len),
             calls.import_numbers("x", [given(options.OldNumber)], "x", {**given(options.ImportOptions), "behind": ["x"], "last_numbers": ["x"]}),
             calls.export_records("x", "x", given(options.ExportOptions)),
             calls.watch(given(options.EventsOptions)),

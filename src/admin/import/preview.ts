@@ -1,4 +1,5 @@
 import type { Definition } from "../../sequence/definition/definition.js";
+import { countUngranted } from "../../sequence/definition/ranges.js";
 import type { ListRole, NumberList } from "../number-lists/number-list.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { abridge } from "../spreadsheet/rows.js";
@@ -106,7 +107,7 @@ export function documentLines({ shared }: ImportPlan, { files }: JoinedList): re
  */
 export function skippedLines(
   { series }: ImportPlan,
-  { start, step }: Definition,
+  { start, step, ranges }: Definition,
   missing: ReadonlyMap<string, number> | undefined,
 ): readonly string[] {
   const lines = series.flatMap(({ period, scopeKey, numbers: [first], missing: inside }) => {
@@ -114,10 +115,11 @@ export function skippedLines(
     const { counter, fullNumber } = first;
     const count =
       missing === undefined
-        ? Math.floor((counter - start) / step)
+        ? Math.floor((counter - start) / step) - countUngranted(ranges, { first: start, last: counter - 1 })
         : (missing.get(`${period}/${scopeKey}`) ?? 0) - inside;
     if (count <= 0) return [];
-    const range = count === 1 ? counter - step : `${counter - count * step} to ${counter - step}`;
+    const consecutive = count === 1 ? counter - step : `${counter - count * step} to ${counter - step}`;
+    const range = ranges.length > 1 ? `granted numbers (${count} in all)` : consecutive;
     const unless = missing === undefined ? " (unless already in Folio)" : "";
     return [
       `before ${fullNumber}, ${range} would be marked as skipped${unless}: import older lists first, or all lists at once`,

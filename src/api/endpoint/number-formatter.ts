@@ -27,7 +27,7 @@ export function remainingCount(drawn: Drawn): number | undefined {
   const { definition, ranges, reused } = drawn;
   const last = ranges.at(-1)?.last;
   // A reused number doesn't show where the counter is.
-  return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last, drawn);
+  return last === undefined || reused !== undefined ? undefined : fewLeft(definition, last, drawn.time, drawn);
 }
 
 export function remainingField(drawn: Drawn): { readonly remaining?: number } {

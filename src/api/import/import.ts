@@ -2,6 +2,7 @@ import { type Static, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Import } from "../../sequence/command.js";
+import { countUngranted } from "../../sequence/definition/ranges.js";
 import type { LastListed } from "../../sequence/draws/list-ends.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import { rulesAt } from "../../sequence/levels.js";
@@ -89,7 +90,7 @@ function countMissing(list: readonly Imported[], last: number): number {
     }
     if (skipped === undefined) continue;
     hole = within({ ...skipped, step }, { first: 0, last });
-    if (hole !== undefined) missing += sizeOf(hole);
+    if (hole !== undefined) missing += sizeOf(hole) - countUngranted(definition.ranges, hole);
   }
   return missing;
 }

@@ -97,6 +97,7 @@ export const definitionExample = {
   ...(Object.fromEntries(
     SETTING_NAMES.map((name) => [publicSettingName(name), DEFINITION_SETTINGS[name].initial]),
   ) as unknown as { readonly [Name in SettingName as PublicSettingName<Name>]: DefinitionSettings[Name] }),
+  ranges: [],
   ...settingsExample,
   version: 1,
   explicit: true,

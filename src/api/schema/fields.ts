@@ -2,6 +2,7 @@ import { type TSchema, Type } from "typebox";
 import { AUDIT_CHOICES, type AuditChoice } from "../../sequence/audit-trail.js";
 import { CLOSING_MODES } from "../../sequence/definition/closed-periods.js";
 import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
+import { RANGES_MAX } from "../../sequence/definition/ranges.js";
 import { TEMPLATE_LENGTH_MAX } from "../../sequence/definition/template/parser.js";
 import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
 import { NAME_SYNTAX, TENANT_SYNTAX } from "../../sequence/text.js";
@@ -216,7 +217,25 @@ function settingField(rule: (typeof DEFINITION_SETTINGS)[SettingName]): FieldSch
       return flagField;
     case "template":
       return printable(0, TEMPLATE_LENGTH_MAX);
+    case "ranges":
+      return Type.Array(rangeField(), { maxItems: RANGES_MAX, description: `a list of at most ${RANGES_MAX} ranges` });
   }
+}
+
+function rangeField() {
+  const { start, maximum, validFrom, validUntil } = DEFINITION_SETTINGS;
+  return Type.Object(
+    {
+      start: settingField(start),
+      maximum: settingField(maximum),
+      valid_from: Type.Optional(settingField(validFrom)),
+      valid_until: Type.Optional(settingField(validUntil)),
+    },
+    {
+      additionalProperties: false,
+      description: "an object with start, maximum and optionally valid_from and valid_until",
+    },
+  );
 }
 
 const { maximum, fiscalYearStart } = DEFINITION_SETTINGS;

@@ -6,6 +6,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
+import { type GrantedRanges, publicRange } from "../../sequence/definition/ranges.js";
 import { snakeCase } from "../../sequence/text.js";
 
 /** Settings that ConfigInfo has under other names. */
@@ -34,10 +35,29 @@ export type ByRestName<Value extends Readonly<Record<SettingName, unknown>>> = {
   [Name in SettingName as RestName<Name>]: Value[Name];
 };
 
+export type RangeJson = ReturnType<typeof publicRange>;
+/** In a request, the dates are optional. */
+export type GivenRange = Pick<RangeJson, "start" | "maximum"> & Partial<RangeJson>;
+
+/** The values of the settings in a request. */
+export type GivenSettings = Omit<Required<SettingChange>, "ranges"> & { readonly ranges: GivenRange[] };
+
+export function toRanges(given: readonly GivenRange[]): GrantedRanges {
+  return given.map(({ start, maximum, valid_from: validFrom = "", valid_until: validUntil = "" }) => {
+    return { start, maximum, validFrom, validUntil };
+  });
+}
+
+/** A setting's value as JSON has it. */
+export function settingJson(value: unknown): unknown {
+  return Array.isArray(value) ? value.map(publicRange) : value;
+}
+
 /** Converts the settings in a validated body to the domain's change. Absent settings stay absent. */
-export function toSettingChange(body: Readonly<Partial<ByRestName<Required<SettingChange>>>>): SettingChange {
+export function toSettingChange(body: Readonly<Partial<ByRestName<GivenSettings>>>): SettingChange {
   const entries = SETTING_NAMES.map((name) => [name, body[PUBLIC_NAMES[name].rest]]);
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  const change = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  return body.ranges === undefined ? change : { ...change, ranges: toRanges(body.ranges) };
 }
 
 const SETTINGS: ReadonlyMap<string, { readonly rest: string }> = new Map(Object.entries(PUBLIC_NAMES));
@@ -51,7 +71,7 @@ export function restName(field: string): string {
 export function changeJson(change: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const named: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(change)) {
-    if (field !== "zoneTransitions") named[restName(field)] = value;
+    if (field !== "zoneTransitions") named[restName(field)] = settingJson(value);
   }
   return named;
 }

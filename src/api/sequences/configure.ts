@@ -24,7 +24,7 @@ import { definitionExample, settingsExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
 import { invalidField, noSequence, Problem } from "../schema/problem.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
-import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
+import { PUBLIC_NAMES, restName, toRanges, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
 import { overlapField, proposeUnlessOverlap } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
@@ -84,6 +84,8 @@ const write = {
   summary: "Create a sequence or change its definition; omitted fields are left unchanged",
   request: writeRequest,
   headers: conditionHeaders,
+  // The longest list of ranges takes 108 kB.
+  bodyBytesMax: 256 * 1024,
   response: Type.Object({ ...definitionResponse.properties, message: Type.String() }),
   example: { request: settingsExample, response: { ...definitionExample, message: "LEX was created" } },
   handler: async (request: Fields<typeof writeRequest>, context: RestContext) => {
@@ -109,7 +111,10 @@ const oldPath = {
 /** The fields of ConfigInfo, as pairs of the setting and its name in the message. */
 const CONFIG_FIELDS = SETTING_NAMES.map((name) => [name, snakeCase(PUBLIC_NAMES[name].grpc)] as const);
 const configSettings: TProperties = Object.fromEntries(
-  CONFIG_FIELDS.map(([name, field]) => [field, Type.Optional(settingFields[name])]),
+  CONFIG_FIELDS.map(([name, field]) => [
+    field,
+    Type.Optional(name === "ranges" ? Type.Object({ items: settingFields.ranges }) : settingFields[name]),
+  ]),
 );
 
 export const DEFINITION_ENDPOINTS = [
@@ -224,7 +229,7 @@ function configToCommand(
 ): ConfigureCommand {
   const settings = CONFIG_FIELDS.filter(([, field]) => field in config).map(([name, field]) => [
     name,
-    Reflect.get(config, field),
+    name === "ranges" ? toRanges(Reflect.get(config, field).items) : Reflect.get(config, field),
   ]);
   try {
     return configureCommand(
@@ -247,7 +252,7 @@ async function startHint(
   { created, definition }: Configured,
   options: ProposeOptions | undefined,
 ): Promise<string> {
-  if (start === undefined) return "";
+  if (start === undefined || definition.ranges.length > 0) return "";
   if (created) return restartHint(definition);
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "linearizable", options);
   if (answer.kind !== "status" || answer.totalGenerated === 0) return restartHint(definition);

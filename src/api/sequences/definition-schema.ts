@@ -6,13 +6,20 @@ import {
   type Definition,
   type DefinitionSettings,
   SETTING_NAMES,
-  type SettingChange,
   type SettingName,
+  type SettingValue,
 } from "../../sequence/definition/definition.js";
 import { definitionWarning } from "../../sequence/definition/warnings.js";
 import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";
-import { type ByRestName, type GrpcName, PUBLIC_NAMES } from "../schema/setting-names.js";
+import {
+  type ByRestName,
+  type GivenSettings,
+  type GrpcName,
+  PUBLIC_NAMES,
+  type RangeJson,
+  settingJson,
+} from "../schema/setting-names.js";
 
 /** Converts definitions to and from their REST and gRPC forms. */
 
@@ -26,7 +33,7 @@ function byRestName<Value extends Readonly<Record<SettingName, unknown>>>(
 
 /** The settings in a request that changes a definition. */
 export const settingProperties = byRestName<{
-  readonly [Name in SettingName]: TOptional<TUnsafe<NonNullable<SettingChange[Name]>>>;
+  readonly [Name in SettingName]: TOptional<TUnsafe<GivenSettings[Name]>>;
 }>((name) => Type.Optional(settingFields[name]));
 
 const responseTypes: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], () => TSchema>> = {
@@ -35,11 +42,22 @@ const responseTypes: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["
   text: () => Type.String(),
   word: () => Type.String(),
   template: () => Type.String(),
+  ranges: () =>
+    Type.Array(
+      Type.Object({
+        start: Type.Integer(),
+        maximum: Type.Integer(),
+        valid_from: Type.String(),
+        valid_until: Type.String(),
+      }),
+    ),
 };
+
+type SettingsJson = Omit<DefinitionSettings, "ranges"> & { readonly ranges: RangeJson[] };
 
 export const definitionResponse = Type.Object({
   prefix: Type.String(),
-  ...byRestName<{ readonly [Name in SettingName]: TUnsafe<DefinitionSettings[Name]> }>((name) =>
+  ...byRestName<{ readonly [Name in SettingName]: TUnsafe<SettingsJson[Name]> }>((name) =>
     responseTypes[DEFINITION_SETTINGS[name].kind](),
   ),
   version: Type.Integer(),
@@ -55,7 +73,7 @@ export function definitionJson(definition: Definition): Static<typeof definition
   const warning = definitionWarning(definition, Date.now());
   return {
     prefix: definition.prefix,
-    ...byRestName<DefinitionSettings>((name) => definition[name]),
+    ...byRestName<SettingsJson>((name) => settingJson(definition[name])),
     version: definition.version,
     explicit: definition.explicit,
     created_at: instantText(definition.createdAt),
@@ -81,7 +99,12 @@ export function toConfigInfo(definition: Definition): Whole<ConfigInfo> {
   };
 }
 
-function wireValue(name: SettingName, value: string | number | boolean): string | number | boolean | bigint {
+function wireValue(name: SettingName, value: SettingValue): ConfigInfo[keyof ConfigInfo] {
+  if (typeof value === "object") {
+    const items = value.map((range) => ({ ...range, start: BigInt(range.start), maximum: BigInt(range.maximum) }));
+    // Most definitions have none, and a caller that sends one back then leaves the list alone.
+    return items.length === 0 ? undefined : { items };
+  }
   const rule = DEFINITION_SETTINGS[name];
   return typeof value === "number" && "most" in rule && rule.most > INT32_MAX ? BigInt(value) : value;
 }

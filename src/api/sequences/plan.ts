@@ -1,7 +1,12 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import type { Configure } from "../../sequence/command.js";
-import { type Definition, defaultDefinition, SETTING_NAMES } from "../../sequence/definition/definition.js";
+import {
+  type Definition,
+  defaultDefinition,
+  isSameValue,
+  SETTING_NAMES,
+} from "../../sequence/definition/definition.js";
 import type { ConfigureDryRun } from "../../sequence/query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestProvenance } from "../schema/caller.js";
@@ -10,7 +15,7 @@ import { flagField, prefixField } from "../schema/fields.js";
 import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
-import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
+import { PUBLIC_NAMES, restName, settingJson, toSettingChange } from "../schema/setting-names.js";
 import { configureCommand } from "./configure.js";
 import { settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
@@ -131,10 +136,10 @@ function describeOutcome(dryRun: ConfigureDryRun): Static<typeof planned> {
 }
 
 function differences(before: Definition, after: Definition): Static<typeof planned>["changes"] {
-  const changes = SETTING_NAMES.filter((name) => before[name] !== after[name]).map((name) => ({
+  const changes = SETTING_NAMES.filter((name) => !isSameValue(before[name], after[name])).map((name) => ({
     setting: PUBLIC_NAMES[name].rest as string,
-    from: before[name] as unknown,
-    to: after[name] as unknown,
+    from: settingJson(before[name]),
+    to: settingJson(after[name]),
   }));
   // Time zone rules change, so the same name may stand for other rules than when it was configured.
   const hasNewRules = JSON.stringify(before.zoneTransitions) !== JSON.stringify(after.zoneTransitions);

@@ -77,16 +77,24 @@ function validityProblem({ lastDay, daysLeft }: ValidityLimit): string {
   return `its last valid day is ${when}, ${lastDay}`;
 }
 
-function validityRemedy({ definition: { prefix } }: ValidityLimit): string {
+/** The remedy for a sequence whose numbers are granted in ranges; undefined for any other. */
+function nextRangeRemedy({ prefix, profile, scope, ranges }: Limit["definition"]): string | undefined {
+  if (ranges.length === 0 && (profile !== "granted" || scope !== "global")) return undefined;
+  const add = command("config add-range", [prefix, "FIRST", "LAST"], "--valid-until DATE");
+  return `ask for the next range now, and add it: ${add}. ${retirement(prefix)}`;
+}
+
+function validityRemedy({ definition }: ValidityLimit): string {
+  const { prefix } = definition;
   const [extend, retire] = [command("config set", [prefix], "--valid-until DATE"), retirement(prefix)];
-  return `extend it: ${extend}. ${retire}`;
+  return nextRangeRemedy(definition) ?? `extend it: ${extend}. ${retire}`;
 }
 
 function rangeProblem({ cause, definition, laterPeriod, left, usedShare }: RangeLimit): string {
   if (cause === "belowStart")
     return `its counter is below the granted range, which starts at ${definition.start}, so draws fail`;
-  const limit =
-    cause === "format" ? `that the profile ${definition.profile} allows in this format` : "up to its maximum";
+  const granted = definition.ranges.length > 0 ? "in its valid ranges" : "up to its maximum";
+  const limit = cause === "format" ? `that the profile ${definition.profile} allows in this format` : granted;
   const numbers = `the numbers ${limit}${laterPeriod === "" ? "" : ` for ${laterPeriod}`}`;
   if (left === 0) return `all of ${numbers} are used, so draws fail`;
   return `${Math.floor(usedShare * 100 + 1e-9)} % of ${numbers} are used, and ${left} ${left === 1 ? "is" : "are"} left`;
@@ -100,6 +108,8 @@ function rangeRemedy(limit: RangeLimit): string {
     const reformat = command("config set", [prefix], "--template FORMAT");
     return `choose a format with room for more digits: ${reformat}. If the profile allows no more, name a new series in that format, and then restart the counter: ${reset(limit, 0, "new series")}`;
   }
+  const nextRange = nextRangeRemedy(limit.definition);
+  if (nextRange !== undefined) return nextRange;
   if (profile === "granted") {
     const extend = command("config set", [prefix], "--maximum LAST --valid-until DATE");
     return `ask for the next range now. If it continues this one, enter it: ${extend}. ${retirement(prefix)}`;

@@ -27,9 +27,9 @@ export const CSV_COLUMNS = {
   ],
   definition: [
     ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
-    "tenant_required",
+    ...["tenant_required", "ranges"],
   ],
-  definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at", "tenant_required"],
+  definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at", "tenant_required", "ranges"],
   deleted: ["message", "version", "issued"],
   tenantAdded: ["tenant", "created", "existing", "restarted"],
   suspension: ["tenant", "suspended", "changed", "warning"],

@@ -11,6 +11,7 @@ import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import {
   DEFINITION_SETTINGS,
+  isSameValue,
   PROFILE_NAMES,
   SETTING_NAMES,
   type SettingName,
@@ -31,6 +32,7 @@ import { counter, version } from "../base/option-values.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
+import { addRangeCommand, rangeList, removeRangeCommand } from "./ranges.js";
 
 interface SetOptions extends ManyOptions {
   readonly allowOverlap?: true;
@@ -56,6 +58,7 @@ function optionsForSetting(name: SettingName): readonly Option[] {
   const purpose = `${rule.purpose.charAt(0).toLowerCase()}${rule.purpose.slice(1)}`;
   if (rule.kind === "flag") return [new Option(`--${flag}`, purpose), new Option(`--no-${flag}`, `turn --${flag} off`)];
   if (rule.kind === "integer") return [new Option(`--${flag} <number>`, purpose).argParser(counter)];
+  if (rule.kind === "ranges") return [new Option(`--${flag} <json>`, purpose).argParser(rangeList)];
   const option = new Option(`--${flag} <text>`, purpose);
   const words = "words" in rule ? rule.words : WORDS[name];
   return [words === undefined ? option : option.choices(words)];
@@ -66,6 +69,8 @@ export function configCommand(): Command {
     .description("view and change sequence definitions")
     .addCommand(getCommand())
     .addCommand(setCommand())
+    .addCommand(addRangeCommand())
+    .addCommand(removeRangeCommand())
     .addCommand(listCommand())
     .addCommand(deleteCommand())
     .addCommand(refreshZonesCommand())
@@ -183,7 +188,8 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
   const inherited = { ...settings, per_tenant: undefined, tenant_required: undefined };
   const names = Object.keys(inherited).filter((name) => property(inherited, name) !== undefined);
   const isDefault = (name: string, value: unknown) =>
-    value === property(shared, name) || changes.some(({ setting, to }) => setting === name && to === value);
+    isSameValue(value, property(shared, name)) ||
+    changes.some(({ setting, to }) => setting === name && isSameValue(to, value));
   const ownSettings = (copy: Definition) => names.filter((name) => !isDefault(name, property(copy, name)));
   const listCopies = async () => (names.length === 0 ? [] : listSequences(withTenant(ANY, prefix), options));
   const copies = await listCopies();

@@ -234,6 +234,14 @@ export interface OldNumber {
   readonly documentDate?: string;
 }
 
+export interface GivenGrantedRange {
+  readonly start: number;
+  readonly maximum: number;
+  /** The first and the last valid document date, YYYY-MM-DD; empty for no limit. */
+  readonly validFrom?: string;
+  readonly validUntil?: string;
+}
+
 export interface ImportOptions extends CallOptions {
   readonly reason: string;
   /** Return the same response, but write nothing. */
@@ -338,6 +346,11 @@ export interface ConfigChange {
   readonly perTenant?: boolean;
   /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
   readonly tenantRequired?: boolean;
+  /**
+   * The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update
+   * replaces the whole list.
+   */
+  readonly ranges?: readonly GivenGrantedRange[];
 }
 
 export interface UpdateOptions extends CallOptions {

@@ -3,6 +3,7 @@ export type {
   DrawnNumber,
   DrawnRange,
   DrawnBatch,
+  GrantedRange,
   SequenceConfig,
   UnfinishedImport,
   SequenceStatus,

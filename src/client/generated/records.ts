@@ -68,6 +68,17 @@ export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
   };
 }
 
+/** Numbers that an authority or a carrier has granted. */
+export interface GrantedRange {
+  readonly start: number;
+  readonly maximum: number;
+  /** The first and the last valid document date, YYYY-MM-DD; empty for no limit. */
+  readonly validFrom: string;
+  readonly validUntil: string;
+}
+
+export const grantedRangeOf: (message: wire.GrantedRange) => GrantedRange = toNumbers;
+
 export interface SequenceConfig {
   readonly prefix: string;
   readonly template: string;
@@ -114,6 +125,11 @@ export interface SequenceConfig {
   readonly perTenant: boolean;
   /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
   readonly tenantRequired: boolean;
+  /**
+   * The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update
+   * replaces the whole list.
+   */
+  readonly ranges: readonly GrantedRange[];
 }
 
 export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
@@ -123,6 +139,7 @@ export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
     template: format ?? "",
     start: initialValue ?? 0,
     maximum: maxValue ?? 0,
+    ranges: fields.ranges?.items.map(toNumbers) ?? [],
     ...withPresets(fields, { prefix: "", padding: 0, separator: "", step: 1, resetRule: "", timeZone: "", fiscalYearStart: 1, fiscalYearStartDay: 1, scope: "", isActive: false, anyDate: false, daysAhead: 366, daysBack: 3653, chronological: false, validFrom: "", validUntil: "", suppressedSeconds: 1800, seriesCode: "", gapPolicy: "keep", profile: "", description: "", version: 0, documentRequired: false, perTenant: false, tenantRequired: false }),
   };
 }

@@ -9,6 +9,7 @@ import {
   startHint,
   VALIDATION_ERROR,
 } from "../error.js";
+import { entriesOf, keysOf } from "../globals.js";
 
 // One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
 
@@ -80,13 +81,13 @@ export async function send<Result>(
   const requestId = request.headers?.["x-request-id"] ?? "";
   const timeoutMs = Math.min(request.timeoutMs, TIMEOUT_MAX_MS);
   const url = new URL(target);
-  for (const [name, value] of Object.entries(request.query ?? {})) {
+  for (const [name, value] of entriesOf(request.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
   }
   const headers = new Headers({ accept: "application/json" });
   if (request.signal === undefined) headers.set("prefer", `wait=${(waitMs(timeoutMs) / 1000).toFixed(3)}`);
   if (body !== undefined) headers.set("content-type", "application/json");
-  for (const [name, value] of Object.entries(request.headers ?? {})) {
+  for (const [name, value] of entriesOf(request.headers ?? {})) {
     if (value !== undefined) setHeader(headers, name, value);
   }
   const json = body === undefined ? null : JSON.stringify(body);
@@ -135,7 +136,7 @@ const NOT_GENERIC = /^(?!(\d+|message|msg|status.*|ok|success|code|errors?|resul
 function isFromFolio(path: string, body: unknown): boolean {
   const route = /(?:.*\/api\/v1|.*(?=\/health$))\/([\w-]+)/.exec(path)?.[1] ?? "";
   const proof = PROOFS.find(([routes]) => routes.test(route))?.[1] ?? NOT_GENERIC;
-  return Object.keys(Object(body)).some((field) => proof.test(field));
+  return keysOf(Object(body)).some((field) => proof.test(field));
 }
 
 /** Sends a request for a download once, and rejects a gateway's page or message in its place. */

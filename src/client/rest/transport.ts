@@ -3,6 +3,7 @@ import { LoadBalancer } from "../balancer.js";
 import { FolioError, NOT_EXECUTED } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
+import { entriesOf, fromEntries, keysOf, monotonicMs, rejectWith } from "../globals.js";
 import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
@@ -70,7 +71,7 @@ export class RestTransport {
         .of(this.#addressesAndKey + subjectOf(authorization))
         .run(call.draw, request, callMs, (keyed, leftMs) =>
           withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
-            const ask = this.#asker(origin, headers, performance.now() + timeoutMs);
+            const ask = this.#asker(origin, headers, monotonicMs() + timeoutMs);
             return (CALLS[name] as RestCall)(toJson(keyed), ask);
           }),
         );
@@ -91,9 +92,9 @@ export class RestTransport {
         method,
         headers,
         [method === "POST" ? "body" : "query"]: fields,
-        timeoutMs: Math.max(1, endsAt - performance.now()),
+        timeoutMs: Math.max(1, endsAt - monotonicMs()),
         fetch: this.#fetch,
-      }).catch((error: unknown) => Promise.reject(renameField(error, (field) => FIELDS[field] ?? field)));
+      }).catch((error: unknown) => rejectWith(renameField(error, (field) => FIELDS[field] ?? field)));
       return withReplayed(answer) as Json;
     };
   }
@@ -170,7 +171,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
     ask("POST reset", { ...request, ...toJson(scope) }).then(
       (done) => toMessage(omit(done, /^reset_id$/)),
       (error: unknown) =>
-        Promise.reject(renameField(error, (field) => (camelCase(field) in scope ? `scope.${field}` : field))),
+        rejectWith(renameField(error, (field) => (camelCase(field) in scope ? `scope.${field}` : field))),
     ),
   findDocument: (request, ask) =>
     ask("GET numbers", request).then(
@@ -201,7 +202,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
       throw error;
     });
     const names = "version node_id leader_id term commit_index applied_index cluster_id cluster_healthy".split(" ");
-    const details = Object.fromEntries(names.map((name) => [name, String(health[name] ?? "")]));
+    const details = fromEntries(names.map((name) => [name, String(health[name] ?? "")]));
     return health["ready"]
       ? { status: 0, message: "serving", details }
       : { status: 1, message: health["reason"], details };
@@ -210,18 +211,19 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
 
 async function updateConfig({ config, expected_version: _version, ...request }: Json, ask: Ask): Promise<Json> {
   const { version, template: _, ...settings } = config;
-  for (const [name, value] of Object.entries(settings)) {
+  for (const [name, value] of entriesOf(settings)) {
     // An empty string clears a setting, so it has to be sent.
     request[SETTINGS[snakeCase(name)] ?? snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
   }
+  request["ranges"] = config.ranges?.items.map(toJson);
   const headers = { "if-match": version === undefined ? undefined : `"${version}"` };
   const inConfig = (field: string) => {
     if (field === "If-Match") return "config.version";
-    const name = Object.keys(SETTINGS).find((setting) => SETTINGS[setting] === field) ?? field;
+    const name = keysOf(SETTINGS).find((setting) => SETTINGS[setting] === field) ?? field;
     return camelCase(name) in config ? `config.${name}` : field;
   };
   const definition = await ask("POST config/:prefix", request, headers).catch((error: unknown) =>
-    Promise.reject(renameField(error, inConfig)),
+    rejectWith(renameField(error, inConfig)),
   );
   return { config: toConfig(definition) };
 }
@@ -249,7 +251,7 @@ function notFound(error: unknown): Json {
 /** Converts a message's own fields. Protobuf's empty strings stand for absent ones. */
 function toJson(message: object): Json {
   const json: Json = {};
-  for (const [name, value] of Object.entries(message)) {
+  for (const [name, value] of entriesOf(message)) {
     if (value !== undefined && value !== "") json[snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
   }
   return json;
@@ -259,14 +261,12 @@ function toJson(message: object): Json {
 function toMessage(json: Json): Json {
   if (Array.isArray(json)) return json.map(toMessage);
   if (typeof json !== "object") return json;
-  return Object.fromEntries(
-    Object.entries(json).map(([name, value]) => [camelCase(name), toMessage(value ?? undefined)]),
-  );
+  return fromEntries(entriesOf(json).map(([name, value]) => [camelCase(name), toMessage(value ?? undefined)]));
 }
 
 /** Drops the fields that only REST has. */
 function omit(json: Json, names: RegExp): Json {
-  return Object.fromEntries(Object.entries(json).filter(([name]) => !names.test(name)));
+  return fromEntries(entriesOf(json).filter(([name]) => !names.test(name)));
 }
 
 function camelCase(name: string): string {
@@ -278,9 +278,9 @@ function toBatch({ first_counter: startCounter, last_counter: endCounter, contig
 }
 
 function toConfig(definition: Json): Json {
-  const renamed = Object.entries(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
+  const renamed = entriesOf(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
   const same = omit(definition, /^(format_template|padding_length|explicit|warning|message)$|_at$/);
-  return toMessage({ ...same, ...Object.fromEntries(renamed) });
+  return toMessage({ ...same, ...fromEntries(renamed), ranges: { items: same["ranges"] ?? [] } });
 }
 
 const EVENT_TEXTS =
@@ -292,7 +292,7 @@ function toEvent(record: Json): Json {
   const event: Json = { epoch: 0, count: 0, ranges: [], numbers: [] };
   const details: Json = {};
   for (const name of EVENT_TEXTS) event[name] = "";
-  for (const [name, value] of Object.entries(record)) {
+  for (const [name, value] of entriesOf(record)) {
     if (name in event) event[name] = value;
     else if (value !== "") details[name] = typeof value === "string" ? value : JSON.stringify(value);
   }

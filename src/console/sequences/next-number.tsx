@@ -113,7 +113,7 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
       {next !== "" && wanted > now && (
         <p>
           {count((wanted - now) / step)} numbers from {write(now)} to {write(wanted - step)} are skipped. They are
-          recorded as gaps with your reason.
+          recorded as gaps with your reason{definition.ranges?.length > 0 && ", except those that were never granted"}.
         </p>
       )}
       {next !== "" && wanted < now && (

@@ -19,6 +19,7 @@ import { Closings } from "./closings.js";
 import { DrawButton, useCanDraw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber } from "./next-number.js";
+import { AddRange, Ranges } from "./ranges.js";
 import { RecentNumbers } from "./recent-numbers.js";
 import { NoNextNumber, RefusalNote } from "./refusal.js";
 import { SequenceForm } from "./sequence-form.js";
@@ -128,6 +129,9 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
       {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
       {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
+      {definition !== undefined && (
+        <Ranges definition={definition} counter={status.value?.current_counter} onDone={refresh} />
+      )}
       {hasNumbers && <UnconfirmedNumbers prefix={prefix} onSettled={refresh} />}
       {hasNumbers && <Closings prefix={prefix} />}
       {hasNumbers && scope !== "global" && (
@@ -151,6 +155,7 @@ function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNum
       {!isOnlyShared && <ImportList prefix={prefix} onDone={onDone} />}
       {hasNumbers && <CompareList prefix={prefix} />}
       {version > 0 && <Export prefix={prefix} />}
+      {!isOnlyShared && <AddRange definition={definition} onDone={onDone} />}
       <Opener label="Settings" if={may("operator", "allSites")}>
         {(close) => <SequenceForm definition={definition} onClose={close} onSaved={onDone} />}
       </Opener>

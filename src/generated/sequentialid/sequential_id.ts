@@ -555,7 +555,25 @@ export interface ConfigInfo {
     | boolean
     | undefined;
   /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
-  tenantRequired?: boolean | undefined;
+  tenantRequired?:
+    | boolean
+    | undefined;
+  /** The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update replaces the whole list. */
+  ranges?: GrantedRanges | undefined;
+}
+
+/** Wraps the list, so that an update can tell an empty list from an absent one. */
+export interface GrantedRanges {
+  items: GrantedRange[];
+}
+
+/** Numbers that an authority or a carrier has granted. */
+export interface GrantedRange {
+  start: bigint;
+  maximum: bigint;
+  /** The first and the last valid document date, YYYY-MM-DD; empty for no limit. */
+  validFrom: string;
+  validUntil: string;
 }
 
 export interface GetConfigRequest {
@@ -5729,6 +5747,7 @@ function createBaseConfigInfo(): ConfigInfo {
     documentRequired: undefined,
     perTenant: undefined,
     tenantRequired: undefined,
+    ranges: undefined,
   };
 }
 
@@ -5829,6 +5848,9 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     }
     if (message.tenantRequired !== undefined) {
       writer.uint32(344).bool(message.tenantRequired);
+    }
+    if (message.ranges !== undefined) {
+      GrantedRanges.encode(message.ranges, writer.uint32(354).fork()).join();
     }
     return writer;
   },
@@ -6070,6 +6092,14 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
             message.tenantRequired = reader.bool();
             continue;
           }
+          case 44: {
+            if (tag !== 354) {
+              break;
+            }
+
+            message.ranges = GrantedRanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6119,6 +6149,161 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     message.documentRequired = object.documentRequired ?? undefined;
     message.perTenant = object.perTenant ?? undefined;
     message.tenantRequired = object.tenantRequired ?? undefined;
+    message.ranges = (object.ranges !== undefined && object.ranges !== null)
+      ? GrantedRanges.fromPartial(object.ranges)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseGrantedRanges(): GrantedRanges {
+  return { items: [] };
+}
+
+export const GrantedRanges: MessageFns<GrantedRanges> = {
+  encode(message: GrantedRanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.items) {
+      GrantedRange.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GrantedRanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrantedRanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.items.push(GrantedRange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GrantedRanges>): GrantedRanges {
+    return GrantedRanges.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GrantedRanges>): GrantedRanges {
+    const message = createBaseGrantedRanges();
+    message.items = object.items?.map((e) => GrantedRange.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseGrantedRange(): GrantedRange {
+  return { start: 0n, maximum: 0n, validFrom: "", validUntil: "" };
+}
+
+export const GrantedRange: MessageFns<GrantedRange> = {
+  encode(message: GrantedRange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.start !== 0n) {
+      if (BigInt.asIntN(64, message.start) !== message.start) {
+        throw new globalThis.Error("value provided for field message.start of type int64 too large");
+      }
+      writer.uint32(8).int64(message.start);
+    }
+    if (message.maximum !== 0n) {
+      if (BigInt.asIntN(64, message.maximum) !== message.maximum) {
+        throw new globalThis.Error("value provided for field message.maximum of type int64 too large");
+      }
+      writer.uint32(16).int64(message.maximum);
+    }
+    if (message.validFrom !== "") {
+      writer.uint32(26).string(message.validFrom);
+    }
+    if (message.validUntil !== "") {
+      writer.uint32(34).string(message.validUntil);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GrantedRange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrantedRange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.start = reader.int64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.maximum = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.validFrom = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.validUntil = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GrantedRange>): GrantedRange {
+    return GrantedRange.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GrantedRange>): GrantedRange {
+    const message = createBaseGrantedRange();
+    message.start = (object.start !== undefined && object.start !== null) ? BigInt(object.start) : 0n;
+    message.maximum = (object.maximum !== undefined && object.maximum !== null) ? BigInt(object.maximum) : 0n;
+    message.validFrom = object.validFrom ?? "";
+    message.validUntil = object.validUntil ?? "";
     return message;
   },
 };

@@ -178,21 +178,29 @@ function parseSequence(prefix: unknown, given: unknown, { lineOf }: YamlText): F
     if (value !== null) settings[name] = typed(kind, value);
   }
   const [error] = checkSettings(settings);
-  if (error !== undefined) throw fault(error.field, `${error.message}${hintFor(settings[error.field])}`);
+  if (error !== undefined)
+    throw fault(error.field.replace(/[./].*/, ""), `${error.message}${hintFor(settings[error.field])}`);
   return { prefix, settings, change: toSettingChange(settings), line };
 }
 
 /** Converts a string to its setting's type. A value that doesn't fit is left for validation to reject. */
 function typed(kind: Kind, value: unknown): unknown {
+  if (kind === "ranges" && Array.isArray(value)) return value.map(typedRange);
   if (typeof value !== "string") return {};
   if (kind === "integer" && WHOLE_NUMBER.test(value)) return Number(value);
   if (kind === "flag" && FLAG.test(value)) return value.toLowerCase() === "true";
   return value;
 }
 
+function typedRange(range: unknown): unknown {
+  if (!(range instanceof Map)) return range;
+  const fields = [...range].map(([name, value]) => [String(name), typed(kinds.get(name) ?? "text", value)] as const);
+  return Object.fromEntries(fields.sort(byName));
+}
+
 /** {PREFIX} without quotes is a map in YAML. */
 function hintFor(value: unknown): string {
-  return typeof value === "object" ? "; put values that begin with { or [ in quotes" : "";
+  return typeof value === "object" && !Array.isArray(value) ? "; put values that begin with { or [ in quotes" : "";
 }
 
 function shown(name: unknown): string {

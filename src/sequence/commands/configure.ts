@@ -3,6 +3,7 @@ import type { CommandKind } from "../command-kind.js";
 import {
   type Definition,
   type DefinitionChange,
+  isSameValue,
   SETTING_NAMES,
   type SettingName,
   settingNeeds,
@@ -12,6 +13,7 @@ import type { NumberFormat } from "../definition/definition-template.js";
 import { templateOf } from "../definition/definition-template.js";
 import { isSameFormat, mayOverlap } from "../definition/overlap-index.js";
 import { profileRefusal } from "../definition-checks/profiles.js";
+import { rangeInUseRefusal } from "../definition-checks/ranges.js";
 import { changeForm, datedYearsOf, type FormChange } from "../definition-checks/uniqueness.js";
 import {
   buildSequence,
@@ -23,6 +25,7 @@ import {
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
+import { listUnused, type UnusedNumbers } from "../slots/added-ranges.js";
 import { prefixRefusal } from "../state/draw-request.js";
 import type { Ledger, Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -56,6 +59,7 @@ export interface Configured {
   readonly created: boolean;
   /** false: the definition is as it was, and no new version was made. */
   readonly changed?: boolean;
+  readonly unused?: UnusedNumbers;
 }
 
 function applyConfigure(state: SequenceState, command: Configure, context: CommandContext): Configured | Refused {
@@ -124,11 +128,13 @@ function define(
     target.ledger.overlapAllowedIndex = context.index;
     state.putLedger(target);
   }
+  const unused = isSameValue(current?.ranges, next.ranges) ? undefined : listUnused(state, target, context);
   return {
     kind: "configured",
     definition: target.definition,
     created: sequence === undefined,
     changed: next !== current,
+    ...(unused && { unused }),
   };
 }
 
@@ -164,6 +170,8 @@ function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rul
   const versions = (version: number) => state.definitionVersion(wanted.prefix, version);
   const isOtherRule = rules.datedYears && identityText(wanted) !== identityText(definition);
   const next = isOtherRule ? { ...wanted, datedYears: datedYearsOf(ledger, wanted, versions) } : wanted;
+  const inUse = rangeInUseRefusal(definition, next, state.series(next.prefix, "", "")?.current ?? NO_FLOOR);
+  if (inUse !== undefined) return inUse;
   const form = changeForm(ledger, definition, next, versions);
   const highest =
     rules.maximumPerSeries && !("kind" in form) ? highestInUse(state, next, ledger, form) : ledger.highest;
@@ -206,7 +214,17 @@ function unchanged(definition: Definition): Configured {
   return { kind: "configured", definition, created: false, changed: false };
 }
 
-const AUDIT_FIELDS = { version: "integer", change: "settings" } as const;
+const AUDIT_FIELDS = {
+  version: "integer",
+  change: "settings",
+  unused: "ranges",
+  epoch: "integer",
+  documentDate: "text",
+  reason: "text",
+} as const;
+
+/** It is hashed, so it must never change. */
+const UNUSED_REASON = "the range was added after the counter had passed it";
 
 export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
   result: "configured",
@@ -216,10 +234,11 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
     ...settingsOf(change).flatMap((name) => [settingNeeds(name), ...valueNeeds(name, change[name] ?? "")]),
   ],
   toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, keepsDeleted }) => {
-    const { zoneTransitions = [], ...settings } = change;
+    const { zoneTransitions = [], ranges, ...settings } = change;
     return {
       ...settings,
       zoneTransitions: [...zoneTransitions],
+      ranges: ranges && { items: [...ranges] },
       prefix,
       expectedVersion,
       ifAbsent,
@@ -247,7 +266,11 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
     const settings: { readonly [Name in SettingName]?: (typeof rest)[Name] } = rest;
     const given = Object.entries(settings).filter(([, setting]) => setting !== undefined);
     const zone = settings.timeZone === undefined ? {} : { zoneTransitions };
-    const change: DefinitionChange = { ...Object.fromEntries(given), ...zone };
+    const change: DefinitionChange = {
+      ...Object.fromEntries(given),
+      ...zone,
+      ...(rest.ranges && { ranges: rest.ranges.items }),
+    };
     return {
       kind: "configure",
       provenance,
@@ -262,23 +285,26 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
     };
   },
   apply: applyConfigure,
-  toRecord: ({ definition, created, changed = true }) => ({
+  toRecord: ({ definition, created, changed = true, unused }) => ({
     version: definition.version,
     created,
     unchanged: !changed,
+    unused: unused && { ...unused, ranges: [...unused.ranges] },
   }),
-  fromRecord: ({ version, created, unchanged }, { prefix }, _place, history) => ({
+  fromRecord: ({ version, created, unchanged, unused }, { prefix }, _place, history) => ({
     kind: "configured",
     definition: history.definitionVersion(prefix, version),
     created,
     changed: !unchanged,
+    ...(unused && { unused }),
   }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ version, unchanged }, command) => {
+    detailsOf: ({ version, unchanged, unused }, command) => {
       // The zone's name stands in for its hundreds of transitions.
       const { zoneTransitions: _, ...change } = command.change;
-      return unchanged ? undefined : { version, change };
+      const gaps = { unused: unused?.ranges, epoch: unused?.epoch, documentDate: unused?.documentDate };
+      return unchanged ? undefined : { version, change, ...gaps, reason: unused && UNUSED_REASON };
     },
   },
 };

@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import { skipReason } from "../draws/skips.js";
+import { SKIP_FIELDS, skipDetails } from "../draws/skips.js";
 import { invalid, type Refused } from "../refusal.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { documentHolder, type ReservationRef, settleReservation } from "../settlement/reservation.js";
@@ -45,8 +45,7 @@ function applyConfirm(state: SequenceState, confirm: Confirm, context: CommandCo
 const AUDIT_FIELDS = {
   ...SETTLED_FIELDS,
   drawn: "flag",
-  skipped: "range",
-  reason: "text",
+  ...SKIP_FIELDS,
   step: "integer",
   reservation: "text",
   documentRef: "text",
@@ -75,12 +74,10 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       if (details === undefined) return undefined;
       // Only a late reservation draws its numbers now.
       const step = record.drawn ? recordedStep(history.definitionVersion(prefix, record.definitionVersion)) : undefined;
-      const { skipped } = record;
       return {
         ...details,
         drawn: record.drawn || undefined,
-        skipped,
-        reason: skipReason(record),
+        ...skipDetails(record, () => history.definitionVersion(prefix, record.definitionVersion)),
         step,
         reservation,
         documentRef,

@@ -8,7 +8,8 @@ import { DEFINITION_SETTINGS } from "../definition/definition.js";
 import { staysInPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { indexInAudit } from "../draws/allocate.js";
-import { describeLimit, farDateRefusal, validityRefusal } from "../draws/select-series.js";
+import { ownRangeRefusal } from "../draws/ranges.js";
+import { describeLimit, farDateRefusal } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import type { FoundSlot, NumberName } from "../settlement/number.js";
@@ -69,7 +70,7 @@ function applyCorrectDate(
     ) ??
     (day > today ? farDateRefusal(definition, command.documentDate, day, context.time) : undefined) ??
     (context.rules.correctionChecks ? farBackRefusal(state, found, day, Math.min(today, oldDay)) : undefined) ??
-    validityRefusal(definition, date);
+    ownRangeRefusal(definition, [range], date, "fullNumber");
   if (refusal !== undefined) return refusal;
 
   const drawnBy = mark?.drawnBy ?? FIRST_DRAW;

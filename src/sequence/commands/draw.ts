@@ -12,7 +12,7 @@ import {
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
-import { skipOf, skippedRange, skipReason } from "../draws/skips.js";
+import { SKIP_FIELDS, skipDetails, skipOf, skippedRange } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
@@ -63,8 +63,7 @@ const AUDIT_FIELDS = {
   documentType: "text",
   ranges: "ranges",
   reused: "ranges",
-  skipped: "range",
-  reason: "text",
+  ...SKIP_FIELDS,
   step: "integer",
   firstFullNumber: "text",
   lastFullNumber: "text",
@@ -148,6 +147,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
     skipped: skippedRange(skipped),
     isSkipListed: skipped?.isListed,
     skippedEnd: skipped?.end,
+    movedFrom: skipped?.movedFrom,
   }),
   fromRecord: (record, draw, place, history) => {
     const { period, epoch, ranges, replayOf, replayTime, created, definitionVersion, scope = draw.scope } = record;
@@ -183,6 +183,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       // A replay adds no record: the original draw has one.
       if (drawn.replayOf !== "") return undefined;
       const ends = fullNumbersAtEnds(drawn, draw, place, history);
+      const skip = skipDetails(drawn, () => history.definitionVersion(draw.prefix, drawn.definitionVersion));
       const where = givenScope(drawn.scope ?? draw.scope);
       // Apply hashes every draw (sequence/machine/audit/chain.ts), and spreading objects would cost more than the rest
       // of it.
@@ -195,8 +196,10 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
         documentType: where.documentType,
         ranges: drawn.ranges,
         reused: drawn.reused.length === 0 ? undefined : drawn.reused,
-        skipped: drawn.skipped,
-        reason: skipReason(drawn),
+        skipped: skip.skipped,
+        notGranted: skip.notGranted,
+        expired: skip.expired,
+        reason: skip.reason,
         step: ends.step,
         firstFullNumber: ends.firstFullNumber,
         lastFullNumber: ends.lastFullNumber,
@@ -230,7 +233,7 @@ function fullNumbersAtEnds(
   const last = ranges.at(-1);
   invariant(date !== undefined && first !== undefined && last !== undefined, "a draw must have a date and numbers");
   const render = history.renderers.renderer(definition, date, scope);
-  const remaining = drawn.reused.length === 0 ? fewLeft(definition, last.last, { date, scope }) : undefined;
+  const remaining = drawn.reused.length === 0 ? fewLeft(definition, last.last, place.time, { date, scope }) : undefined;
   const step = recordedStep(definition);
   const firstFullNumber = render(first.first);
   const lastFullNumber = last.last === first.first ? firstFullNumber : render(last.last);

@@ -3,7 +3,7 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import { closedRefusal } from "../definition/closed-periods.js";
-import { type Definition, SETTING_NAMES } from "../definition/definition.js";
+import { type Definition, isSameValue, SETTING_NAMES } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
@@ -19,7 +19,9 @@ import {
   orderRefusal,
 } from "../draws/import-rules.js";
 import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
-import { dateOf, resolveDrawTarget, seriesFloor, validityRefusal } from "../draws/select-series.js";
+import { ownRangeRefusal } from "../draws/ranges.js";
+import { dateOf, resolveDrawTarget, seriesFloor } from "../draws/select-series.js";
+import { notGrantedIn } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
@@ -133,7 +135,7 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
     futureRefusal(definition, documentDate, place.day, context.time) ??
     closedRefusal(sequence, place.day, given.provenance) ??
     frozenGapRefusal(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
-    validityRefusal(definition, place.date) ??
+    ownRangeRefusal(definition, [...parts.skipped, parts.unreached ?? []].flat(), place.date, "first") ??
     orderRefusal(state, old, parts, floor, context.rules) ??
     profiledDrawRefusal(definition, range, { ...place, scope }, context.rules);
   if (violation !== undefined) return violation;
@@ -147,7 +149,7 @@ function copyRefusal(state: SequenceState, own: Definition, given: Import, rules
   if (sharedVersion === undefined || !rules.copiesBeforeDraw) return undefined;
   const isCurrent = state.sequence(localName(prefix))?.definition.version === sharedVersion;
   const copy = tenantCopy(state, prefix, 0);
-  if (isCurrent && SETTING_NAMES.every((name) => copy?.[name] === own[name])) return undefined;
+  if (isCurrent && SETTING_NAMES.every((name) => isSameValue(copy?.[name], own[name]))) return undefined;
   return refused("PRECONDITION_FAILED", "expectedVersion", "copyChanged", { prefix });
 }
 
@@ -213,7 +215,7 @@ function importNumbers(
     indexInAudit(state, sequence, index);
   }
   for (const day of [...skippedDays(state, series, parts.skipped), place.day]) state.dates.touch(day);
-  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
+  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, definition, rules: context.rules });
   if (fresh !== undefined) series.takenUntil = fresh.last;
   series.lastGenerated = time;
   series.lastDay = lastDay;
@@ -276,6 +278,7 @@ const AUDIT_FIELDS = {
   documentRef: "text",
   documentDate: "text",
   skipped: "range",
+  notGranted: "ranges",
   filled: "flag",
   step: "integer",
   reason: "text",
@@ -294,6 +297,7 @@ const NO_NUMBERS = {
   documentRef: undefined,
   documentDate: undefined,
   skipped: undefined,
+  notGranted: undefined,
   filled: undefined,
   step: undefined,
 };
@@ -374,7 +378,19 @@ export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
       const numbers = { ranges, firstFullNumber, lastFullNumber, count, filled };
       const step = recordedStep(definition);
       const documentRef = record.drawnNumber === "" ? listedFor : "";
-      return { period, epoch, scopeKey, ...numbers, documentRef, documentDate, skipped, step, reason, lastNumbers };
+      return {
+        period,
+        epoch,
+        scopeKey,
+        ...numbers,
+        documentRef,
+        documentDate,
+        skipped,
+        notGranted: notGrantedIn(skipped, definition),
+        step,
+        reason,
+        lastNumbers,
+      };
     },
   },
 };

@@ -12,7 +12,7 @@ import {
   takeNumbers,
 } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
-import { skipOf, skippedRange, skipReason } from "../draws/skips.js";
+import { SKIP_FIELDS, skipDetails, skipOf, skippedRange } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import type { EarlierDraw } from "../retries/earlier-draw.js";
@@ -136,7 +136,7 @@ function noRoom(
   if (reserved + count > RESERVED_MAX) {
     return refused("NOT_EXECUTED", "count", "tooManyReserved", { reserved, max: RESERVED_MAX });
   }
-  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, place.date, rules))) return undefined;
+  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, found, place.date, rules))) return undefined;
   return refused("NOT_EXECUTED", "", "noRoomToReserve", { max: POOL_RANGES_MAX });
 }
 
@@ -176,8 +176,7 @@ const AUDIT_FIELDS = {
   documentType: "text",
   ranges: "ranges",
   reused: "ranges",
-  skipped: "range",
-  reason: "text",
+  ...SKIP_FIELDS,
   step: "integer",
   count: "integer",
   late: "flag",
@@ -228,6 +227,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     skipped: skippedRange(skipped),
     isSkipListed: skipped?.isListed,
     skippedEnd: skipped?.end,
+    movedFrom: skipped?.movedFrom,
     scope: presentScope(scope),
     replayOf: replayed ? messageId : "",
     replayTime: replayed ? time : 0,
@@ -277,8 +277,7 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
         ...givenScope(scope ?? EMPTY_SCOPE),
         ranges,
         reused: reused.length === 0 ? undefined : reused,
-        skipped: skip.skipped,
-        reason: skipReason(skip),
+        ...skipDetails(skip, () => history.definitionVersion(prefix, definitionVersion)),
         step: recordedStep(history.definitionVersion(prefix, definitionVersion)),
         count,
         late,

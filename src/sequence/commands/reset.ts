@@ -13,7 +13,7 @@ import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
 import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
-import { waiveSkipIfForced } from "../draws/skips.js";
+import { notGrantedIn, waiveSkipIfForced } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
@@ -257,6 +257,7 @@ const AUDIT_FIELDS = {
   reason: "text",
   force: "flag",
   skipped: "range",
+  notGranted: "ranges",
   documentDate: "text",
 } as const;
 
@@ -289,8 +290,10 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (
-      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries },
-      { reason, force },
+      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries, version },
+      { prefix, reason, force },
+      _place,
+      history,
     ) => ({
       period,
       epoch,
@@ -301,6 +304,8 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
       // Reports read `force` as a warning that numbers may repeat.
       force: force && isNewSeries !== true,
       skipped,
+      // The oldest resets have no version.
+      notGranted: version === 0 ? undefined : notGrantedIn(skipped, history.definitionVersion(prefix, version)),
       documentDate,
     }),
   },

@@ -9,15 +9,16 @@ import type { NumberRange, Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /**
- * Before their levels, `perTenant` and `tenantRequired` are always false. A caller that sends back the definition that it
+ * Before their levels, `perTenant` and `tenantRequired` are always false, and `ranges` is empty. A caller that sends back the definition that it
  * has read includes them, and must not have to wait until all members know those settings.
  */
 export function changeForOlderMembers(change: DefinitionChange, rules: Rules): DefinitionChange {
-  const { perTenant, tenantRequired, ...known } = change;
+  const { perTenant, tenantRequired, ranges, ...known } = change;
   return {
     ...known,
     ...((rules.tenants ? perTenant !== undefined : perTenant) && { perTenant }),
     ...((rules.tenantRequired ? tenantRequired !== undefined : tenantRequired) && { tenantRequired }),
+    ...(ranges !== undefined && (rules.ranges || ranges.length > 0) && { ranges }),
   };
 }
 

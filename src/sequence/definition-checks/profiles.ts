@@ -89,10 +89,12 @@ const GRANTED: readonly Demand[] = [
   },
 ];
 
+const NO_LIST: Demand = { setting: "ranges", isMet: ({ ranges }) => ranges.length === 0, needs: "needsNoRanges" };
+
 const PLAIN: Look = { pattern: /^\S(.*\S)?$/, words: "lookPlain" };
 const RISING = [STEP, KEPT];
 const consecutive = (look: Look, ...demands: readonly Demand[]): Profile => ({
-  demands: [...RISING, ...demands],
+  demands: [...RISING, ...demands, NO_LIST],
   isConsecutive: true,
   look,
 });
@@ -188,7 +190,8 @@ export function profileRefusal(definition: Definition, change: DefinitionChange,
   }
   const profile = profileOf(definition);
   if (profile === undefined) return undefined;
-  const blamed = (setting: SettingName) => (change[setting] === undefined ? "profile" : setting);
+  const blamed = (setting: SettingName) =>
+    [setting, "profile" as const, "ranges" as const].find((name) => change[name] !== undefined) ?? "profile";
   const unmet = profile.demands.find(({ isMet }) => !isMet(definition));
   if (unmet !== undefined) {
     return invalid(blamed(unmet.setting), "profileNeeds", { profile: definition.profile, demand: phrase(unmet.needs) });

@@ -9,6 +9,7 @@ import {
   defaultDefinition,
   SETTING_NAMES,
   type SettingName,
+  type SettingValue,
   valueNeeds,
 } from "../definition/definition.js";
 import { readTemplate, templateOf } from "../definition/definition-template.js";
@@ -24,6 +25,7 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf } from "../tenants.js";
 import { isPrefix, isPrintable } from "../text.js";
+import { rangeListRefusal, withSpan } from "./ranges.js";
 
 /** A tenant's first version of a `perTenant` definition; undefined if the prefix has no tenant, or there is none. */
 export function tenantCopy(state: SequenceState, prefix: string, time: number): Definition | undefined {
@@ -100,7 +102,8 @@ export function changeDefinition(
   const zoneTransitions = change.timeZone === undefined ? base.zoneTransitions : (change.zoneTransitions ?? []);
   const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && rules.chosenZones);
   const settings = { ...givenSettings(change), zoneTransitions, hasChosenZone };
-  const next: Definition = { ...base, ...settings, ...look, explicit: true };
+  const next = withSpan(base, { ...base, ...settings, ...look, explicit: true }, change);
+  if ("kind" in next) return next;
   const ofWhole = wholeRefusal(next, change);
   if (ofWhole !== undefined) return ofWhole;
   if (current === undefined) return next;
@@ -136,10 +139,10 @@ function settingRefusal(change: DefinitionChange, rules: Rules): Refused | undef
     const refusal = value === undefined ? undefined : valueRefusal(name, value, rules);
     if (refusal !== undefined) return refusal;
   }
-  return zoneRefusal(change);
+  return zoneRefusal(change) ?? rangeListRefusal(change.ranges ?? []);
 }
 
-function valueRefusal(name: SettingName, value: string | number | boolean, rules: Rules): Refused | undefined {
+function valueRefusal(name: SettingName, value: SettingValue, rules: Rules): Refused | undefined {
   const rule = DEFINITION_SETTINGS[name];
   switch (rule.kind) {
     case "integer": {
@@ -158,6 +161,7 @@ function valueRefusal(name: SettingName, value: string | number | boolean, rules
     }
     case "flag":
     case "template":
+    case "ranges":
       return undefined;
   }
 }

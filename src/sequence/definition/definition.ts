@@ -1,4 +1,5 @@
 import type { Rule } from "../levels.js";
+import { type GrantedRanges, NO_RANGES } from "./ranges.js";
 import { PADDING_MAX, templateNeeds } from "./template/parser.js";
 
 /** The sets of numbering rules that a sequence can enforce (profiles.ts). */
@@ -49,6 +50,7 @@ type SettingRule = {
   | { readonly kind: "flag"; readonly initial: boolean }
   /** Parsed by template/parser.ts. */
   | { readonly kind: "template"; readonly initial: string }
+  | { readonly kind: "ranges"; readonly initial: GrantedRanges }
 );
 
 /**
@@ -215,6 +217,13 @@ export const DEFINITION_SETTINGS = {
     initial: false,
     needs: "tenantRequired",
   },
+  ranges: {
+    purpose:
+      "The granted ranges of numbers, ascending. start, maximum, valid_from and valid_until then show their span",
+    kind: "ranges",
+    initial: NO_RANGES,
+    needs: "ranges",
+  },
 } as const satisfies Readonly<Record<string, SettingRule>>;
 
 export type SnakeCase<Name extends string> = Name extends `${infer First}${infer Others}`
@@ -240,7 +249,7 @@ export function settingNeeds(name: SettingName): Rule | undefined {
 }
 
 /** Enum values and tokens can be newer than their setting. */
-export function valueNeeds(name: SettingName, value: string | number | boolean): readonly (Rule | undefined)[] {
+export function valueNeeds(name: SettingName, value: SettingValue): readonly (Rule | undefined)[] {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
   if (rule.kind === "template") return templateNeeds(String(value));
   if (name === "profile" && profileNamed(String(value)) !== undefined) return ["profiles"];
@@ -257,9 +266,12 @@ type ValueOf<Setting extends SettingRule> = Setting extends { readonly words: re
     ? number
     : Setting["kind"] extends "flag"
       ? boolean
-      : string;
+      : Setting["kind"] extends "ranges"
+        ? GrantedRanges
+        : string;
 
 export type DefinitionSettings = { readonly [Name in SettingName]: ValueOf<Table[Name]> };
+export type SettingValue = DefinitionSettings[SettingName];
 export type ResetRule = DefinitionSettings["resetRule"];
 export type NumberingScope = DefinitionSettings["scope"];
 
@@ -300,6 +312,11 @@ export type SettingChange = { readonly [Name in SettingName]?: Given<DefinitionS
 export interface DefinitionChange extends SettingChange {
   /** Comes with `timeZone`. */
   readonly zoneTransitions?: readonly ZoneTransition[];
+}
+
+/** Compares two values of a setting, in the domain's form or the API's. */
+export function isSameValue(a: unknown, b: unknown): boolean {
+  return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
 /** Whether this version knows all enum values of a stored definition. */

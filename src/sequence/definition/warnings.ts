@@ -8,7 +8,7 @@ import { localDate } from "./time-zone.js";
 /** A month is enough time to set a zone, or to get the next range from an authority. */
 const DAYS_BEFORE = 31;
 
-/** The last day for which numbers can be drawn; undefined if there is none. Every warning and metric gets it here. */
+/** The last day for which the definition allows numbers, wherever its counter stands; undefined if there is none. */
 export function lastValidDay({ validUntil }: Definition): CivilDate | undefined {
   return validUntil === "" ? undefined : parseCivilDate(validUntil);
 }
@@ -18,13 +18,14 @@ export function lastValidDay({ validUntil }: Definition): CivilDate | undefined 
  * @param time ms since the epoch
  */
 export function expiryWarning(definition: Definition, time: number): string {
-  const { prefix, isActive, zoneTransitions } = definition;
+  const { prefix, isActive, ranges, zoneTransitions } = definition;
   const last = isActive ? lastValidDay(definition) : undefined;
   if (last === undefined) return "";
   const days = daysFromCivil(last) - daysFromCivil(localDate(time, zoneTransitions));
   if (days >= DAYS_BEFORE) return "";
   const verb = days < 0 ? "was" : "is";
-  return `${prefix} ${verb} only valid until ${formatCivilDate(last)}: set up its next number range, or change valid_until`;
+  const remedy = ranges.length > 0 ? "add its next range" : "set up its next number range, or change valid_until";
+  return `${prefix} ${verb} only valid until ${formatCivilDate(last)}: ${remedy}`;
 }
 
 /**

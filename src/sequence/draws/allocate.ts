@@ -1,6 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { closedRefusal } from "../definition/closed-periods.js";
+import { type GrantedRange, rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
@@ -22,11 +23,20 @@ import { messageIdOf } from "../state/idempotency-record.js";
 import { recordDraw, recordFormat, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { appendRange, applyFloor, type NumberRange, nextCounter, roomFrom, type Series } from "../state/series.js";
+import {
+  appendRange,
+  applyFloor,
+  type DrawSkip,
+  type NumberRange,
+  nextCounter,
+  roomFrom,
+  type Series,
+} from "../state/series.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
+import { mayReuseOn, rangeToDrawFrom } from "./ranges.js";
 import {
   backdatingRefusal,
   type DrawTarget,
@@ -57,7 +67,11 @@ export interface Allocation {
   readonly fresh: NumberRange | undefined;
   /** The safety distance of a restore, or the rest of an unfinished import, which comes before them. */
   readonly pending?: PendingSkip | undefined;
+  /** All slots before them that the draw skips: the pending ones, and those up to the next range. */
+  readonly skipped?: DrawSkip | undefined;
 }
+
+type Draft = { -readonly [Name in keyof Allocation]: Allocation[Name] };
 
 /** The initial state of reserved or confirmed numbers. */
 export interface InitialState {
@@ -103,19 +117,19 @@ export function planInSequence(
   const isEarlier = backdatingRefusal(definition, found, place.day);
   if (isEarlier !== undefined) return isEarlier;
   const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
-  const pending = skipBeforeDraw(state, definition, place, found, floor);
+  const pending = skipBeforeDraw(state, definition, place, found, floor, context.time);
   const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
   const reuse =
-    found === undefined || found.pooled === 0 || !mayReuse
+    found === undefined || found.pooled === 0 || !mayReuse || !mayReuseOn(definition, found, place.date)
       ? undefined
       : lowestFree(state, found, {
           count,
           step: definition.step,
           steadyTime: context.steadyTime,
-          limits: reuseLimits(sequence, place.date, context.rules),
+          limits: reuseLimits(sequence, found, place.date, context.rules),
         });
   // Completed in place below: spreading it into another object would take as long as everything above.
-  const allocation: { -readonly [Name in keyof Allocation]: Allocation[Name] } = {
+  const allocation: Draft = {
     sequence,
     created,
     place,
@@ -124,9 +138,11 @@ export function planInSequence(
     reuse,
     fresh: undefined,
     pending,
+    skipped: pending?.range,
   };
   if (reuse?.count === count) return allocation;
-  const fresh = freshNumbers(allocation, wanted);
+  const fresh =
+    definition.ranges.length === 0 ? freshNumbers(allocation, wanted) : freshInRange(allocation, wanted, context.time);
   if ("kind" in fresh) return fresh;
   const refusal =
     definition.profile === "" ? undefined : profiledDrawRefusal(definition, fresh, { ...place, scope }, context.rules);
@@ -149,6 +165,27 @@ function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): Number
   return exhausted(wanted, maximum, room + wanted.count - left);
 }
 
+/** Like `freshNumbers`, for a definition with ranges. Adds the slots before the chosen range to the draft's skip. */
+function freshInRange(draft: Draft, { prefix, count }: NormalizedRequest, time: number): NumberRange | Refused {
+  const { sequence, place, found, floor, reuse, skipped } = draft;
+  const { definition } = sequence;
+  const next = nextCounter(definition, skipped?.last ?? found?.current, floor);
+  if (next === undefined && skipped !== undefined && !skipped.isListed) {
+    return refused("EXHAUSTED", "", "distancePastRanges", { prefix });
+  }
+  // Released numbers tie the whole request to their range.
+  const own: GrantedRange | undefined = reuse && found && rangeHolding(definition.ranges, found.current);
+  const range = own ?? rangeToDrawFrom(definition, next, place.date, time);
+  if ("kind" in range) return range;
+  const { start, maximum } = range;
+  const first = Math.max(next ?? maximum + 1, start);
+  const reused = reuse?.count ?? 0;
+  const room = Math.max(0, maximum - first + 1) + reused;
+  if (room < count) return refused("EXHAUSTED", "count", "tooFewInRange", { prefix, start, maximum, room, count });
+  if (next !== undefined && next < first) draft.skipped = { first: next, ...skipped, last: first - 1, movedFrom: next };
+  return { first, last: first + (count - reused - 1) };
+}
+
 /**
  * Issues the planned numbers. A plain draw has only fresh ones.
  * @param initialState absent for a plain draw
@@ -160,9 +197,13 @@ export function takeNumbers(
   context: CommandContext,
   initialState?: InitialState,
 ): Drawn {
-  const { sequence, place, pending, reuse } = allocation;
+  const { sequence, place, pending, skipped, reuse } = allocation;
   const series = openSeries(state, allocation, context.rules);
   if (pending !== undefined) skipPending(state, allocation, series, context);
+  if (skipped !== undefined) {
+    state.indexSlot(series, skipped.first, context.index);
+    dateSkipped(state, series, skipped, { day: place.day, definition: sequence.definition, rules: context.rules });
+  }
   takeFresh(state, allocation, series, wanted.count - (reuse?.count ?? 0), context, initialState);
   // `recordDay` reads `series.issued`, so old logs only replay unchanged if it comes before `takeReused`.
   recordDay(series, sequence.definition, place.day, wanted.count, context.rules);
@@ -183,18 +224,15 @@ function openSeries(state: SequenceState, allocation: Allocation, rules: Rules):
   return series;
 }
 
-/** Gives up the slots that an import's list or lost data may have used. After a restore, that includes the whole pool. */
+/** After a restore, gives up the whole pool, since the lost data may have reused any of it. */
 function skipPending(state: SequenceState, allocation: Allocation, series: Series, context: CommandContext): void {
-  const { pending, fresh, place } = allocation;
+  const { pending, fresh } = allocation;
   const skipped = pending?.range;
   invariant(fresh !== undefined, "a draw that skips must have fresh numbers");
   if (!skipped?.isListed) {
     markRestored(series, (skipped ?? fresh).first, context.index);
     freezePool(state, series, context.steadyTime);
   }
-  if (skipped === undefined) return;
-  state.indexSlot(series, skipped.first, context.index);
-  dateSkipped(state, series, skipped, { day: place.day, rules: context.rules });
 }
 
 /** Moves the counter over the numbers that were never drawn. Only reserved or confirmed ones get a mark. */
@@ -256,7 +294,7 @@ function assignSlots(
 }
 
 function toDrawn(allocation: Allocation, series: Series, wanted: NormalizedRequest, context: CommandContext): Drawn {
-  const { sequence, created, place, reuse, fresh, pending } = allocation;
+  const { sequence, created, place, reuse, fresh, skipped } = allocation;
   const drawn: Drawn = {
     kind: "drawn",
     prefix: wanted.prefix,
@@ -273,7 +311,7 @@ function toDrawn(allocation: Allocation, series: Series, wanted: NormalizedReque
     created,
   };
   const withReused = reuse === undefined ? drawn : { ...drawn, reused: reuse.reused };
-  return pending?.range === undefined ? withReused : { ...withReused, skipped: pending.range };
+  return skipped === undefined ? withReused : { ...withReused, skipped };
 }
 
 /** The reused numbers followed by the fresh ones, joined where they meet. */

@@ -217,7 +217,11 @@ function wasMoved({ run, current, takenUntil }: Series, start: number): boolean 
  * The hole between numbers that are imported below everything the series knows, and what it knows. No reset or import has
  * recorded those slots as skipped.
  */
-export function holeAfter(state: SequenceState, old: ImportRequest, rules: Rules): NumberRange | undefined {
+export function holeAfter(
+  state: SequenceState,
+  old: Pick<ImportRequest, "sequence" | "found" | "range">,
+  rules: Rules,
+): NumberRange | undefined {
   const { found, range } = old;
   if (!rules.strictImports || found === undefined) return undefined;
   const { prefix, version, step } = old.sequence.definition;

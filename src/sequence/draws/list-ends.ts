@@ -1,6 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import { isHardClosed } from "../definition/closed-periods.js";
 import { periodEndDays, periodStartDays } from "../definition/period.js";
+import { rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { numberRenderer } from "../format/render.js";
@@ -93,6 +94,7 @@ function placeOf(
   const scope = normalizedScope(end, rules);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, time);
   if ("kind" in place || counter > definition.maximum) return undefined;
+  if (definition.ranges.length > 0 && rangeHolding(definition.ranges, counter) === undefined) return undefined;
   // The end's date may be assumed, so a closed or invalid day alone doesn't prove that its import will be rejected.
   const days = { first: periodStartDays(place.date, definition), last: periodEndDays(place.date, definition) };
   if (isHardClosed(closings, days)) return undefined;

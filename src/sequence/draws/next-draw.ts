@@ -1,8 +1,10 @@
 import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import { periodOf } from "../definition/period.js";
+import { rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
+import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { numberRenderer } from "../format/render.js";
 import type { Refused } from "../refusal.js";
 import { countFree, lowestFree, NO_REUSE, reuseLimits } from "../slots/pool.js";
@@ -13,6 +15,7 @@ import { currentCounter, nextCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { type Allocation, planAllocation, planInSequence, rangesOf } from "./allocate.js";
+import { mayReuseOn, nextGranted, rangeToDrawFrom } from "./ranges.js";
 import { type RangeUse, rangeUse } from "./remaining.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "./select-series.js";
 import { skipBeforeDraw } from "./skips.js";
@@ -44,7 +47,7 @@ export interface Standing {
 export function standingOf(state: SequenceState, prospect: Prospect, context: CommandContext): Standing {
   const { sequence } = prospect;
   const { definition, template } = sequence;
-  const { rules, steadyTime } = context;
+  const { rules, steadyTime, time } = context;
   const { step } = definition;
   const { date = localDate(context.time, definition.zoneTransitions) } = prospect;
   const period = periodOf(date, definition);
@@ -53,9 +56,11 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const series = state.series(definition.prefix, period, scopeKey);
   const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found: series }, given, rules);
-  const pending = skipBeforeDraw(state, definition, { period, scopeKey }, series, floor);
+  const pending = skipBeforeDraw(state, definition, { period, scopeKey }, series, floor, time);
   const fresh = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
-  const limits = pending === undefined ? reuseLimits(sequence, date, rules) : NO_REUSE;
+  const mayReuse = pending === undefined && series !== undefined && mayReuseOn(definition, series, date);
+  const limits = mayReuse ? reuseLimits(sequence, series, date, rules) : NO_REUSE;
+  const granted = fresh === undefined ? fresh : nextGranted(definition, fresh, date, time);
   const pooled = definition.gapPolicy === "reuse" ? series : undefined;
   const released = pooled && lowestFree(state, pooled, { count: 1, step, steadyTime, limits });
   const current = currentCounter(definition, series, floor);
@@ -65,10 +70,11 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
     series,
     currentCounter: current,
     reach: fresh === undefined ? Math.max(current, floor) + (pending?.slots ?? 0) * step : fresh - step,
-    nextCounter: released?.ranges[0]?.first ?? fresh,
+    nextCounter: released?.ranges[0]?.first ?? granted,
     use: rangeUse(
       definition,
       fresh === undefined ? definition.maximum : fresh - step,
+      time,
       hasText ? { date, scope } : undefined,
       pooled && (() => countFree(state, pooled, { steadyTime, limits })),
     ),
@@ -117,8 +123,29 @@ export function upcomingNumbers(
   const counters = rangesOf(reuse, fresh, step).flatMap((range) =>
     Array.from({ length: (range.last - range.first) / step + 1 }, (_, index) => range.first + index * step),
   );
+  for (const counter of countersOfLaterRanges(first, counters[0] ?? 0, request.scope, context)) {
+    if (counters.length >= count) break;
+    counters.push(counter);
+  }
   const render = numberRenderer(sequence.definition, place.date, request.scope);
   return { fullNumbers: counters.map(render), refusal: undefined };
+}
+
+/** A batch ends with the counter's range, but single draws go on to the next ones. */
+function* countersOfLaterRanges(
+  { sequence: { definition }, place: { date } }: Allocation,
+  counter: number,
+  scope: ScopeValues,
+  { time, rules }: CommandContext,
+): Generator<number> {
+  const own = rangeHolding(definition.ranges, counter);
+  for (let next = (own?.maximum ?? definition.maximum) + 1; next <= definition.maximum; next++) {
+    const range = rangeToDrawFrom(definition, next, date, time);
+    if ("kind" in range) return;
+    next = Math.max(next, range.start);
+    if (profiledDrawRefusal(definition, { first: next, last: next }, { date, scope }, rules) !== undefined) return;
+    yield next;
+  }
 }
 
 /** Bisects for the largest count that a draw accepts. */

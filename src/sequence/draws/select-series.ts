@@ -10,6 +10,7 @@ import {
 import { dayText } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition } from "../definition/definition.js";
 import { periodOf, periodStartDays } from "../definition/period.js";
+import { isValidOn } from "../definition/ranges.js";
 import { dateTextRefusal } from "../definition/template/date-tokens.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
@@ -93,7 +94,7 @@ export function farDateRefusal(
 export function validityRefusal({ prefix, validFrom, validUntil }: Definition, date: CivilDate): Refused | undefined {
   if (validFrom === "" && validUntil === "") return undefined;
   const day = formatCivilDate(date);
-  if (day >= validFrom && (validUntil === "" || day <= validUntil)) return undefined;
+  if (isValidOn({ validFrom, validUntil }, day)) return undefined;
   const id = validFrom === "" ? "validUntil" : validUntil === "" ? "validFrom" : "validBetween";
   return refused("CONFLICT", "documentDate", id, { prefix, validFrom, validUntil, day });
 }

@@ -1,4 +1,5 @@
 import type { Definition } from "../definition/definition.js";
+import { grantedParts, ungrantedParts } from "../definition/ranges.js";
 import {
   type DrawSkip,
   type ListEnd,
@@ -11,6 +12,7 @@ import {
 } from "../state/series.js";
 import type { Restore, SequenceState } from "../state/state.js";
 import { endOf, openEnd } from "./list-ends.js";
+import { distanceInSlots } from "./ranges.js";
 
 // A restore can only advance the series that it knows, under today's definitions. The lost data may have had others, or
 // a higher maximum, so each of those series skips the safety distance at its next draw, until an administrator ends that.
@@ -18,6 +20,7 @@ import { endOf, openEnd } from "./list-ends.js";
 /** The reasons in the audit record of a draw that skipped. They are hashed, so they must never change. */
 const RESTORE_REASON = "safety distance of a restore: the lost data may have used these numbers";
 export const IMPORT_REASON = "unfinished import: the previous system may have used these numbers";
+const MOVE_REASON = "the counter moved on to the next range";
 
 export function isSkipping(restore: Restore | undefined): restore is Restore {
   return restore !== undefined && restore.skips.length > 0;
@@ -59,7 +62,8 @@ function pendingSkip(
   definition: Definition,
   series: Series | undefined,
   floor: number,
-  listed = NO_FLOOR,
+  listed: number,
+  time: number,
 ): PendingSkip | undefined {
   const restore = state.restore();
   if (restore === undefined) return undefined;
@@ -70,7 +74,13 @@ function pendingSkip(
     highest = Math.max(highest, skip.lost.find((lost) => lost.prefix === definition.prefix)?.counter ?? NO_FLOOR);
   }
   if (distance === 0 && highest === NO_FLOOR) return undefined;
-  return skipPast(definition, nextCounter(definition, series?.current, floor), Math.max(highest, listed), distance);
+  return skipPast(
+    definition,
+    nextCounter(definition, series?.current, floor),
+    Math.max(highest, listed),
+    distance,
+    time,
+  );
 }
 
 /** Whether a restore lost data in which the series may have drawn after this entry, and has yet to skip for it. */
@@ -86,22 +96,30 @@ export function skipBeforeDraw(
   place: Pick<Series, "period" | "scopeKey">,
   series: Series | undefined,
   floor: number,
+  time: number,
 ): PendingSkip | undefined {
   const end = openEnd(state, definition.prefix, place, series);
   // An end between two steps also takes the slot after it, or it would lie between two consecutive numbers.
   const listed = end === NO_FLOOR ? end : end + definition.step - 1;
-  const restored = pendingSkip(state, definition, series, floor, listed);
+  const restored = pendingSkip(state, definition, series, floor, listed, time);
   if (restored !== undefined || listed === NO_FLOOR) return restored;
-  const { slots, range } = skipPast(definition, nextCounter(definition, series?.current, floor), listed, 0);
+  const { slots, range } = skipPast(definition, nextCounter(definition, series?.current, floor), listed, 0, time);
   const noted = endOf(state, { ...place, prefix: definition.prefix }, series);
   return range && { slots, range: { ...range, isListed: true, ...(noted?.note && { end: noted }) } };
 }
 
 /** The slots from `first` up to `highest`, and the distance after them. */
-function skipPast(definition: Definition, first: number | undefined, highest: number, distance: number): PendingSkip {
+function skipPast(
+  definition: Definition,
+  first: number | undefined,
+  highest: number,
+  distance: number,
+  time: number,
+): PendingSkip {
   if (first === undefined) return { slots: distance, range: undefined };
   const { step } = definition;
-  const slots = Math.max(0, Math.floor((highest - first) / step) + 1) + distance;
+  const known = Math.max(0, Math.floor((highest - first) / step) + 1);
+  const slots = known + distanceInSlots(definition, first + known * step, distance, time);
   const fitting = Math.min(slots, roomFrom(definition, first));
   return { slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step } };
 }
@@ -111,20 +129,51 @@ interface RecordedSkip {
   readonly skipped?: NumberRange | undefined;
   readonly isSkipListed?: boolean | undefined;
   readonly skippedEnd?: ListEnd | undefined;
+  readonly movedFrom?: number | undefined;
 }
 
 export function skippedRange(skip: DrawSkip | undefined): NumberRange | undefined {
   return skip && { first: skip.first, last: skip.last };
 }
 
-export function skipOf({ skipped, isSkipListed, skippedEnd: end }: RecordedSkip): DrawSkip | undefined {
-  return skipped && isSkipListed ? { ...skipped, isListed: true, ...(end && { end }) } : skipped;
+export function skipOf({ skipped, isSkipListed, skippedEnd: end, movedFrom }: RecordedSkip): DrawSkip | undefined {
+  if (skipped === undefined) return undefined;
+  return {
+    ...skipped,
+    ...(isSkipListed && { isListed: true, ...(end && { end }) }),
+    ...(movedFrom !== undefined && { movedFrom }),
+  };
 }
 
-export function skipReason({ skipped, isSkipListed, skippedEnd }: RecordedSkip): string | undefined {
+/** The audit fields of a skip. */
+export const SKIP_FIELDS = { skipped: "range", notGranted: "ranges", expired: "ranges", reason: "text" } as const;
+
+const NO_SKIP = { skipped: undefined, notGranted: undefined, expired: undefined, reason: undefined };
+
+/** @param definition the one in force when the draw skipped */
+export function skipDetails(record: RecordedSkip, definition: () => Definition) {
+  const { skipped, movedFrom } = record;
+  if (skipped === undefined) return NO_SKIP;
+  const then = definition();
+  const expired = movedFrom === undefined ? [] : grantedParts(then.ranges, { first: movedFrom, last: skipped.last });
+  return {
+    skipped,
+    notGranted: notGrantedIn(skipped, then),
+    expired: expired.length === 0 ? undefined : expired,
+    reason: movedFrom === skipped.first ? MOVE_REASON : pendingReason(record),
+  };
+}
+
+function pendingReason({ isSkipListed, skippedEnd }: RecordedSkip): string {
   const note = skippedEnd?.note;
   // Reports keep this reason for the holes of a finished list, so it doesn't call the import unfinished.
   if (note !== undefined)
     return `skipped for an import up to ${note.fullNumber}, noted by ${note.principal} in ${note.messageId}`;
-  return skipped && (isSkipListed ? IMPORT_REASON : RESTORE_REASON);
+  return isSkipListed ? IMPORT_REASON : RESTORE_REASON;
+}
+
+/** The audit field that says which parts of a skip were never granted. */
+export function notGrantedIn(skipped: NumberRange | undefined, { ranges }: Definition) {
+  const parts = skipped === undefined ? [] : ungrantedParts(ranges, skipped);
+  return parts.length === 0 ? undefined : parts;
 }

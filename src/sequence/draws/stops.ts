@@ -4,6 +4,7 @@ import { templateOf } from "../definition/definition-template.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { lastValidDay } from "../definition/warnings.js";
 import type { Standing } from "./next-draw.js";
+import { lastCoveredDay } from "./ranges.js";
 import { rangeUse, WARNING_SHARE } from "./remaining.js";
 
 // What will stop soon. The alerts FolioNumbersRunOut and FolioValidityEnds have the same two thresholds.
@@ -40,13 +41,15 @@ export interface ValidityLimit {
 
 /** Whether draws from the sequence are expected, and could meet a limit. Needs none of its other rows. */
 export function mayStop(definition: Definition, today: CivilDate): boolean {
-  const { isActive, tenantRequired, profile, start, step } = definition;
+  const { isActive, tenantRequired, profile, start, step, ranges } = definition;
   if (!isActive || tenantRequired) return false;
-  if (lastValidDay(definition) !== undefined || rangeUse(definition, start - step) !== undefined) return true;
+  // Only ranges make the time matter to `rangeUse`.
+  if (ranges.length > 0) return true;
+  if (lastValidDay(definition) !== undefined || rangeUse(definition, start - step, 0) !== undefined) return true;
   if (profile === "") return false;
   // A long site name leaves fewer digits.
   if (templateOf(definition).scopeFields.size > 0) return true;
-  return rangeUse(definition, start - step, { date: today, scope: EMPTY_SCOPE }) !== undefined;
+  return rangeUse(definition, start - step, 0, { date: today, scope: EMPTY_SCOPE }) !== undefined;
 }
 
 export function rangeLimit(
@@ -60,8 +63,12 @@ export function rangeLimit(
   return { kind: "range", cause, definition, ...series, left: use.left, usedShare: use.usedShare, reach };
 }
 
-export function validityLimit(definition: Definition, today: CivilDate): ValidityLimit | undefined {
-  const last = lastValidDay(definition);
+export function validityLimit(
+  definition: Definition,
+  { reach }: Standing,
+  today: CivilDate,
+): ValidityLimit | undefined {
+  const last = definition.ranges.length === 0 ? lastValidDay(definition) : lastCoveredDay(definition, reach + 1, today);
   if (last === undefined) return undefined;
   const daysLeft = daysFromCivil(last) - daysFromCivil(today);
   return { kind: "validity", definition, lastDay: formatCivilDate(last), daysLeft };

@@ -33,7 +33,10 @@ function describeClosing({ period, mode, first_day: firstDay, hard_until: until 
 
 function describeSettings({ version, change }: ExportedRecord): string {
   if (version === 1) return "sequence created";
-  const settings = Object.entries(Object(change)).map(([name, value]) => `${name} ${JSON.stringify(value)}`);
+  const settings = Object.entries(Object(change)).map(
+    // A list of ranges can be too long for a line.
+    ([name, value]) => `${name} ${Array.isArray(value) ? `(${value.length} listed)` : JSON.stringify(value)}`,
+  );
   return `settings changed: ${settings.join(", ")}`;
 }
 

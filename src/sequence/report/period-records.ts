@@ -3,6 +3,7 @@ import { indexFrom, replaceSlots, type SlotRange, sizeOf, within } from "../stat
 import type { RecordDays } from "./calendar.js";
 import { NumbersByDate } from "./numbers-by-date.js";
 import { type ExportedRecord, readDay, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
+import { EXPIRED_REASON, type SkippedPart, skippedParts } from "./skipped-parts.js";
 
 /** The maximum number of entries in each list of a report. Each costs a lookup. */
 export const LISTED_MAX = 5000;
@@ -74,7 +75,7 @@ export class PeriodRecords {
   read(record: ExportedRecord): boolean {
     const { kind } = record;
     const numbers = this.numbers.read(record);
-    const maySkip = kind === "reset" || kind === "takenOver" || record["skipped"] !== undefined;
+    const maySkip = kind === "reset" || kind === "takenOver" || (record["skipped"] ?? record["unused"]) !== undefined;
     const changesGaps = maySkip && this.#countsSkipped && this.#readSkipped(record);
     const isClosing = this.#readClosing(record);
     this.#readConfirmations(record, numbers.length > 0);
@@ -150,8 +151,14 @@ export class PeriodRecords {
     const [named] = readRanges(record, "skipped", this.#dates.step(record));
     // A reset's record repeats what earlier resets skipped since the last draw.
     const added = named && isReset ? within(named, { first: oldValue + 1, last: newValue }) : named;
-    if (added === undefined || !this.#includes(this.#dates.documentDay(record))) return changed;
-    replaceSlots(ranges, added, { ...added, cause: record }, () => false);
+    const reasons = { notGranted: readRanges(record, "not_granted"), expired: readRanges(record, "expired") };
+    const parts: readonly SkippedPart[] =
+      added === undefined ? readRanges(record, "unused") : skippedParts(added, reasons);
+    if (parts.length === 0 || !this.#includes(this.#dates.documentDay(record))) return changed;
+    for (const { isExpired, ...slots } of parts) {
+      const cause = isExpired ? { ...record, reason: EXPIRED_REASON } : record;
+      replaceSlots(ranges, slots, { ...slots, cause }, () => false);
+    }
     this.skipped.set(id, { name: seriesName(record), ranges });
     return true;
   }

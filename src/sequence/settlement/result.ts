@@ -40,6 +40,7 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
     skipped: skippedRange(settlement.skipped),
     isSkipListed: settlement.skipped?.isListed,
     skippedEnd: settlement.skipped?.end,
+    movedFrom: settlement.skipped?.movedFrom,
     isClosed: settlement.isClosed === true,
     ranges: [...ranges],
     earlier: [...earlier],
@@ -50,9 +51,9 @@ export function settledRecord({ written, ranges, earlier, ...settlement }: Settl
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {
-  const { skipped: range, isSkipListed, skippedEnd, ...unskipped } = record;
+  const { skipped: range, isSkipListed, skippedEnd, movedFrom, ...unskipped } = record;
   const { definitionVersion, date: day, scope = EMPTY_SCOPE, isClosed, ...rest } = unskipped;
-  const skipped = skipOf({ skipped: range, isSkipListed, skippedEnd });
+  const skipped = skipOf({ skipped: range, isSkipListed, skippedEnd, movedFrom });
   const settlement = { ...rest, ...(isClosed && { isClosed }), ...(skipped && { skipped }) };
   if (definitionVersion === 0) return { ...settlement, written: undefined };
   const date = parseCivilDate(day);

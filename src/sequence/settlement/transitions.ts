@@ -131,9 +131,9 @@ function precedesRestore(state: SequenceState, series: Series, counter: number, 
   return counter < firstAfterRestore || isImportedSlot(state, series, counter);
 }
 
-function limitsOf(sequence: Sequence, { period }: Series, rules: Rules): ReuseLimits {
-  const date = dayIn(period, sequence.definition);
-  return date === undefined ? NO_REUSE : reuseLimits(sequence, date, rules);
+function limitsOf(sequence: Sequence, series: Series, rules: Rules): ReuseLimits {
+  const date = dayIn(series.period, sequence.definition);
+  return date === undefined ? NO_REUSE : reuseLimits(sequence, series, date, rules);
 }
 
 /** A day in the period; undefined if the definition no longer has such periods. */

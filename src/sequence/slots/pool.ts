@@ -1,6 +1,7 @@
 import type { CivilDate } from "../definition/civil-date.js";
 import { type Closing, closingIn, type Days } from "../definition/closed-periods.js";
 import { periodEndDays, periodStartDays } from "../definition/period.js";
+import { rangeHolding } from "../definition/ranges.js";
 import { NEWEST_RULES, type Rules } from "../levels.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
@@ -270,9 +271,17 @@ export const NO_REUSE_LIMITS: ReuseLimits = {
 export const NO_REUSE: ReuseLimits = { ...NO_REUSE_LIMITS, floor: Number.POSITIVE_INFINITY };
 
 /** @param date any day of the series' period */
-export function reuseLimits({ definition, ledger, closings }: Sequence, date: CivilDate, rules: Rules): ReuseLimits {
+export function reuseLimits(
+  { definition, ledger, closings }: Sequence,
+  { current }: Pick<Series, "current">,
+  date: CivilDate,
+  rules: Rules,
+): ReuseLimits {
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  const floor = reuseFloor(ledger, days.first);
+  const { ranges } = definition;
+  // Released numbers stay gaps once the counter has left their range.
+  const left = ranges.length === 0 ? NO_FLOOR : (rangeHolding(ranges, current)?.start ?? current + 1) - 1;
+  const floor = Math.max(reuseFloor(ledger, days.first), left);
   return { floor, closings: rules.closedNumbersStayGaps ? closings : NO_REUSE_LIMITS.closings, days, rules };
 }
 

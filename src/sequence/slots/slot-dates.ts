@@ -4,13 +4,14 @@ import { daysFromCivil } from "../definition/civil-date.js";
 import { ALL_DAYS, closingIn, type Days, dayText, frozenRefusal, nearestDay } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/period.js";
+import { ungrantedParts } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import type { Refused } from "../refusal.js";
 import { phrase } from "../refusal.js";
 import { BEFORE_ALL_DAYS, reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_DAYS, type NumberRange, planReset, type Series } from "../state/series.js";
-import type { SlotMark } from "../state/slot-mark.js";
+import type { SkippedDay, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceSlots } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { isSamePosition } from "./slots.js";
@@ -53,11 +54,20 @@ export function dateSkipped(
   state: SequenceState,
   series: Series,
   { first, last }: NumberRange,
-  { day, rules }: { readonly day: number; readonly rules: Rules },
+  { day, definition, rules }: { readonly day: number; readonly definition: Definition; readonly rules: Rules },
 ): void {
   if (!rules.hardCloseFreezes || first > last) return;
+  putSkippedDay(state, series, { first, last, day });
+  for (const part of ungrantedParts(definition.ranges, { first, last })) {
+    putSkippedDay(state, series, { ...part, day, isUngranted: true });
+  }
+}
+
+export function putSkippedDay(state: SequenceState, series: Series, slots: Omit<SkippedDay, "step">): void {
   const skipped = state.dates.skipped(series);
-  replaceSlots(skipped, { first, last }, { first, last, step: 1, day }, (a, b) => a.day === b.day);
+  const areAlike = (a: SkippedDay, b: SkippedDay) =>
+    a.day === b.day && a.isUngranted === b.isUngranted && a.addedBy === undefined && b.addedBy === undefined;
+  replaceSlots(skipped, slots, { ...slots, step: 1 }, areAlike);
   state.dates.putSkipped(series, skipped);
 }
 
@@ -136,11 +146,21 @@ export function dateReset(
   { time, rules }: CommandContext,
 ): { readonly documentDate?: string } {
   if (!rules.hardCloseFreezes || skipped.first > skipped.last) return {};
+  const { day, ...moved } = openDay(sequence, days, time);
+  dateSkipped(state, series, skipped, { day, definition: sequence.definition, rules });
+  return moved;
+}
+
+/** The day nearest to today among `days` that isn't hard-closed. It comes with its date if a close has moved it. */
+export function openDay(
+  sequence: Sequence,
+  days: Days,
+  time: number,
+): { readonly day: number; readonly documentDate?: string } {
   const nearest = nearestDay(days, daysFromCivil(localDate(time, sequence.definition.zoneTransitions)));
   const closing = closingIn(sequence.closings, { first: nearest, last: nearest }, "hard");
   const day = closing === undefined ? nearest : closing.last < days.last ? closing.last + 1 : closing.first - 1;
-  dateSkipped(state, series, skipped, { day, rules });
-  return day === nearest ? {} : { documentDate: dayText(day) };
+  return day === nearest ? { day } : { day, documentDate: dayText(day) };
 }
 
 /** How many of a chronological series' latest dates can be taken back. */

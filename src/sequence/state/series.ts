@@ -95,6 +95,8 @@ export interface DrawSkip extends NumberRange {
   readonly isListed?: boolean | undefined;
   /** The end of that import, if it has a note. */
   readonly end?: ListEnd | undefined;
+  /** From this counter on, they were skipped to reach the next range, and are either expired or were never granted. */
+  readonly movedFrom?: number | undefined;
 }
 
 /** How many numbers are dated on a day. */

@@ -65,6 +65,10 @@ export interface CorrectedDate {
 /** The day that skipped slots count for, in days since 1970-01-01. */
 export interface SkippedDay extends SlotRange {
   readonly day: number;
+  /** They were in none of the definition's ranges, so they are no gap. */
+  readonly isUngranted?: boolean | undefined;
+  /** The command that added their range below the counter. */
+  readonly addedBy?: ChangePosition | undefined;
 }
 
 /** The stored days of one epoch's slots (slots/slot-dates.ts). */

@@ -45,18 +45,18 @@ t.test("when a sequence is running out of numbers, the response, audit trail and
 t.test("the remaining count respects the country profile's maximum and the step", (t) => {
   const world = new World();
   const { definition } = world.configured("F", { template: "F001-{SEQ}", profile: "peru" });
-  t.match(rangeUse(definition, 99_999_990), { left: 9, isEnding: true });
-  t.match(rangeUse(definition, 1), { left: 99_999_998, isEnding: false });
+  t.match(rangeUse(definition, 99_999_990, 0), { left: 9, isEnding: true });
+  t.match(rangeUse(definition, 1, 0), { left: 99_999_998, isEnding: false });
   const wide = world.configured("W", { start: 0, step: 10, maximum: 995 }).definition;
-  t.match(rangeUse(wide, 980), { left: 1, usedShare: 0.99 });
+  t.match(rangeUse(wide, 980, 0), { left: 1, usedShare: 0.99 });
   t.match(
-    rangeUse(wide, -10),
+    rangeUse(wide, -10, 0),
     { left: 100, usedShare: 0, isEnding: false },
     "the whole range is left before the first draw",
   );
   for (let left = 99; left >= 0; left--) {
     const drawn = world.drawn(draw("W"));
-    t.equal(rangeUse(wide, drawn.ranges.at(-1)?.last ?? 0)?.left, left);
+    t.equal(rangeUse(wide, drawn.ranges.at(-1)?.last ?? 0, 0)?.left, left);
   }
   t.match(world.refused(draw("W")), { code: "EXHAUSTED" });
   t.end();

@@ -43,6 +43,7 @@ function settingValues(name: SettingName): Value[] {
     case "template":
       return templateValues();
     case "flag":
+    case "ranges":
       return [];
   }
 }

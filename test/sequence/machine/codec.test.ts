@@ -42,6 +42,12 @@ const settings: fc.Arbitrary<DefinitionChange> = fc.record(
     SETTING_NAMES.filter((name) => name !== "timeZone").map((name) => {
       const rule = DEFINITION_SETTINGS[name];
       if (rule.kind === "integer") return [name, fc.maxSafeNat().map((value) => value % (rule.most + 1))];
+      if (rule.kind === "ranges") {
+        return [
+          name,
+          fc.array(fc.record({ start: fc.maxSafeNat(), maximum: fc.maxSafeNat(), validFrom: text, validUntil: text })),
+        ];
+      }
       return [name, rule.kind === "flag" ? flag : text];
     }),
   ),

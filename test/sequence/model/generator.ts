@@ -57,7 +57,7 @@ function kind<Parameters>(
 const version = rarely<"any" | "current" | "stale">("any", "current", "stale");
 
 /** The kinds of steps that concern one sequence. Add a new command here, and its judge in ledger.ts. */
-const SEQUENCE_STEPS = {
+export const SEQUENCE_STEPS = {
   draw: kind(26, { isBatch: rarely(false, true) }, ({ isBatch }, fields, scene) => {
     const { count, contiguous } = fields;
     return build.draw("", { ...requestOf(fields, scene), count, contiguous, batch: isBatch || count !== 1 });
@@ -230,7 +230,7 @@ const SEQUENCE_STEPS = {
 };
 
 /** Steps that the cluster's simulator leaves out: they concern the whole cluster, or other sequences' texts. */
-const CLUSTER_STEPS = {
+export const CLUSTER_STEPS = {
   rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
   limit: kind(1, { change: pick(...LIMITS), ifAbsent: pick(false), version }, configureOf),
   share: kind(1, { change: pick({ perTenant: true }), ifAbsent: pick(false), version }, configureOf),
@@ -356,7 +356,7 @@ export interface Life {
   readonly steps: readonly Step[];
 }
 
-function commandSteps(kinds: Readonly<Record<string, StepKind<unknown>>>, choices: Partial<typeof FIELDS> = {}) {
+export function commandSteps(kinds: Readonly<Record<string, StepKind<unknown>>>, choices: Partial<typeof FIELDS> = {}) {
   const fields = fc.record({ ...FIELDS, ...choices });
   return Object.entries(kinds).map(([does, { weight, parameters }]) => ({
     weight,
@@ -376,7 +376,7 @@ const firstDefinition: fc.Arbitrary<DefinitionChange> = fc.oneof(
   { weight: 1, arbitrary: pick(...PROFILED.filter(({ validUntil }) => validUntil === undefined)) },
 );
 
-const restore: fc.Arbitrary<Step> = fc.record({
+export const restore: fc.Arbitrary<Step> = fc.record({
   does: pick("restore" as const),
   archiveDistance: pick(undefined, 0, 2),
 });
@@ -587,11 +587,12 @@ function configureOf(
   scene: Scene,
 ): Command {
   const { prefix, provenance } = requestOf(fields, scene);
-  const { validFrom, validUntil } = asked.change;
-  const dates = {
-    ...(validFrom && { validFrom: inYear(validFrom, scene) }),
-    ...(validUntil && { validUntil: inYear(validUntil, scene) }),
-  };
+  const dated = <Days extends DefinitionChange>(days: Days): Days => ({
+    ...days,
+    ...(days.validFrom && { validFrom: inYear(days.validFrom, scene) }),
+    ...(days.validUntil && { validUntil: inYear(days.validUntil, scene) }),
+    ...(days.ranges && { ranges: days.ranges.map(dated) }),
+  });
   const version = expectedVersion(asked.version, scene.books.sequence(prefix)?.version ?? 0);
-  return build.configure(prefix, { ...asked.change, ...dates }, { provenance, ifAbsent: asked.ifAbsent, ...version });
+  return build.configure(prefix, dated(asked.change), { provenance, ifAbsent: asked.ifAbsent, ...version });
 }

@@ -5,9 +5,10 @@ import { PROFILES } from "./ledger/formats.js";
 import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { LifeRun } from "./life.js";
 import { playLives } from "./run.js";
-import { CHANGES, FORMATS, PROFILED, SHARING } from "./values.js";
+import { CHANGES, FORMATS, PROFILED, RANGE_LISTS, SHARING } from "./values.js";
 
 const LIVES = 40;
+const RANGE_LIVES = 10;
 
 /** What the lives did successfully: the kinds of commands and queries, and whether any went through REST. */
 const produced = new Set<string>();
@@ -30,6 +31,10 @@ t.test("randomly generated sequence histories match the reference model", async 
   t.ok(total.open < total.verdicts * 0.03, `${total.open} of ${total.verdicts} verdicts accept either outcome`);
 });
 
+t.test("histories of sequences with granted ranges match the reference model", async (t) => {
+  t.equal(await playLives({ seed: 1, count: RANGE_LIVES, hasRanges: true, shrinks: true }), undefined);
+});
+
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {
   const wanted = [...Object.keys(COMMANDS), ...Object.keys(QUERY_JUDGES), "direct", "REST"];
   const missing = () => wanted.filter((name) => !produced.has(name));
@@ -42,7 +47,7 @@ t.test("the generated histories cover every command and query, both directly and
 });
 
 t.test("the generator covers every setting and country profile", async (t) => {
-  const changes = [...FORMATS, ...CHANGES, ...PROFILED, ...SHARING];
+  const changes = [...FORMATS, ...CHANGES, ...PROFILED, ...SHARING, ...RANGE_LISTS];
   const known = new Set(changes.flatMap((change) => [...Object.keys(change), change.profile]));
   const missing = [...SETTING_NAMES, ...PROFILE_NAMES].filter((name) => !known.has(name));
   t.same(missing, [], "values.ts covers every setting and profile");

@@ -8,6 +8,7 @@ import type { Backend } from "../../../src/api/backend.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
 import type { Command, CommandResult, ScopeValues, Void } from "../../../src/sequence/command.js";
+import { publicRange } from "../../../src/sequence/definition/ranges.js";
 import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
 import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
 import { ownSigner } from "../../api/harness/signer.js";
@@ -86,7 +87,11 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
       if (ifAbsent || Object.values(change).includes("")) return undefined;
       const settings = Object.entries(change).map(([name, value]) => [restName(name), value]);
       const condition = expectedVersion === 0 ? { "if-none-match": "*" } : { "if-match": `"${expectedVersion}"` };
-      const fields = { ...Object.fromEntries(settings), allow_overlap: allowsOverlap };
+      const fields = {
+        ...Object.fromEntries(settings),
+        ranges: change.ranges?.map(publicRange),
+        allow_overlap: allowsOverlap,
+      };
       return post(`/sequences/${prefix}`, fields, expectedVersion === undefined ? {} : condition);
     }
     case "reset": {

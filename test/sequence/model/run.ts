@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
+import { rangeLives } from "./range-lives.js";
 import { RestDriver } from "./rest.js";
 
 /** Two in three lives start at an older level, which rises in the middle. */
@@ -15,6 +16,8 @@ export interface LivesOptions {
   readonly count: number;
   /** Start with this life of the seed; default: 0. */
   readonly from?: number;
+  /** Play the lives with granted ranges instead of the others. */
+  readonly hasRanges?: boolean;
   /** Reduce a failing life to a few calls. */
   readonly shrinks: boolean;
   /** Called after each life that holds, but not while a failure is being shrunk. */
@@ -22,9 +25,10 @@ export interface LivesOptions {
 }
 
 /** Plays random lives. Returns the calls of the first that fails and what went wrong, or undefined if all hold. */
-export async function playLives({ seed, count, from = 0, shrinks, onLife }: LivesOptions): Promise<string | undefined> {
+export async function playLives(options: LivesOptions): Promise<string | undefined> {
+  const { seed, count, from = 0, hasRanges = false, shrinks, onLife } = options;
   let failure: Failure | undefined;
-  const property = fc.asyncProperty(lives(LEVELS), async (life) => {
+  const property = fc.asyncProperty((hasRanges ? rangeLives : lives)(LEVELS), async (life) => {
     failure = await findFailure(life, onLife);
     return failure === undefined;
   });

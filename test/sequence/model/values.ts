@@ -147,3 +147,35 @@ export const CHANGES: readonly DefinitionChange[] = [
   { timeZone: "UTC" },
   FAR_EAST_ZONE,
 ];
+
+const range = (start: number, maximum: number, validUntil = "", validFrom = "") => ({
+  start,
+  maximum,
+  validFrom,
+  validUntil,
+});
+/** A life begins on the last day of the year 0. The lists share ranges, so a change adds, drops, shrinks or extends some. */
+export const RANGE_LISTS = each(
+  "ranges",
+  [range(1, 6)],
+  [range(1, 6), range(11, 16)],
+  [range(1, 6, "0-12-31"), range(11, 16, "1-01-04"), range(21, 40, "1-04-06")],
+  [range(1, 6, "0-11-30"), range(7, 9, "0-12-31"), range(11, 16), range(21, 40, "", "1-01-01")],
+  [range(1, 3), range(4, 6, "0-11-30"), range(11, 13, "1-01-01", "0-12-31"), range(21, 40)],
+  [range(0, 16, "0-12-31"), range(21, 40), range(51, 120)],
+  [range(11, 16), range(21, 40), range(51, 120)],
+  [range(11, 16, "1-01-01"), range(51, 120, "1-04-06")],
+  [range(21, 40), range(51, 120)],
+);
+/** Invalid lists, and settings that ranges decide or rule out. */
+export const RANGE_CHANGES: readonly DefinitionChange[] = [
+  ...each("ranges", [], [range(1, 11), range(11, 16)], [range(1, 6, "0-11-30", "0-12-31")]),
+  ...each("profile", "granted", "chained", ""),
+  { start: 1, maximum: 40 },
+  { validUntil: "1-04-06" },
+  { step: 2 },
+  { gapPolicy: "reuse" },
+  { template: "{PREFIX}/{SEQ}" },
+  { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly" },
+  { resetRule: "never" },
+];

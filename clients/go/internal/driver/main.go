@@ -144,7 +144,15 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 	case "get_config":
 		return client.GetConfig(ctx, prefix)
 	case "update_config":
-		change := rest[folio.ConfigChange](take[arguments](given, "change"))
+		settings := take[arguments](given, "change")
+		ranges := take[[]arguments](settings, "ranges")
+		change := rest[folio.ConfigChange](settings)
+		if ranges != nil {
+			change.Ranges = []folio.GrantedRange{}
+		}
+		for _, one := range ranges {
+			change.Ranges = append(change.Ranges, rest[folio.GrantedRange](one))
+		}
 		return client.UpdateConfig(ctx, prefix, change, rest[folio.UpdateOptions](given))
 	case "reset":
 		newValue := take[int64](given, "new_value")

@@ -17,7 +17,7 @@ from google.protobuf.message import Message
 from . import options, records
 from .errors import FolioError
 from .failover import Repeatability, is_late_turn
-from .fields import fill
+from .fields import fill, fill_list
 from .stubs.sequentialid import sequential_id_pb2 as wire
 
 Result = TypeVar("Result")
@@ -83,6 +83,10 @@ def update_config(
     others = dict(given)
     version = others.pop("expected_version", None)
     request = wire.UpdateConfigRequest()
+    ranges = definition.pop("ranges", None)
+    if ranges is not None:
+        request.config.ranges.SetInParent()
+        fill_list(request.config.ranges, "ranges", ranges)
     fill(request.config, {**definition, "prefix": prefix, "version": version})
     return change("UpdateConfig", request, others, answer)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import is_dataclass
 from datetime import date, datetime, timezone
 from typing import Any, Mapping
 from uuid import UUID
@@ -55,6 +56,14 @@ def fill(message: Message, given: Mapping[str, Any]) -> None:
             raise FolioError("VALIDATION_ERROR", problem, field=name) from error
         for one in messages:
             fill(getattr(message, name).add(), one)
+
+
+def fill_list(wrapper: Any, name: str, items: Any) -> None:
+    """Sets the items of a wrapped list, each from a dict or a record."""
+    if not isinstance(items, (list, tuple)) or not all(is_dataclass(one) or isinstance(one, Mapping) for one in items):
+        raise FolioError("VALIDATION_ERROR", f"{name} must be a list of dicts", field=name)
+    for one in items:
+        fill(wrapper.items.add(), one if isinstance(one, Mapping) else vars(one))
 
 
 def _as_text(name: str, value: Any) -> Any:

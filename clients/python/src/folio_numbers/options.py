@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 from datetime import date, datetime
-from typing import Literal, Optional, TypedDict, Union
+from typing import Literal, Mapping, Optional, Sequence, TypedDict, Union
 from uuid import UUID
+
+from .records import GrantedRange
 
 
 class CallOptions(TypedDict, total=False):
@@ -348,6 +350,9 @@ class ConfigChange(TypedDict, total=False):
     per_tenant: Optional[bool]
     #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
     tenant_required: Optional[bool]
+    #: The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their
+    #: span. An update replaces the whole list.
+    ranges: Optional[Sequence[Union[GrantedRange, Mapping[str, object]]]]
 
 
 class UpdateOptions(CallOptions, total=False):

@@ -102,6 +102,25 @@ def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
 
 
 @dataclass(frozen=True)
+class GrantedRange:
+    """Numbers that an authority or a carrier has granted."""
+    start: int
+    maximum: int
+    #: The first and the last valid document date, YYYY-MM-DD; empty for no limit.
+    valid_from: str = ""
+    valid_until: str = ""
+
+
+def granted_range_of(message: wire.GrantedRange) -> GrantedRange:
+    return GrantedRange(
+        start=message.start,
+        maximum=message.maximum,
+        valid_from=message.valid_from,
+        valid_until=message.valid_until,
+    )
+
+
+@dataclass(frozen=True)
 class SequenceConfig:
     prefix: str
     template: str
@@ -149,6 +168,9 @@ class SequenceConfig:
     per_tenant: bool = False
     #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
     tenant_required: bool = False
+    #: The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their
+    #: span. An update replaces the whole list.
+    ranges: tuple[GrantedRange, ...] = ()
 
 
 def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
@@ -181,6 +203,7 @@ def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
         document_required=message.document_required,
         per_tenant=message.per_tenant,
         tenant_required=message.tenant_required,
+        ranges=tuple(map(granted_range_of, message.ranges.items)),
     )
 
 

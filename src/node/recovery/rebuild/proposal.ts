@@ -1,6 +1,7 @@
 import type { StateStore } from "../../../raft/machine.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
 import { templateOf } from "../../../sequence/definition/definition-template.js";
+import { distanceInSlots } from "../../../sequence/draws/ranges.js";
 import { byPrefix, type Reach } from "./issued.js";
 import { definitionsOf } from "./known-series.js";
 
@@ -25,10 +26,15 @@ interface Knowledge {
   readonly shortfall: number;
   /** Where the counters stand, in the state and in later histories. */
   readonly known: readonly Reach[];
+  /** ms since the epoch. */
+  readonly now: number;
 }
 
 /** @param state flushed */
-export async function propose(state: StateStore, { rate, elapsedMs, shortfall, known }: Knowledge): Promise<Proposal> {
+export async function propose(
+  state: StateStore,
+  { rate, elapsedMs, shortfall, known, now }: Knowledge,
+): Promise<Proposal> {
   const distanceAfter = (ms: number) => Math.min(DISTANCE_MAX, shortfall + proposeDistance(rate, ms));
   const distance = distanceAfter(elapsedMs);
   const knownOf = byPrefix(known);
@@ -36,15 +42,15 @@ export async function propose(state: StateStore, { rate, elapsedMs, shortfall, k
   for await (const definition of definitionsOf(state)) {
     const { prefix, start, step } = definition;
     const counters = knownOf.get(prefix)?.map(({ highest }) => highest) ?? [start - step];
-    if (!counters.some((counter) => outgrows(definition, counter, distance))) continue;
+    if (!counters.some((counter) => outgrows(definition, counter, distance, now))) continue;
     if (outgrown.add(definition.template || prefix).size >= FORMATS_SHOWN_MAX) break;
   }
   return { distance, ifStopped: distanceAfter(0), outgrown: [...outgrown] };
 }
 
-function outgrows(definition: Definition, counter: number, distance: number): boolean {
+function outgrows(definition: Definition, counter: number, distance: number, now: number): boolean {
   const width = templateOf(definition).items.find((item) => item.kind === "counter")?.width ?? 1;
-  const next = counter + (distance + 1) * definition.step;
+  const next = counter + (distanceInSlots(definition, counter + 1, distance, now) + 1) * definition.step;
   // A counter without padding has no width to keep.
   const limits = width > 1 ? [definition.maximum, 10 ** width - 1] : [definition.maximum];
   return limits.some((limit) => counter < limit && next > limit);

@@ -1,6 +1,8 @@
 import { ChoiceNeeded, RecoveryRefused } from "../../../lib/recovery-errors.js";
 import { type StateStore, scanRows } from "../../../raft/machine.js";
 import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../../raft/offline.js";
+import type { Definition } from "../../../sequence/definition/definition.js";
+import { countUngranted, rangeHolding } from "../../../sequence/definition/ranges.js";
 import { allMachines, mountMachines } from "../../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
@@ -113,6 +115,7 @@ export async function restoreStores(
     later,
     rate,
     elapsedMs: now - knownUntil,
+    now,
   });
   if (shortfall !== undefined && shortfall.slots > safetyDistance) throw shortfallError(shortfall);
   if (safetyDistance > 0 || inheritsSkips(later, replaced)) assertPlausible({ from: time, to: now });
@@ -155,6 +158,7 @@ interface Evidence {
   readonly later: LaterHistory | undefined;
   readonly rate: number;
   readonly elapsedMs: number;
+  readonly now: number;
 }
 
 /** @throws ChoiceNeeded */
@@ -202,11 +206,18 @@ function findShortfall(
     for (const reach of reaches) {
       const definition = tables.sequence(reach.prefix)?.definition;
       const from = highest.get(counterId(reach)) ?? (definition && definition.start - definition.step);
-      const slots = from === undefined ? reach.slots : Math.ceil((reach.highest - from) / (definition?.step ?? 1));
+      const slots = from === undefined ? reach.slots : distanceBetween(definition, from, reach.highest);
       if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
     }
   }
   return worst;
+}
+
+/** The distance counts granted numbers. If the restore has lost the counter's range, it can't tell which those are. */
+function distanceBetween(definition: Definition | undefined, from: number, to: number): number {
+  const { ranges = [], step = 1 } = definition ?? {};
+  const ungranted = rangeHolding(ranges, to) ? countUngranted(ranges, { first: from + 1, last: to }) : 0;
+  return Math.ceil((to - from) / step) - ungranted;
 }
 
 function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {

@@ -4,8 +4,10 @@ import type { Provenance, Reset } from "../../../sequence/command.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../../sequence/definition/period.js";
+import { countUngranted } from "../../../sequence/definition/ranges.js";
 import { localDate } from "../../../sequence/definition/time-zone.js";
 import { openEnd } from "../../../sequence/draws/list-ends.js";
+import { distanceInSlots } from "../../../sequence/draws/ranges.js";
 import { skipBeforeDraw } from "../../../sequence/draws/skips.js";
 import type { SequenceTables } from "../../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../../sequence/result.js";
@@ -211,16 +213,19 @@ function planReset(
   // The lost data may have had a smaller step, so this rounds up.
   const slotsTo = (counter: number) => (counter === NO_FLOOR ? 0 : Math.ceil((counter - first) / definition.step) + 1);
   // In the lost data, the series may have skipped an earlier restore's distance or an unfinished import before it drew.
-  const own = skipBeforeDraw(tables, definition, candidate, series, floor)?.slots ?? 0;
+  const own = skipBeforeDraw(tables, definition, candidate, series, floor, options.window.to)?.slots ?? 0;
   const highest = Math.max(issued, openEnd(tables, prefix, candidate, series));
-  const wanted = Math.max(own, Math.max(0, slotsTo(highest)) + inheritedDistance) + options.distance;
+  const after = (slots: number, distance: number) =>
+    slots + distanceInSlots(definition, first + slots * definition.step, distance, options.window.to);
+  const wanted = after(Math.max(own, after(Math.max(0, slotsTo(highest)), inheritedDistance)), options.distance);
   const slots = Math.min(Math.max(wanted, slotsTo(passed)), room);
   const last = first + (slots - 1) * definition.step;
   // Only released numbers were drawn again, and the reset withholds them.
   if (slots === 0) return { reset: resetTo(Math.max(0, last)), done: undefined };
+  const granted = slots - countUngranted(definition.ranges, { first, last });
   return {
     reset: resetTo(last),
-    done: { ...name, outcome: { kind: "skipped", range: { first, last }, slots, isLast: slots === room } },
+    done: { ...name, outcome: { kind: "skipped", range: { first, last }, slots: granted, isLast: slots === room } },
   };
 }
 

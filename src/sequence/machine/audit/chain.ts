@@ -131,8 +131,10 @@ export class AuditChain {
       if (open.month !== "") open.endedMonths = (open.endedMonths ?? new Set()).add(open.month);
       open.month = month;
     }
-    const { reused, scopeKey } = command.fields;
-    const run = command.kind === "drawn" && reused === undefined ? this.#lastDay.text + scopeKey : "";
+    const { reused, notGranted, expired, scopeKey } = command.fields;
+    // Only a move to the next range can skip slots between two draws that have no other record between them.
+    const isPlain = reused === undefined && notGranted === undefined && expired === undefined;
+    const run = command.kind === "drawn" && isPlain ? this.#lastDay.text + scopeKey : "";
     open.continuesRun &&= run !== "" && run === open.run;
     open.run = run;
   }

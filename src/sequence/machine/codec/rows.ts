@@ -35,7 +35,11 @@ import { seriesKey } from "./row-keys.js";
 const ABSENT_IF_INITIAL = ["fiscalYearStartDay", "daysAhead", "daysBack", "suppressedSeconds"] as const;
 
 export function encodeDefinition(definition: Definition, writer?: BinaryWriter): Uint8Array {
-  const stored: StoredDefinition = { ...definition, zoneTransitions: [...definition.zoneTransitions] };
+  const stored: StoredDefinition = {
+    ...definition,
+    zoneTransitions: [...definition.zoneTransitions],
+    ranges: [...definition.ranges],
+  };
   for (const name of ABSENT_IF_INITIAL) {
     if (stored[name] === DEFINITION_SETTINGS[name].initial) stored[name] = undefined;
   }

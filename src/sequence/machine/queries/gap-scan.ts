@@ -304,7 +304,7 @@ export class GapScan {
     const last = isBelowRuns ? hole.last : reached;
     if (Math.max(from, hole.first) > last) return;
     const passed = await this.#lives.skippedIn(series, { ...hole, last });
-    if (passed.length === 0 && (await this.#lives.isOlder(series.prefix))) {
+    if (passed.length === 0 && !this.#hasUngranted(series, hole) && (await this.#lives.isOlder(series.prefix))) {
       const skipped = skippedBefore(next, before ?? this.#start(series));
       if (skipped !== undefined) yield* skippedFrom(skipped, from);
     }
@@ -313,6 +313,12 @@ export class GapScan {
       const kept = reachesRun ? slots : within(slots, { first: 0, last: reached });
       if (kept !== undefined) yield* skippedFrom(kept, from, record);
     }
+  }
+
+  #hasUngranted(series: Series, { first, last }: NumberRange): boolean {
+    const dated = this.#machine.tables.dates.skipped(series);
+    const slots = dated[indexFrom(dated, first)];
+    return slots?.isUngranted === true && slots.first <= last;
   }
 
   /** The last run that begins at the counter or before it; the first one if there is none. */

@@ -8,11 +8,12 @@ import type { NumberSlot } from "../../format/parse.js";
 import { type Rules, rulesAt } from "../../levels.js";
 import type { AuditRecord, FoundNumber } from "../../query.js";
 import { compareMessageIds, positionOf } from "../../report/records.js";
+import { EXPIRED_REASON, type SkippedPart, skippedParts } from "../../report/skipped-parts.js";
 import type { NumberRange } from "../../result.js";
 import { type ChangePosition, hasSlot, isImportedSlot, markOf } from "../../slots/slots.js";
 import type { Series } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
-import { replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
+import { indexFrom, replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
 import {
   auditKey,
@@ -45,7 +46,7 @@ export interface SlotUse {
   readonly freeAt: number;
 }
 
-/** Slots that a reset or an import skipped. */
+/** Slots that a command skipped, or granted too late. */
 export interface SkippedSlots extends SlotRange {
   readonly record: AuditRecord;
 }
@@ -128,7 +129,12 @@ export class SlotHistory {
       }
       // Slots beyond the hole stay for now, so that a later reset is seen to go back over them.
       const slots = skipped && within(skipped, { first, last: skipped.last });
-      if (slots !== undefined) replaceSlots(passed, slots, { ...slots, record }, () => false);
+      const unused = (record.unused ?? []).flatMap((range) => within({ ...range, step: 1 }, hole) ?? []);
+      const parts: readonly SkippedPart[] = slots === undefined ? unused : skippedParts(slots, record);
+      for (const { isExpired, ...part } of parts) {
+        const cause = isExpired ? { ...record, reason: EXPIRED_REASON } : record;
+        replaceSlots(passed, part, { ...part, record: cause }, () => false);
+      }
     }
     return passed.flatMap((slots) => {
       const part = within(slots, hole);
@@ -143,7 +149,7 @@ export class SlotHistory {
   async causeOf(series: Series, passing: AuditRecord): Promise<AuditRecord> {
     const end = (await this.#entries.at(positionOf(passing.messageId)))?.skipped?.end;
     const noting = end?.note && (await this.#entries.at(positionOf(end.note.messageId)))?.record;
-    if (end === undefined || noting === undefined) return passing;
+    if (end === undefined || noting === undefined || passing.reason === EXPIRED_REASON) return passing;
     const isFinished = isImportedSlot(this.#machine.tables, series, end.counter);
     return { ...noting, time: passing.time, ...(!isFinished && { reason: IMPORT_REASON }) };
   }
@@ -166,7 +172,19 @@ export class SlotHistory {
       const event = await this.#entries.at(positionOfKey(key));
       if (event !== undefined) moves.push(event);
     }
+    moves.push(...(await this.#rangesAddedIn(series, hole)));
     return moves.sort((a, b) => compareMessageIds(a.record.messageId, b.record.messageId));
+  }
+
+  /** Lists the commands that added a range in the hole after the counter had passed it. */
+  async #rangesAddedIn(series: Series, { first, last }: NumberRange): Promise<ReadonlySet<SlotEvent>> {
+    const dated = this.#machine.tables.dates.skipped(series);
+    const events = new Set<SlotEvent>();
+    for (const { addedBy } of dated.slice(indexFrom(dated, first), indexFrom(dated, last) + 1)) {
+      const event = addedBy && (await this.#entries.at(addedBy));
+      if (event !== undefined) events.add(event);
+    }
+    return events;
   }
 
   #rulesOfEntry(prefix: string, index: number): Rules {

@@ -156,7 +156,7 @@ class Scan {
   #checkSequence(tables: SequenceTables, sequence: Sequence): void {
     const { definition } = sequence;
     const standing = this.#standing(tables, { sequence, scope: EMPTY_SCOPE });
-    this.#note(validityLimit(definition, this.#today(definition)));
+    this.#note(validityLimit(definition, standing, this.#today(definition)));
     this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }));
   }
 

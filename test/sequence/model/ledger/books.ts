@@ -36,6 +36,7 @@ const DEFAULTS: Settings = {
   profile: "",
   seriesCode: "",
   description: "",
+  ranges: [],
 };
 
 /** One use of a number: from a draw or an import until it is drawn again. */
@@ -75,6 +76,8 @@ export interface Series {
   readonly imported: Set<number>;
   /** The counters that resets and imports passed over. Only complete if `hasKnownGaps`. */
   readonly skipped: Set<number>;
+  /** The counters that were passed while no range had them. */
+  readonly ungranted: Set<number>;
   /** The days that passed counters count for, oldest first. */
   readonly passed: { readonly first: number; readonly last: number; readonly date: string }[];
   /**
@@ -468,6 +471,7 @@ export function startSeries(sequence: Sequence, { period, scopeKey }: Pick<Serie
     slots: new Map(),
     imported: new Set(),
     skipped: new Set(),
+    ungranted: new Set(),
     passed: [],
     hasKnownGaps: true,
     hasOldGaps: false,

@@ -1,4 +1,5 @@
 /** Judges each command by the manual, and keeps the books. Administration is judged here; the rest in the files beside this one. */
+
 import type { ClosePeriod, Command, Reset } from "../../../../src/sequence/command.js";
 import {
   Books,
@@ -35,6 +36,7 @@ import {
   type Target,
   useSeries,
 } from "./numbers.js";
+import { isGranted, skipCounters } from "./ranges.js";
 import { judgeCorrection, judgeSettlement } from "./settlements.js";
 
 type CallOf<Kind extends Command["kind"]> = Call<Extract<Command, { readonly kind: Kind }>>;
@@ -52,7 +54,12 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   correctDate: judgeCorrection,
   takeOver: judgeImport,
   giveUpImport: judgeGiveUp,
-  configure: judgeConfigure,
+  configure: (books, call) => {
+    const before = JSON.stringify(books.sequence(call.command.prefix)?.settings.ranges);
+    judgeConfigure(books, call);
+    const sequence = books.sequence(call.command.prefix);
+    if (sequence && JSON.stringify(sequence.settings.ranges) !== before) listUnused(books, call, sequence);
+  },
   reset: judgeReset,
   delete: judgeDelete,
   closePeriod: judgeClosePeriod,
@@ -295,8 +302,29 @@ function moveCounter(
   const isBeforeFirst = series.runEnd === undefined && call.level >= 8;
   passOver(series, call, Math.max(oldValue + 1, isBeforeFirst ? (skipped[0] ?? newValue + 1) : 0), newValue, date);
   const added = skipped.filter((counter) => counter > oldValue);
-  if (added.length > 0 && series.hasKnownGaps) sequence.changes.push({ date, call });
-  for (const counter of added) series.skipped.add(counter);
+  const isGap = added.some((counter) => isGranted(sequence.settings, counter));
+  if (isGap && series.hasKnownGaps) sequence.changes.push({ date, call });
+  for (const counter of series.ungranted) if (counter > newValue) series.ungranted.delete(counter);
+  skipCounters(series, added);
+}
+
+/** The unused numbers of a range that was added below the counter become gaps of today. */
+function listUnused(books: Books, call: Call, sequence: Sequence): void {
+  const { settings, floor } = sequence;
+  const series = findSeries(sequence, "", "");
+  if (series === undefined || settings.ranges.length === 0) return;
+  const { slots, skipped, passed, current = 0 } = series;
+  const knownFrom = Math.min(current + 1, ...slots.keys(), ...skipped, ...passed.map(({ first }) => first));
+  const below = series.epoch === 0 ? countersBetween(settings.start, knownFrom - 1) : [];
+  const unused = [...below, ...series.ungranted].filter(
+    (counter) => isGranted(settings, counter) && counter > floor.counter && !slots.has(counter),
+  );
+  if (unused.length === 0) return;
+  const date = resetDate(books, sequence, ALL_DAYS);
+  for (const counter of [...below, ...unused]) passOver(series, call, counter, counter, date);
+  skipCounters(series, [...below.filter((counter) => !isGranted(settings, counter)), ...unused]);
+  series.lowest = Math.min(series.lowest, settings.start);
+  if (series.hasKnownGaps) sequence.changes.push({ date, call });
 }
 
 /** The day of the reset, or the nearest day of the counter's period that isn't hard-closed. */

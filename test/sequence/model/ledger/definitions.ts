@@ -1,4 +1,5 @@
 /** Definitions, and the rules that keep their texts apart (src/sequence/definition-checks/README.md). */
+
 import type { Configure } from "../../../../src/sequence/command.js";
 import {
   type Books,
@@ -22,10 +23,11 @@ import {
   spellingOf,
   tenantPart,
 } from "./formats.js";
+import { rangeListReasons, withSpan } from "./ranges.js";
 
 /** The template and `padding` always agree on the counter's width. */
 export function changeSettings(before: Settings, { zoneTransitions: _, ...change }: Configure["change"]): Settings {
-  const next = { ...before, ...change } as Settings;
+  const next = withSpan({ ...before, ...change } as Settings);
   if (next.template === "") return next;
   const padding = change.padding ?? Number(/\{SEQ:(\d+)\}/.exec(next.template)?.[1] ?? 0);
   const template = next.template.replace(/\{SEQ(:\d+)?\}/, padding === 0 ? "{SEQ}" : `{SEQ:${padding}}`);
@@ -133,6 +135,7 @@ export function configureReasons(books: Books, command: Configure): Reasons {
       command.keepsDeleted === true && books.level >= 11 && existing === undefined && books.history(prefix).length > 0,
     "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
     "CONFLICT: the maximum is below an issued number": next.maximum < highestInUse(books, sequence, next),
+    ...rangeListReasons(sequence, next, change),
     "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),
   };
 }

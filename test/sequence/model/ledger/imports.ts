@@ -35,6 +35,7 @@ import {
   scopeText,
   type Target,
 } from "./numbers.js";
+import { isGranted, isGrantedOn, skipCounters } from "./ranges.js";
 
 /** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
 export function planImport(books: Books, given: Import) {
@@ -63,6 +64,7 @@ export function planImport(books: Books, given: Import) {
     ...(added.length > 0 && {
       ...dateReasons(books, command, target, documentDate),
       ...order.must,
+      "CONFLICT: a number has no range for its date": added.some((one) => !isGrantedOn(settings, one, target.date)),
       "CONFLICT: the profile has no such number": !profileAllowsNumbers(prefix, settings, target, listed),
       "CONFLICT: the number before it is missing":
         behind !== undefined && (behind >= command.first || !series?.slots.has(behind)),
@@ -125,6 +127,7 @@ function noteEnds(books: Books, call: Call<Import>): void {
       lacksScope(settings, scope) ||
       lacksCentury(settings, date) ||
       counter > settings.maximum ||
+      !isGranted(settings, counter) ||
       !profileAllowsNumbers(prefix, settings, target, [counter]) ||
       (isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard));
     const earlier = listEndOf(target);
@@ -205,7 +208,7 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   const isBesideGap = (counter: number) =>
     [...series.skipped].some((candidate) => Math.abs(candidate - counter) < step);
   series.hasKnownGaps &&= !counters.some(isBesideGap);
-  for (const counter of hole) series.skipped.add(counter);
+  skipCounters(series, hole);
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
   if (!series.hasDrawn && series.current !== reached) series.runEnd = series.current;
   // After `start` was lowered, a reset below level 9 seems to have skipped the counters from there on.

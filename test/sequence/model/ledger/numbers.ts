@@ -1,4 +1,5 @@
 /** Which numbers a request gets, and that none gets two holders. */
+
 import type { Draw, ScopeValues } from "../../../../src/sequence/command.js";
 import {
   type Books,
@@ -29,6 +30,7 @@ import {
   scopeName,
   tenantPart,
 } from "./formats.js";
+import { countersForDistance, firstUsable, isGrantedOn, isInRangeInUse, rangeOf, skipCounters } from "./ranges.js";
 
 export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
 
@@ -107,7 +109,9 @@ export function drawReasons(books: Books, command: Pick<Draw, "provenance">, tar
   const { prefix } = wanted;
   const { sequence, series, date } = target;
   const { settings } = sequence;
-  const fresh = nextCounters(books, target, wanted).filter((counter) => !series?.slots.has(counter));
+  const counters = nextCounters(books, target, wanted);
+  const [first = 0] = counters;
+  const fresh = counters.filter((counter) => !series?.slots.has(counter));
   return {
     ...malformedReasons(wanted),
     ...dateReasons(books, command, target, wanted.documentDate),
@@ -120,6 +124,8 @@ export function drawReasons(books: Books, command: Pick<Draw, "provenance">, tar
     "VALIDATION_ERROR: its date is too far back": isBackdated(books, sequence, date),
     "CONFLICT: it is dated before the last number": settings.chronological && date < latestDate(series),
     "EXHAUSTED: the maximum is reached": fresh.some((counter) => counter > settings.maximum),
+    "EXHAUSTED: its range has too few numbers": rangeOf(settings, first) !== rangeOf(settings, counters.at(-1)),
+    "CONFLICT: its range is not valid on its date": first <= settings.maximum && !isGrantedOn(settings, first, date),
     "CONFLICT: the profile has no such number": !profileAllowsNumbers(prefix, settings, target, fresh),
   };
 }
@@ -176,11 +182,14 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
         books.stateOf(candidate) === "released" &&
         candidate.isReusable &&
         candidate.counter > floor &&
+        isInRangeInUse(candidate.series, candidate.counter) &&
+        isGrantedOn(sequence.settings, candidate.counter, target.date) &&
         !isClosed(candidate),
     )
     .map(({ counter }) => counter)
     .sort((a, b) => a - b);
-  const first = nextCounter(target) + (distance ?? 0) * step;
+  const next = nextCounter(target) + (distance ?? 0) * step;
+  const first = reused.length > 0 ? next : firstUsable(sequence.settings, next, [target.date, books.today(sequence)]);
   return [...reused, ...countersFrom(first, wanted.count, step)].slice(0, wanted.count);
 }
 
@@ -213,7 +222,9 @@ function restoreDistance(books: Books, target: Target): number | undefined {
   const distance = skips.reduce((sum, skip) => sum + skip.distance, 0);
   const lost = skips.flatMap((skip) => skip.lost.flatMap((item) => (item.prefix === prefix ? item.counter : [])));
   if (distance + lost.length === 0) return undefined;
-  return countersBetween(nextCounter(target), Math.max(listReach(target), ...lost), settings.step).length + distance;
+  const next = nextCounter(target);
+  const known = countersBetween(next, Math.max(listReach(target), ...lost), settings.step).length;
+  return known + countersForDistance(settings, next + known, distance, books.today(target.sequence));
 }
 
 /** Records that the series has nothing more to skip, and that counters from `first` on are newer than the restore. */
@@ -251,11 +262,12 @@ export function issueNext(
   } else expectSame(call, "counters", counters, nextCounters(books, target, wanted));
   const distance = pendingDistance(books, target);
   const next = nextCounter(target);
-  const skipped = countersFrom(next, distance ?? 0, target.sequence.settings.step);
+  const { ranges, step } = target.sequence.settings;
+  const skipped = countersFrom(next, ranges.length > 0 ? Math.max(0, (fresh[0] ?? 0) - next) : (distance ?? 0), step);
   const isRestored = restoreDistance(books, target) !== undefined;
   if (isRestored) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
   const { series, holdings } = enterNumbers(books, call, target, initial);
-  for (const counter of skipped) series.skipped.add(counter);
+  skipCounters(series, skipped);
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
   if (isRestored) noteRestored(series, call, next);
   const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
@@ -311,6 +323,7 @@ export function enterNumbers(
   const issue = { drawId: call.id, issuedBy: command.kind, issuedAt: call.time, changedBy: call };
   const holdings = call.numbers.map(({ counter, text }) => {
     insist(text === format(counter), `${text} should read ${format(counter)}`);
+    insist(isGrantedOn(settings, counter, date), `${text} is in no range that is valid on ${date}`);
     const earlier = series.slots.get(counter);
     const rivals = sequence.holdings.filter((other) => other.text === text && !mayRepeat(other, series));
     for (const other of [...rivals, earlier]) {

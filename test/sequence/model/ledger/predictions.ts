@@ -1,10 +1,12 @@
 /** A status and a preview get the verdict that the ledger would give the next draws. */
+
 import type { ScopeValues } from "../../../../src/sequence/command.js";
 import type { NextRefusal } from "../../../../src/sequence/query.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { daysBetween } from "./calendar.js";
 import { lacksCentury, lacksScope, NO_SCOPE, numberFormat, profileAllowsNumbers, tenantPart } from "./formats.js";
 import { drawReasons, findTarget, firstAbove, isReuseOpen, nextCounters, type Target } from "./numbers.js";
+import { countUsable, firstUsable, isGrantedOn, rangeOf } from "./ranges.js";
 import { type Folio, read } from "./reader.js";
 
 export const HQ = { site: "HQ", partition: "HQ", documentType: "HQ" };
@@ -26,6 +28,13 @@ function upcoming(books: Books, { prefix, settings }: Sequence, scope: ScopeValu
   const counters = nextCounters(books, target, { ...request, count: most });
   const refusedAt = counters.findIndex((_, index) => reasonsFor(index + 1).length > 0);
   const accepted = refusedAt < 0 ? counters : counters.slice(0, refusedAt);
+  // Unlike a batch, single draws go on to the next range.
+  let last = rangeOf(settings, accepted[0])?.maximum;
+  while (last !== undefined && accepted.length < most) {
+    last = firstUsable(settings, last + 1, [target.date]);
+    if (!isGrantedOn(settings, last, target.date)) break;
+    accepted.push(last);
+  }
   return {
     target,
     next: counters.find((counter) => counter <= settings.maximum),
@@ -50,6 +59,7 @@ function countRemaining(books: Books, target: Target): number | undefined {
   const counters = nextCounters(books, target, { count, contiguous: false });
   const reused = counters.findIndex((counter) => !target.series?.slots.has(counter));
   const first = counters[reused] ?? 0;
+  if (settings.ranges.length > 0) return reused + countUsable(settings, first, target.date);
   const isAllowed = (last: number) => profileAllowsNumbers(prefix, settings, target, [first, last]);
   if (maximum === NO_LIMIT && isAllowed(maximum)) return undefined;
   let [allowed, refused] = [first - 1, maximum + 1];

@@ -95,7 +95,12 @@ function checkHoles(series: Series, skipped: readonly number[]): void {
   insist(issued === undefined, `${issued} is listed as skipped, but is issued or listed twice`);
   insist((skipped[0] ?? lowest) >= lowest, `${skipped[0]} is listed as skipped, but was never in reach`);
   if (hasOldImports || sequence.hadFloor) return;
-  const known = [...slots.keys(), ...skipped, ...unlisted.filter((counter) => counter <= current), current + 1];
+  const known = [
+    ...slots.keys(),
+    ...skipped,
+    ...[...unlisted, ...series.ungranted].filter((counter) => counter <= current),
+    current + 1,
+  ];
   for (const [index, counter] of known.sort(ascending).entries()) {
     const before = known[index - 1] ?? counter;
     insist(counter - before < 2 * sequence.largestStep, `no gap is listed between ${before} and ${counter}`);

@@ -1,4 +1,5 @@
 /** Confirming, releasing and voiding numbers, and correcting their dates (docs/documents.md). */
+
 import type { Confirm, Release, Void } from "../../../../src/sequence/command.js";
 import type { CorrectDate } from "../../../../src/sequence/commands/correct-date.js";
 import {
@@ -21,6 +22,7 @@ import { daysBetween, daysOfPeriod, fiscalStart, includes, isDate } from "./cale
 import { isSameDocument } from "./documents.js";
 import { Key } from "./draws.js";
 import { admit, dateReasons, forgetDate, issueNext, rememberDate, scopeText, textsOf } from "./numbers.js";
+import { isGrantedOn, isInRangeInUse } from "./ranges.js";
 
 type Settling = Call<Confirm | Release | Void>;
 type Naming = Pick<Settling | Call<CorrectDate>, "command" | "rest">;
@@ -99,7 +101,7 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
     if (to !== "confirmed" && isAhead) limitLastDate(books, holding);
     holding.state = to;
     holding.changedBy = call;
-    holding.isReusable = isReusable(holding);
+    holding.isReusable = isReusable(holding) && isInRangeInUse(holding.series, holding.counter);
   }
   if (ticket === undefined || changed.length === 0) return;
   books.giveToDocument(ticket.request.prefix, documentOf(call), { holdings, scope: scopeText(ticket.request.scope) });
@@ -201,6 +203,7 @@ export function planCorrection(books: Books, call: Pick<Call<CorrectDate>, "comm
       holding.date !== date &&
       isDate(date) && {
         ...dateReasons(books, command, { sequence, date }, date),
+        "CONFLICT: its range is not valid on the date": !isGrantedOn(sequence.settings, holding.counter, date),
         "CONFLICT: the old or the new day is closed": closedDays.has(holding.date) || closedDays.has(date),
         "VALIDATION_ERROR: its date is too far back": call.level >= NEW_SERIES_LEVEL && isFarBack(books, holding, date),
         "CONFLICT: the date is in another period":

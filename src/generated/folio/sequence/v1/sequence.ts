@@ -166,7 +166,23 @@ export interface Configure {
     | boolean
     | undefined;
   /** A deleted sequence must not be created again. Ignored below level 11. */
-  keepsDeleted?: boolean | undefined;
+  keepsDeleted?:
+    | boolean
+    | undefined;
+  /** Level 12. Absent: unchanged. */
+  ranges?: GrantedRanges | undefined;
+}
+
+export interface GrantedRanges {
+  items: GrantedRange[];
+}
+
+export interface GrantedRange {
+  start: number;
+  maximum: number;
+  /** YYYY-MM-DD; empty for no limit. */
+  validFrom: string;
+  validUntil: string;
 }
 
 /** Initial values of replicated settings, from the environment. Only the first such command takes effect. */
@@ -476,7 +492,11 @@ export interface Drawn {
     | boolean
     | undefined;
   /** Level 12: the end of that import. */
-  skippedEnd: ListEnd | undefined;
+  skippedEnd:
+    | ListEnd
+    | undefined;
+  /** Level 12: from this counter on, the slots were skipped to reach the next range. */
+  movedFrom?: number | undefined;
 }
 
 /** A range of slots and the command that last changed them; index 0 if that was their first draw. */
@@ -540,7 +560,11 @@ export interface Reserved {
     | boolean
     | undefined;
   /** Level 12: the end of that import. */
-  skippedEnd: ListEnd | undefined;
+  skippedEnd:
+    | ListEnd
+    | undefined;
+  /** Level 12: from this counter on, the slots were skipped to reach the next range. */
+  movedFrom?: number | undefined;
 }
 
 /** Numbers that were confirmed, released or voided. */
@@ -572,7 +596,11 @@ export interface Settled {
     | boolean
     | undefined;
   /** Level 12: the end of that import. */
-  skippedEnd: ListEnd | undefined;
+  skippedEnd:
+    | ListEnd
+    | undefined;
+  /** Level 12: from this counter on, the slots were skipped to reach the next range. */
+  movedFrom?: number | undefined;
 }
 
 export interface Refused {
@@ -612,6 +640,16 @@ export interface Configured {
   created: boolean;
   /** Nothing changed, so no new version was created. */
   unchanged: boolean;
+  /** Level 12. */
+  unused?: UnusedNumbers | undefined;
+}
+
+/** The numbers that became gaps because their range was added below the counter. */
+export interface UnusedNumbers {
+  epoch: number;
+  ranges: Range[];
+  /** The day that they count for, if a hard close moved it. */
+  documentDate?: string | undefined;
 }
 
 export interface Seeded {
@@ -672,6 +710,17 @@ export interface SkippedDay {
   last: number;
   /** Days since 1970-01-01. */
   day: number;
+  /** Level 12: the slots were in none of the definition's ranges. */
+  isUngranted?:
+    | boolean
+    | undefined;
+  /** Level 12: the command that added their range below the counter. */
+  addedBy?: CommandPosition | undefined;
+}
+
+export interface CommandPosition {
+  index: number;
+  ordinal: number;
 }
 
 /** The closed date ranges of a sequence, ascending. */
@@ -724,6 +773,7 @@ export interface StoredDefinition {
   documentRequired: boolean;
   perTenant: boolean;
   tenantRequired: boolean;
+  ranges: GrantedRange[];
 }
 
 /** The running state that all series of one sequence share. */
@@ -2131,6 +2181,7 @@ function createBaseConfigure(): Configure {
     formatChanges: undefined,
     onlyCopy: undefined,
     keepsDeleted: undefined,
+    ranges: undefined,
   };
 }
 
@@ -2237,6 +2288,9 @@ export const Configure: MessageFns<Configure> = {
     }
     if (message.keepsDeleted !== undefined) {
       writer.uint32(424).bool(message.keepsDeleted);
+    }
+    if (message.ranges !== undefined) {
+      GrantedRanges.encode(message.ranges, writer.uint32(562).fork()).join();
     }
     return writer;
   },
@@ -2524,6 +2578,139 @@ export const Configure: MessageFns<Configure> = {
             }
 
             message.keepsDeleted = reader.bool();
+            continue;
+          }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.ranges = GrantedRanges.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGrantedRanges(): GrantedRanges {
+  return { items: [] };
+}
+
+export const GrantedRanges: MessageFns<GrantedRanges> = {
+  encode(message: GrantedRanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.items) {
+      GrantedRange.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GrantedRanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrantedRanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.items.push(GrantedRange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGrantedRange(): GrantedRange {
+  return { start: 0, maximum: 0, validFrom: "", validUntil: "" };
+}
+
+export const GrantedRange: MessageFns<GrantedRange> = {
+  encode(message: GrantedRange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.start !== 0) {
+      writer.uint32(8).uint64(message.start);
+    }
+    if (message.maximum !== 0) {
+      writer.uint32(16).uint64(message.maximum);
+    }
+    if (message.validFrom !== "") {
+      writer.uint32(26).string(message.validFrom);
+    }
+    if (message.validUntil !== "") {
+      writer.uint32(34).string(message.validUntil);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GrantedRange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrantedRange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.start = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.maximum = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.validFrom = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.validUntil = reader.string();
             continue;
           }
         }
@@ -5006,6 +5193,7 @@ function createBaseDrawn(): Drawn {
     skipped: undefined,
     isSkipListed: undefined,
     skippedEnd: undefined,
+    movedFrom: undefined,
   };
 }
 
@@ -5052,6 +5240,9 @@ export const Drawn: MessageFns<Drawn> = {
     }
     if (message.skippedEnd !== undefined) {
       ListEnd.encode(message.skippedEnd, writer.uint32(338).fork()).join();
+    }
+    if (message.movedFrom !== undefined) {
+      writer.uint32(360).uint64(message.movedFrom);
     }
     return writer;
   },
@@ -5179,6 +5370,14 @@ export const Drawn: MessageFns<Drawn> = {
             }
 
             message.skippedEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
+          case 45: {
+            if (tag !== 360) {
+              break;
+            }
+
+            message.movedFrom = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -5503,6 +5702,7 @@ function createBaseReserved(): Reserved {
     skipped: undefined,
     isSkipListed: undefined,
     skippedEnd: undefined,
+    movedFrom: undefined,
   };
 }
 
@@ -5546,6 +5746,9 @@ export const Reserved: MessageFns<Reserved> = {
     }
     if (message.skippedEnd !== undefined) {
       ListEnd.encode(message.skippedEnd, writer.uint32(338).fork()).join();
+    }
+    if (message.movedFrom !== undefined) {
+      writer.uint32(360).uint64(message.movedFrom);
     }
     return writer;
   },
@@ -5667,6 +5870,14 @@ export const Reserved: MessageFns<Reserved> = {
             message.skippedEnd = ListEnd.decode(reader, reader.uint32());
             continue;
           }
+          case 45: {
+            if (tag !== 360) {
+              break;
+            }
+
+            message.movedFrom = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5697,6 +5908,7 @@ function createBaseSettled(): Settled {
     skipped: undefined,
     isSkipListed: undefined,
     skippedEnd: undefined,
+    movedFrom: undefined,
   };
 }
 
@@ -5746,6 +5958,9 @@ export const Settled: MessageFns<Settled> = {
     }
     if (message.skippedEnd !== undefined) {
       ListEnd.encode(message.skippedEnd, writer.uint32(338).fork()).join();
+    }
+    if (message.movedFrom !== undefined) {
+      writer.uint32(360).uint64(message.movedFrom);
     }
     return writer;
   },
@@ -5881,6 +6096,14 @@ export const Settled: MessageFns<Settled> = {
             }
 
             message.skippedEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
+          case 45: {
+            if (tag !== 360) {
+              break;
+            }
+
+            message.movedFrom = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -6177,7 +6400,7 @@ export const ResetDone: MessageFns<ResetDone> = {
 };
 
 function createBaseConfigured(): Configured {
-  return { version: 0, created: false, unchanged: false };
+  return { version: 0, created: false, unchanged: false, unused: undefined };
 }
 
 export const Configured: MessageFns<Configured> = {
@@ -6190,6 +6413,9 @@ export const Configured: MessageFns<Configured> = {
     }
     if (message.unchanged !== false) {
       writer.uint32(24).bool(message.unchanged);
+    }
+    if (message.unused !== undefined) {
+      UnusedNumbers.encode(message.unused, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -6229,6 +6455,82 @@ export const Configured: MessageFns<Configured> = {
             }
 
             message.unchanged = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.unused = UnusedNumbers.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseUnusedNumbers(): UnusedNumbers {
+  return { epoch: 0, ranges: [], documentDate: undefined };
+}
+
+export const UnusedNumbers: MessageFns<UnusedNumbers> = {
+  encode(message: UnusedNumbers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.epoch !== 0) {
+      writer.uint32(8).uint64(message.epoch);
+    }
+    for (const v of message.ranges) {
+      Range.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.documentDate !== undefined) {
+      writer.uint32(26).string(message.documentDate);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnusedNumbers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnusedNumbers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.epoch = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.ranges.push(Range.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.documentDate = reader.string();
             continue;
           }
         }
@@ -6736,7 +7038,7 @@ export const StoredSkippedDays: MessageFns<StoredSkippedDays> = {
 };
 
 function createBaseSkippedDay(): SkippedDay {
-  return { first: 0, last: 0, day: 0 };
+  return { first: 0, last: 0, day: 0, isUngranted: undefined, addedBy: undefined };
 }
 
 export const SkippedDay: MessageFns<SkippedDay> = {
@@ -6749,6 +7051,12 @@ export const SkippedDay: MessageFns<SkippedDay> = {
     }
     if (message.day !== 0) {
       writer.uint32(24).sint64(message.day);
+    }
+    if (message.isUngranted !== undefined) {
+      writer.uint32(32).bool(message.isUngranted);
+    }
+    if (message.addedBy !== undefined) {
+      CommandPosition.encode(message.addedBy, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -6788,6 +7096,79 @@ export const SkippedDay: MessageFns<SkippedDay> = {
             }
 
             message.day = longToNumber(reader.sint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isUngranted = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.addedBy = CommandPosition.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommandPosition(): CommandPosition {
+  return { index: 0, ordinal: 0 };
+}
+
+export const CommandPosition: MessageFns<CommandPosition> = {
+  encode(message: CommandPosition, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.ordinal !== 0) {
+      writer.uint32(16).uint32(message.ordinal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommandPosition {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommandPosition();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.ordinal = reader.uint32();
             continue;
           }
         }
@@ -6953,6 +7334,7 @@ function createBaseStoredDefinition(): StoredDefinition {
     documentRequired: false,
     perTenant: false,
     tenantRequired: false,
+    ranges: [],
   };
 }
 
@@ -7059,6 +7441,9 @@ export const StoredDefinition: MessageFns<StoredDefinition> = {
     }
     if (message.tenantRequired !== false) {
       writer.uint32(512).bool(message.tenantRequired);
+    }
+    for (const v of message.ranges) {
+      GrantedRange.encode(v!, writer.uint32(562).fork()).join();
     }
     return writer;
   },
@@ -7346,6 +7731,14 @@ export const StoredDefinition: MessageFns<StoredDefinition> = {
             }
 
             message.tenantRequired = reader.bool();
+            continue;
+          }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.ranges.push(GrantedRange.decode(reader, reader.uint32()));
             continue;
           }
         }

@@ -157,7 +157,7 @@ class Closing(_message.Message):
     def __init__(self, first_day: _Optional[str] = ..., last_day: _Optional[str] = ..., mode: _Optional[str] = ...) -> None: ...
 
 class ConfigInfo(_message.Message):
-    __slots__ = ["any_date", "chronological", "days_ahead", "days_back", "description", "document_required", "fiscal_year_start", "fiscal_year_start_day", "format", "gap_policy", "initial_value", "is_active", "max_value", "padding", "per_tenant", "prefix", "profile", "reset_rule", "scope", "separator", "series_code", "step", "suppressed_seconds", "tenant_required", "time_zone", "valid_from", "valid_until", "version"]
+    __slots__ = ["any_date", "chronological", "days_ahead", "days_back", "description", "document_required", "fiscal_year_start", "fiscal_year_start_day", "format", "gap_policy", "initial_value", "is_active", "max_value", "padding", "per_tenant", "prefix", "profile", "ranges", "reset_rule", "scope", "separator", "series_code", "step", "suppressed_seconds", "tenant_required", "time_zone", "valid_from", "valid_until", "version"]
     ANY_DATE_FIELD_NUMBER: _ClassVar[int]
     CHRONOLOGICAL_FIELD_NUMBER: _ClassVar[int]
     DAYS_AHEAD_FIELD_NUMBER: _ClassVar[int]
@@ -175,6 +175,7 @@ class ConfigInfo(_message.Message):
     PER_TENANT_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     PROFILE_FIELD_NUMBER: _ClassVar[int]
+    RANGES_FIELD_NUMBER: _ClassVar[int]
     RESET_RULE_FIELD_NUMBER: _ClassVar[int]
     SCOPE_FIELD_NUMBER: _ClassVar[int]
     SEPARATOR_FIELD_NUMBER: _ClassVar[int]
@@ -203,6 +204,7 @@ class ConfigInfo(_message.Message):
     per_tenant: bool
     prefix: str
     profile: str
+    ranges: GrantedRanges
     reset_rule: str
     scope: str
     separator: str
@@ -214,7 +216,7 @@ class ConfigInfo(_message.Message):
     valid_from: str
     valid_until: str
     version: int
-    def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ..., tenant_required: bool = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ..., tenant_required: bool = ..., ranges: _Optional[_Union[GrantedRanges, _Mapping]] = ...) -> None: ...
 
 class ConfirmRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "counter", "document_ref", "document_type", "full_number", "generated_by", "message_id", "partition", "period", "prefix", "reservation_id", "site"]
@@ -696,6 +698,24 @@ class GiveUpImportResponse(_message.Message):
     message: str
     message_id: str
     def __init__(self, message: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
+
+class GrantedRange(_message.Message):
+    __slots__ = ["maximum", "start", "valid_from", "valid_until"]
+    MAXIMUM_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    VALID_FROM_FIELD_NUMBER: _ClassVar[int]
+    VALID_UNTIL_FIELD_NUMBER: _ClassVar[int]
+    maximum: int
+    start: int
+    valid_from: str
+    valid_until: str
+    def __init__(self, start: _Optional[int] = ..., maximum: _Optional[int] = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ...) -> None: ...
+
+class GrantedRanges(_message.Message):
+    __slots__ = ["items"]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[GrantedRange]
+    def __init__(self, items: _Optional[_Iterable[_Union[GrantedRange, _Mapping]]] = ...) -> None: ...
 
 class HealthRequest(_message.Message):
     __slots__ = []

@@ -1,0 +1,58 @@
+import { orShared } from "./audit-reader.js";
+import type { Api } from "./calls.js";
+import { CommandFailure, errorCode } from "./errors.js";
+import { exitCode } from "./exit-code.js";
+import type { Definition } from "./responses.js";
+
+export type Range = Definition["ranges"][number];
+
+/** Each failed attempt means that another change succeeded. */
+const ATTEMPTS_MAX = 20;
+
+/** A definition's ranges. Without a list, a maximum makes its own four settings the only one. */
+export function rangesOf({ ranges = [], start, maximum, valid_from, valid_until }: Definition): readonly Range[] {
+  return ranges.length > 0 || maximum === Number.MAX_SAFE_INTEGER
+    ? ranges
+    : [{ start, maximum, valid_from, valid_until }];
+}
+
+/** Adds a range and keeps the others. Adding it again changes nothing. */
+export function addRange(api: Api, prefix: string, added: Range, clientId?: string): Promise<Definition> {
+  const isAdded = (range: Range) => Object.entries(added).every(([name, value]) => Reflect.get(range, name) === value);
+  return changeRanges(api, prefix, clientId, (ranges) =>
+    [...ranges.filter((range) => !isAdded(range)), added].sort((a, b) => a.start - b.start),
+  );
+}
+
+/** Removes the range that begins at `start`, and keeps the others. */
+export function removeRange(api: Api, prefix: string, start: number, clientId?: string): Promise<Definition> {
+  return changeRanges(api, prefix, clientId, (ranges) => {
+    const others = ranges.filter((range) => range.start !== start);
+    if (others.length === ranges.length) {
+      throw new CommandFailure(exitCode.notFound, `${prefix} has no range that starts at ${start}`);
+    }
+    // Without a list, the sequence would go on drawing from its span.
+    if (others.length > 0) return others;
+    throw new CommandFailure(exitCode.conflict, `this is the only range of ${prefix}: add the next one first`);
+  });
+}
+
+/** A change replaces the whole list, so it names the version that it read, and starts over if that has changed. */
+async function changeRanges(
+  api: Api,
+  prefix: string,
+  clientId: string | undefined,
+  change: (ranges: readonly Range[]) => readonly Range[],
+): Promise<Definition> {
+  for (let attempt = 1; ; attempt++) {
+    const definition = await api.call("getDefinition", orShared(prefix));
+    const { version } = definition;
+    const headers: Record<string, string> = version === 0 ? { "if-none-match": "*" } : { "if-match": `"${version}"` };
+    const request = { prefix, ranges: change(rangesOf(definition)), client_id: clientId };
+    try {
+      return await api.call("setDefinition", request, { headers });
+    } catch (error) {
+      if (errorCode(error) !== "PRECONDITION_FAILED" || attempt === ATTEMPTS_MAX) throw error;
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import { Command, InvalidArgumentError } from "commander";
+import { addRange, removeRange } from "../../admin/ranges.js";
+import type { Definition } from "../../admin/responses.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { counter } from "../base/option-values.js";
+import { type Listing, writeListing } from "../output/output.js";
+
+interface RangeOptions extends ConnectionOptions {
+  readonly validFrom?: string;
+  readonly validUntil?: string;
+  readonly clientId?: string;
+}
+
+const CLIENT_ID = ["--client-id <text>", "the client id to record in the audit trail"] as const;
+
+const RANGES: Listing = {
+  list: "ranges",
+  columns: [
+    ["START", "start"],
+    ["MAXIMUM", "maximum"],
+    ["VALID FROM", "valid_from"],
+    ["VALID UNTIL", "valid_until"],
+  ],
+};
+
+export function addRangeCommand(): Command {
+  const command = new Command("add-range")
+    .description("add a granted range of numbers to a sequence, and keep its other ranges (operators)")
+    .argument("<prefix>", "the sequence")
+    .argument("<start>", "the range's first number", counter)
+    .argument("<maximum>", "the range's last number", counter)
+    .option("--valid-from <date>", "the first valid document date, YYYY-MM-DD")
+    .option("--valid-until <date>", "the last valid document date, YYYY-MM-DD")
+    .option(...CLIENT_ID);
+  return addServerOptions(command, ["folio config add-range FE 501 600 --valid-until 2027-06-30"]).action(
+    async (prefix: string, start: number, maximum: number, options: RangeOptions) => {
+      const range = { start, maximum, valid_from: options.validFrom ?? "", valid_until: options.validUntil ?? "" };
+      writeRanges(options, await addRange(connect(options), prefix, range, options.clientId));
+    },
+  );
+}
+
+export function removeRangeCommand(): Command {
+  const command = new Command("remove-range")
+    .description("remove a range that is used up or was added by mistake (operators)")
+    .argument("<prefix>", "the sequence")
+    .argument("<start>", "the range's first number", counter)
+    .option(...CLIENT_ID);
+  return addServerOptions(command, ["folio config remove-range FE 101"]).action(
+    async (prefix: string, start: number, options: RangeOptions) => {
+      writeRanges(options, await removeRange(connect(options), prefix, start, options.clientId));
+    },
+  );
+}
+
+function writeRanges({ output }: RangeOptions, { prefix, version, ranges }: Definition): void {
+  writeListing(output, { prefix, version, ranges }, RANGES);
+}
+
+/** Parses the value of --ranges. The node checks each entry. */
+export function rangeList(text: string): readonly unknown[] {
+  try {
+    const list: unknown = JSON.parse(text);
+    if (Array.isArray(list)) return list;
+  } catch {
+    // Reported below.
+  }
+  throw new InvalidArgumentError('expected a JSON list, such as [{"start":101,"maximum":200}]');
+}

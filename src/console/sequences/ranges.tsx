@@ -1,0 +1,80 @@
+import { addRange, type Range, removeRange } from "../../admin/ranges.js";
+import type { Definition } from "../../admin/responses.js";
+import { DialogButton } from "../components/dialog-button.js";
+import { Field } from "../components/field.js";
+import { type Column, Table } from "../components/table.js";
+import { useShared } from "../state.js";
+
+interface RangesProps {
+  readonly definition: Definition;
+  /** The counter's current value, once the status has loaded. */
+  readonly counter: number | undefined;
+  readonly onDone: () => void;
+}
+
+/** Lists the granted ranges of a sequence that has some. */
+export function Ranges({ definition, counter = -1, onDone }: RangesProps) {
+  const { connection, may, showToast } = useShared();
+  const { prefix, ranges = [] } = definition;
+  if (ranges.length === 0) return null;
+  const remove = async ({ start, maximum }: Range): Promise<void> => {
+    await removeRange(connection, prefix, start);
+    showToast(`The range ${start} to ${maximum} was removed`);
+    onDone();
+  };
+  const isInUse = ({ start, maximum }: Range) => start <= counter && counter < maximum;
+  const removal = (range: Range) => (
+    <DialogButton
+      label="Remove"
+      name={`Remove the range from ${range.start}`}
+      title={`Remove ${range.start} to ${range.maximum}`}
+      action="Remove the range"
+      if={may("operator", "allSites") && ranges.length > 1 && !isInUse(range)}
+      isDangerous
+      save={() => remove(range)}
+    >
+      <p>Its numbers can no longer be drawn or imported. Those that were issued stay valid.</p>
+    </DialogButton>
+  );
+  const columns: readonly Column<Range>[] = [
+    { title: "Numbers", cell: ({ start, maximum }) => `${start} to ${maximum}` },
+    { title: "Valid from", cell: (range) => range.valid_from || "any day" },
+    { title: "Valid until", cell: (range) => range.valid_until || "any day" },
+    { title: "Counter", cell: (range) => (isInUse(range) ? "in this range" : counter < range.start ? "" : "passed") },
+    { title: "Action", cell: removal },
+  ];
+  return (
+    <section class="card">
+      <h2>Granted ranges</h2>
+      <Table label="Granted ranges" rows={ranges} columns={columns} keyOf={({ start }) => String(start)} />
+    </section>
+  );
+}
+
+/** Adds a range to a sequence that has one counter. */
+export function AddRange({ definition, onDone }: Omit<RangesProps, "counter">) {
+  const { connection, may, showToast } = useShared();
+  const { prefix, reset_rule: resetRule, scope, step } = definition;
+  const add = async ({ start, maximum, valid_from = "", valid_until = "" }: Readonly<Record<string, string>>) => {
+    await addRange(connection, prefix, { start: Number(start), maximum: Number(maximum), valid_from, valid_until });
+    showToast(`The range ${start} to ${maximum} was added`);
+    onDone();
+  };
+  return (
+    <DialogButton
+      label="Add a range"
+      title={`Add a range to ${prefix}`}
+      action="Add the range"
+      if={may("operator", "allSites") && resetRule === "never" && scope === "global" && step === 1}
+      save={add}
+    >
+      <p>For numbers that an authority or a carrier has granted. Draws only use the listed ranges, lowest first.</p>
+      <div class="columns">
+        <Field label="First number" name="start" type="number" required min={0} />
+        <Field label="Last number" name="maximum" type="number" required min={0} />
+        <Field label="Valid from" name="valid_from" type="date" />
+        <Field label="Valid until" name="valid_until" type="date" />
+      </div>
+    </DialogButton>
+  );
+}

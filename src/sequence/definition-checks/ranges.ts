@@ -1,0 +1,66 @@
+import { parseCivilDate } from "../definition/civil-date.js";
+import type { Definition, DefinitionChange } from "../definition/definition.js";
+import {
+  type GrantedRange,
+  type GrantedRanges,
+  RANGES_MAX,
+  rangeHolding,
+  rangesWith,
+  SPAN_SETTINGS,
+  spanOf,
+} from "../definition/ranges.js";
+import { invalid, type Refused, refused } from "../refusal.js";
+import { snakeCase } from "../text.js";
+
+/** Checks a list of ranges on its own. */
+export function rangeListRefusal(ranges: GrantedRanges): Refused | undefined {
+  if (ranges.length > RANGES_MAX) return invalid("ranges", "tooManyRanges", { max: RANGES_MAX });
+  let before: GrantedRange | undefined;
+  for (const range of ranges) {
+    const { start, maximum, validFrom, validUntil } = range;
+    if (!Number.isSafeInteger(start) || !Number.isSafeInteger(maximum) || start < 0 || start > maximum) {
+      return invalid("ranges", "rangeReversed", { start, maximum });
+    }
+    const areDays = [validFrom, validUntil].every((day) => day === "" || parseCivilDate(day) !== undefined);
+    if (!areDays || (validUntil !== "" && validFrom > validUntil)) {
+      return invalid("ranges", "invalidRangeDays", { start, maximum });
+    }
+    if (before !== undefined && start <= before.maximum) {
+      return invalid("ranges", "rangesOverlap", { start, maximum, otherStart: before.start, other: before.maximum });
+    }
+    before = range;
+  }
+  return undefined;
+}
+
+/**
+ * Makes the four settings of a single range show the span of the list, and checks the other settings against it.
+ * @param base the definition before the change. A caller may send its span back, even with a new list.
+ */
+export function withSpan(base: Definition, next: Definition, change: DefinitionChange): Definition | Refused {
+  const span = spanOf(next.ranges);
+  if (span === undefined) return next;
+  const changed = SPAN_SETTINGS.find((name) => next[name] !== base[name] && next[name] !== span[name]);
+  if (changed !== undefined) return invalid(changed, "setByRanges", { name: snakeCase(changed), prefix: next.prefix });
+  const needed = { step: 1, resetRule: "never", scope: "global" } as const;
+  const other = (["step", "resetRule", "scope"] as const).find((name) => next[name] !== needed[name]);
+  if (other !== undefined) return invalid(change[other] === undefined ? "ranges" : other, "rangesNeedOneCounter");
+  // The order of the fields matters, because definitions are compared as JSON.
+  const ranges = next.ranges.map(({ start, maximum, validFrom, validUntil }) => ({
+    start,
+    maximum,
+    validFrom,
+    validUntil,
+  }));
+  return { ...next, ...span, ranges };
+}
+
+/** Rejects a list without the counter's own range, unless that is used up. Its unused numbers would count as never granted. */
+export function rangeInUseRefusal(current: Definition, next: Definition, counter: number): Refused | undefined {
+  if (next.ranges.length === 0 || rangeHolding(next.ranges, counter) !== undefined) return undefined;
+  const inUse = rangeHolding(current.ranges.length === 0 ? [current] : current.ranges, counter);
+  if (inUse === undefined) return undefined;
+  const { start, maximum } = inUse;
+  if (counter === maximum && rangesWith(next.ranges, { first: start, last: maximum }).length === 0) return undefined;
+  return refused("CONFLICT", "ranges", "rangeInUse", { prefix: next.prefix, counter, start });
+}

@@ -1,0 +1,151 @@
+import {
+  type CivilDate,
+  civilFromDays,
+  daysFromCivil,
+  formatCivilDate,
+  parseCivilDate,
+} from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import {
+  type GrantedRange,
+  type GrantedRanges,
+  hasExpired,
+  isValidOn,
+  rangeHolding,
+  rangeIndex,
+  rangesWith,
+  ungrantedParts,
+} from "../definition/ranges.js";
+import { localDate } from "../definition/time-zone.js";
+import { phrase, type Refused, refused } from "../refusal.js";
+import type { NumberRange, Series } from "../state/series.js";
+import { validityRefusal } from "./select-series.js";
+
+// How draws, imports and restores use a definition's `ranges`.
+
+/** Today in the definition's time zone, YYYY-MM-DD. */
+export function todayOf({ zoneTransitions }: Definition, time: number): string {
+  return formatCivilDate(localDate(time, zoneTransitions));
+}
+
+/**
+ * The range that has the next new number. A range with numbers left is only passed if it has expired both today and on the
+ * document's date, so that a mistyped date can't throw it away.
+ * @param next the first counter that the series hasn't passed, at most the definition's maximum
+ */
+function nextRange(definition: Definition, next: number, date: CivilDate, time: number): GrantedRange {
+  const { ranges } = definition;
+  const [earlier = ""] = [formatCivilDate(date), todayOf(definition, time)].sort();
+  let index = rangeIndex(ranges, next);
+  while (index < ranges.length - 1 && hasExpired(ranges[index] as GrantedRange, earlier)) index++;
+  return ranges[index] as GrantedRange;
+}
+
+/** The counter that the next new number has, whether or not its range is valid yet. */
+export function nextGranted(definition: Definition, next: number, date: CivilDate, time: number): number {
+  return definition.ranges.length === 0 ? next : Math.max(next, nextRange(definition, next, date, time).start);
+}
+
+/** The last day that the ranges from the counter `next` on cover without a break; undefined if there is none. */
+export function lastCoveredDay({ ranges }: Definition, next: number, today: CivilDate): CivilDate | undefined {
+  let last: CivilDate | undefined;
+  for (const { validFrom, validUntil } of ranges.slice(rangeIndex(ranges, next))) {
+    // A break that is over stops no draw.
+    const needed = last && civilFromDays(Math.max(daysFromCivil(last) + 1, daysFromCivil(today)));
+    if (needed !== undefined && validFrom > formatCivilDate(needed)) break;
+    const end = parseCivilDate(validUntil);
+    if (end === undefined) return undefined;
+    if (last === undefined || daysFromCivil(end) > daysFromCivil(last)) last = end;
+  }
+  return last;
+}
+
+/**
+ * Like `nextRange`, but rejects the draw if that range isn't valid on its date.
+ * @param next undefined if the series is past the last range
+ */
+export function rangeToDrawFrom(
+  definition: Definition,
+  next: number | undefined,
+  date: CivilDate,
+  time: number,
+): GrantedRange | Refused {
+  const { prefix } = definition;
+  if (next === undefined) return refused("EXHAUSTED", "", "rangesExhausted", { prefix });
+  const range = nextRange(definition, next, date, time);
+  return rangeDateRefusal(prefix, range, date) ?? range;
+}
+
+/** For each list, how many numbers can still be used on a day, from each range on. Every draw asks, so they are added up once. */
+const usableTotals = new WeakMap<GrantedRanges, { readonly day: string; readonly totals: readonly number[] }>();
+
+/** How many numbers from `first` on are in ranges that haven't expired by this day. */
+export function countUsable(ranges: GrantedRanges, first: number, day: string): number {
+  let known = usableTotals.get(ranges);
+  if (known?.day !== day) {
+    let total = 0;
+    const add = (range: GrantedRange) => {
+      if (!hasExpired(range, day)) total += range.maximum - range.start + 1;
+      return total;
+    };
+    known = { day, totals: [...ranges].reverse().map(add).reverse() };
+    usableTotals.set(ranges, known);
+  }
+  const index = rangeIndex(ranges, first);
+  const range = ranges[index];
+  const passed = range === undefined || hasExpired(range, day) ? 0 : Math.max(0, first - range.start);
+  return (known.totals[index] ?? 0) - passed;
+}
+
+/** Whether a draw for this date may take released numbers. With ranges, those belong to the counter's own (slots/pool.ts). */
+export function mayReuseOn({ ranges }: Definition, series: Series, date: CivilDate): boolean {
+  if (ranges.length === 0) return true;
+  const own = rangeHolding(ranges, series.current);
+  return own !== undefined && isValidOn(own, formatCivilDate(date));
+}
+
+/** Rejects numbers that were never granted, or not for this date. Without ranges, the definition's own dates apply. */
+export function ownRangeRefusal(
+  definition: Definition,
+  numbers: readonly NumberRange[],
+  date: CivilDate,
+  field: string,
+): Refused | undefined {
+  const { prefix, ranges } = definition;
+  if (ranges.length === 0) return validityRefusal(definition, date);
+  for (const counters of numbers) {
+    const [outside] = ungrantedParts(ranges, counters);
+    if (outside !== undefined) return refused("CONFLICT", field, "notGranted", { prefix, counter: outside.first });
+    for (const range of rangesWith(ranges, counters)) {
+      const refusal = rangeDateRefusal(prefix, range, date);
+      if (refusal !== undefined) return refusal;
+    }
+  }
+  return undefined;
+}
+
+function rangeDateRefusal(prefix: string, range: GrantedRange, date: CivilDate): Refused | undefined {
+  const day = formatCivilDate(date);
+  if (isValidOn(range, day)) return undefined;
+  const { start, maximum, validFrom, validUntil } = range;
+  const limit = day < validFrom ? phrase("fromDay", { day: validFrom }) : phrase("untilDay", { day: validUntil });
+  return refused("CONFLICT", "documentDate", "rangeNotValid", { prefix, start, maximum, day, limit });
+}
+
+/**
+ * How many slots a safety distance takes, counted from `first`. With ranges, only granted numbers count, and none of an
+ * expired range: one lost draw may have passed all of those. The result exceeds the last range if the distance does.
+ */
+export function distanceInSlots(definition: Definition, first: number, distance: number, time: number): number {
+  const { ranges } = definition;
+  if (ranges.length === 0 || distance === 0) return distance;
+  const today = todayOf(definition, time);
+  let left = distance;
+  for (const range of ranges.slice(rangeIndex(ranges, first))) {
+    if (hasExpired(range, today)) continue;
+    const from = Math.max(first, range.start);
+    if (range.maximum - from >= left - 1) return from - first + left;
+    left -= range.maximum - from + 1;
+  }
+  return Math.max(0, definition.maximum - first + 1) + left;
+}

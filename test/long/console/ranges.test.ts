@@ -1,0 +1,39 @@
+import t from "tap";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { noBrowser, openBrowser } from "../../console/browser.js";
+
+t.test(
+  "a range is added in the console without losing one that the page hasn't seen",
+  { skip: noBrowser },
+  async (t) => {
+    const cluster = await inProcessCluster(t);
+    const page = await (await openBrowser(t)).newPage();
+    const folio = new FolioClient({ addresses: [cluster.grpc(1)], apiKey: ADMIN_KEY });
+    t.teardown(() => folio.close());
+    await folio.updateConfig("FE", { template: "FE{SEQ}", start: 101, maximum: 200 });
+    const button = (name: string) => page.getByRole("button", { name, exact: true });
+    const starts = async () => (await folio.getConfig("FE"))?.ranges.map(({ start }) => start);
+
+    await page.goto(`${cluster.rest(1)}/console/#/sequences/FE?key=${ADMIN_KEY}`);
+    await button("Add a range").click();
+    await folio.updateConfig("FE", { ranges: [101, 301].map((start) => ({ start, maximum: start + 99 })) });
+    await page.getByLabel("First number").fill("501");
+    await page.getByLabel("Last number").fill("600");
+    await page.getByLabel("Valid until").fill("2099-12-31");
+    await button("Add the range").click();
+    await page.getByRole("cell", { name: "2099-12-31" }).waitFor();
+    t.same(await starts(), [101, 301, 501]);
+
+    await button("Remove the range from 301").click();
+    await button("Remove the range").click();
+    await button("Remove the range from 301").waitFor({ state: "detached" });
+    t.same(await starts(), [101, 501]);
+
+    await button("Settings").click();
+    await page.getByLabel("Description").fill("Invoices");
+    await button("Save").click();
+    await page.getByText("FE was changed").waitFor();
+    t.same(await starts(), [101, 501], "the settings form keeps the list");
+  },
+);

@@ -1,0 +1,103 @@
+/** Granted ranges (docs/ranges.md). Every counter is looked at on its own. */
+import type { Configure } from "../../../../src/sequence/command.js";
+import type { Reasons, Sequence, Series, Settings } from "./books.js";
+import { forbidsGaps } from "./formats.js";
+
+type Range = Settings["ranges"][number];
+
+const SPAN = ["start", "maximum", "validFrom", "validUntil"] as const;
+
+export function rangeOf({ ranges }: Settings, counter = -1): Range | undefined {
+  return ranges.find(({ start, maximum }) => start <= counter && counter <= maximum);
+}
+
+export function isGranted(settings: Settings, counter: number): boolean {
+  return settings.ranges.length === 0 || rangeOf(settings, counter) !== undefined;
+}
+
+function isExpired({ validUntil }: Range, date: string): boolean {
+  return validUntil !== "" && validUntil < date;
+}
+
+/** Whether the counter's own range is valid on the date. */
+export function isGrantedOn(settings: Settings, counter: number | undefined, date: string): boolean {
+  const range = rangeOf(settings, counter);
+  return settings.ranges.length === 0 || (range !== undefined && range.validFrom <= date && !isExpired(range, date));
+}
+
+/** The first counter from `next` on whose range hasn't expired on both dates, or else one of the last range. */
+export function firstUsable({ ranges }: Settings, next: number, dates: readonly string[]): number {
+  const ahead = ranges.filter(({ maximum }) => maximum >= next);
+  const range = ahead.find((one) => !dates.every((date) => isExpired(one, date))) ?? ahead.at(-1);
+  return Math.max(next, range?.start ?? next);
+}
+
+/** How many counters from `first` on are in a range that hasn't expired. */
+export function countUsable({ ranges }: Settings, first: number, today: string): number {
+  const usable = ranges.filter((range) => !isExpired(range, today));
+  return usable.reduce((count, { start, maximum }) => count + Math.max(0, maximum - Math.max(first, start) + 1), 0);
+}
+
+/** How many counters a safety distance takes, from `first` on. */
+export function countersForDistance(settings: Settings, first: number, distance: number, today: string): number {
+  if (settings.ranges.length === 0) return distance;
+  let [counter, left] = [first, distance];
+  for (; left > 0 && counter <= settings.maximum; counter++) {
+    const range = rangeOf(settings, counter);
+    if (range !== undefined && !isExpired(range, today)) left--;
+  }
+  return counter - first + left;
+}
+
+/** Released numbers are only reused while the counter is in their range. */
+export function isInRangeInUse({ sequence: { settings }, current }: Series, counter: number): boolean {
+  const inUse = rangeOf(settings, current);
+  return settings.ranges.length === 0 || (inUse !== undefined && inUse === rangeOf(settings, counter));
+}
+
+/** Enters counters that were passed. Only granted ones are gaps. */
+export function skipCounters(series: Series, counters: readonly number[]): void {
+  for (const counter of counters) {
+    if (isGranted(series.sequence.settings, counter)) {
+      series.skipped.add(counter);
+      series.ungranted.delete(counter);
+    } else series.ungranted.add(counter);
+  }
+}
+
+export function withSpan(settings: Settings): Settings {
+  const { ranges } = settings;
+  if (ranges.length === 0) return settings;
+  const ends = ranges.map(({ validUntil }) => validUntil);
+  return {
+    ...settings,
+    start: Math.min(...ranges.map(({ start }) => start)),
+    maximum: Math.max(...ranges.map(({ maximum }) => maximum)),
+    validFrom: ranges.map(({ validFrom }) => validFrom).sort()[0] ?? "",
+    validUntil: ends.includes("") ? "" : (ends.sort().at(-1) ?? ""),
+  };
+}
+
+export function rangeListReasons(sequence: Sequence, next: Settings, change: Configure["change"]): Reasons {
+  const { ranges } = next;
+  if (ranges.length === 0) return {};
+  const before = sequence.settings;
+  const current = sequence.series.get("/")?.current ?? -1;
+  const inUse = rangeOf(before.ranges.length === 0 ? { ...before, ranges: [before] } : before, current);
+  const isDropped = ranges.every(({ start, maximum }) => maximum < (inUse?.start ?? 0) || start > current);
+  return {
+    "VALIDATION_ERROR: a range is empty, out of order or never valid": ranges.some(
+      (range, index) =>
+        range.start > range.maximum ||
+        range.start <= (ranges[index - 1]?.maximum ?? -1) ||
+        isExpired(range, range.validFrom),
+    ),
+    "VALIDATION_ERROR: ranges decide that setting": SPAN.some(
+      (name) => ![undefined, before[name], next[name]].includes(change[name]),
+    ),
+    "VALIDATION_ERROR: ranges need one counter": next.step > 1 || next.resetRule !== "never" || next.scope !== "global",
+    "VALIDATION_ERROR: a gapless profile has no ranges": forbidsGaps(next),
+    "CONFLICT: the range in use would end below the counter":
+      inUse !== undefined && !isGranted(next, current) && !(current === inUse.maximum && isDropped),
+  };
+}
