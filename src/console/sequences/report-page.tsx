@@ -64,10 +64,10 @@ export function ReportPage({ prefix, period, query }: ReportProps) {
         </button>
       </div>
       <PeriodUnconfirmed report={report} onSettled={reload} />
-      {report.work.length > 0 && figures.reserved > 0 && (
+      {report.work.length > (report.unconfirmed === undefined ? 0 : 1) && (
         <p class="locked no-print">
           <span>
-            Reserved numbers expire by themselves. To use or release them now, see the gaps of{" "}
+            Still to settle: {report.work.join(", ")}. You can do that on the page of{" "}
             <a href={linkTo(["sequences", prefix])}>{prefix}</a>.
           </span>
         </p>

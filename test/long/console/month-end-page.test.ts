@@ -221,7 +221,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
 });
 
 t.test("the month's end with many tenants, and with failures", { skip: noBrowser }, async (t) => {
-  const { asked, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
+  const { world, asked, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
   const closings = async (prefix: string) => (await asked("GET", `/periods/${prefix}`)).body["closings"];
   for (let id = 100; id < 204; id++) await invoices(`t${id}`, 2, id === 203 ? 1 : 2);
   const operator = await make("maria", "operator");
@@ -267,6 +267,23 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
     await page.unrouteAll();
   });
 
+  await t.test("a reserved number needs work too, and its row leads to where it is released", async (t) => {
+    // A report is made at the machine's time, and the reservation must outlast that.
+    world.time = Math.max(world.time, Date.now());
+    await asked("POST", "/reservations", { prefix: "t200:INV", document_date: OCTOBER, ttl_seconds: 604_800 });
+    await signIn(operator, "month-end?month=2026-10&tenant=t200");
+    await follow("Settle t200:INV");
+    await see("Still to settle: 1 reserved number.");
+    await follow("t200:INV");
+    await press("Release");
+    await page.getByLabel("Reason").fill("not needed");
+    await press("Release");
+    await see("was released");
+    await signIn(operator, "month-end?month=2026-10&tenant=t200");
+    await see("Checked 1 sequence: 1 ready to close.");
+    t.same(await rows(), ["t200:INV | 3 | 0 | 1 | Ready to close"]);
+  });
+
   await t.test("a month that doesn't exist is one error", async (t) => {
     await page.getByLabel("Month or year").fill("2026-13");
     await press("Show");
@@ -274,14 +291,14 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
   });
 
   await t.test("a key sees its own tenants, and only an operator can close", async (t) => {
-    await signIn(await make("auditor", "reader", { prefixes: ["t100:*", "t201:*"] }), "month-end");
+    await signIn(await make("auditor", "reader", { prefixes: ["t100:*", "t201:*"] }), "month-end?month=2026-10");
     await see("Checked 2 sequences: 1 ready to close, 1 closed.");
     t.same(await page.locator("main button").allTextContents(), [
       "Show",
       "Print 1 report",
       "Save 1 file for the auditor",
     ]);
-    await signIn(await make("tom", "operator", { prefixes: ["t201:*"] }), "month-end");
+    await signIn(await make("tom", "operator", { prefixes: ["t201:*"] }), "month-end?month=2026-10");
     await press("Close 1 sequence permanently");
     await press("Close 1 sequence");
     await page.getByRole("cell", { name: "Closed permanently" }).waitFor();
