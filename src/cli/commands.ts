@@ -12,6 +12,7 @@ import { clockCommand } from "./cluster/clock.js";
 import { keysCommand } from "./cluster/keys.js";
 import { membersCommand } from "./cluster/members.js";
 import { completionCommand } from "./completion/completion.js";
+import { giveUpImportCommand } from "./import/give-up.js";
 import { loadLazyCommands } from "./lazy-commands.js";
 import { demoCommand } from "./numbers/demo.js";
 import { batchCommand, nextCommand, statusCommand } from "./numbers/draw.js";
@@ -47,6 +48,7 @@ export async function folioProgram(version: string, args: readonly string[]): Pr
     configCommand(),
     tenantsCommand(),
     resetCommand(),
+    giveUpImportCommand(),
     reportCommand(),
     closeCommand(),
     correctDateCommand(),

@@ -19,7 +19,7 @@ Everyday commands:
 
 More commands:
   Numbers    preview, reserve, confirm, release, void, unconfirmed
-  Sequences  apply, tenants, reset, import, reconcile
+  Sequences  apply, tenants, reset, import, give-up-import, reconcile
   Closing    report, close, periods, summary, correct-date
   Auditing   audit, events, validate, export, checkpoints, verify
   Nodes      node, keys, certs, clock, repair, debug

@@ -1,6 +1,6 @@
 import t from "tap";
 import { continuationAdvice } from "../../src/admin/import/deleted.js";
-import { usesDocuments } from "../../src/admin/import/issued-numbers.js";
+import { readDocumentUse } from "../../src/admin/import/issued-numbers.js";
 import { connect } from "../../src/cli/base/connection.js";
 import { NOBODY, reset, voided, type World } from "../sequence/world.js";
 import { person } from "./harness/terminal-user.js";
@@ -62,6 +62,6 @@ t.test("an import finds a sequence's draws behind a page of other records", asyn
   world.configured("DN", { perTenant: true });
   world.number("acme:DN", { documentRef: "D" });
   for (let count = 0; count < 600; count++) world.apply(explanation("acme:DN", "a copy"));
-  t.ok(await usesDocuments(client, "*:DN"));
+  t.same(await readDocumentUse(client, "*:DN"), { usesDocuments: true });
   t.match(await continuationAdvice(client, "acme:DN"), "folio reset acme:DN 1 ");
 });

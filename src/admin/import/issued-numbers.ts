@@ -1,4 +1,5 @@
 import type { AuditChoice } from "../../sequence/audit-trail.js";
+import { compareMessageIds } from "../../sequence/report/records.js";
 import { readGaps, trailOf } from "../audit-reader.js";
 import { type Api, isUnsupported } from "../calls.js";
 import { FORBIDDEN, unless } from "../errors.js";
@@ -6,12 +7,27 @@ import { localDayReader } from "../number-lists/date-column.js";
 import { first, items, PAGE, pages } from "../pages.js";
 import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";
-import type { JoinedList, ListedSequence } from "./read-files.js";
+import type { DocumentUse, JoinedList, ListedSequence } from "./read-files.js";
 import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./reconcile.js";
+import { readUnfinished } from "./unfinished.js";
 
-/** Whether any of the latest draws of a sequence or pattern names a document. false if the caller may not read them. */
-export async function usesDocuments(client: Api, prefix: string): Promise<boolean> {
-  const read = first(pages(client, trailOf(prefix), { prefix, kind: "drawn", order: "desc", limit: 100 }));
+/** How the draws of a sequence or pattern bear on reading its list. */
+export async function readDocumentUse(client: Api, prefix: string): Promise<DocumentUse> {
+  if (!(await usesDocuments(client, prefix))) return {};
+  const noted = (await readUnfinished(client, { prefix })).filter(({ message_id: id }) => id !== "");
+  const [oldest] = noted.map(({ message_id: id }) => id).sort(compareMessageIds);
+  if (oldest === undefined || (await usesDocuments(client, prefix, oldest))) return { usesDocuments: true };
+  return { usesDocuments: true, earlierEnds: noted.map((end) => end.last_full_number) };
+}
+
+/**
+ * Whether any of the latest draws names a document. false if the caller may not read them.
+ * @param before a message id
+ */
+async function usesDocuments(client: Api, prefix: string, before?: string): Promise<boolean> {
+  const read = first(
+    pages(client, trailOf(prefix), { prefix, kind: "drawn", order: "desc", after: before, limit: 100 }),
+  );
   const page = await unless([...FORBIDDEN, "NOT_FOUND"], read);
   return page?.records.some((record) => record.document_ref) ?? false;
 }

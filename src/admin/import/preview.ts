@@ -142,10 +142,24 @@ export function documentNotes({ hasOtherDocuments }: Reconciliation, { columns }
   ];
 }
 
+/** Names the documents that have one number in the list and another in Folio, as after a retry that followed a restore. */
+export function secondNumberAdvice(findings: readonly Finding[], reconciliation: Reconciliation): readonly string[] {
+  const drawn = findings.filter(({ kind, documentRef }) => kind === "absent" && documentRef !== "");
+  const listed = reconciliation.listedNumbersOf(drawn.map(({ documentRef }) => documentRef));
+  const lines = drawn.flatMap(({ documentRef, firstFullNumber }) => {
+    const number = listed.get(documentRef);
+    return number === undefined ? [] : [`${documentRef} has ${number} in the list, but drew ${firstFullNumber}.`];
+  });
+  if (lines.length === 0) return [];
+  const advice =
+    "Import the list if Folio lacks any of its numbers. Then void the number that each of these documents doesn't use.";
+  return [...firstFew(lines, String), advice];
+}
+
 export function drawnMeanwhileLines(counts: Counts | undefined): readonly string[] {
   return (counts?.drawnMeanwhile ?? []).map(
     ({ document_ref: document, listed_number: listed, drawn_number: drawn }) =>
-      `Warning: ${document} drew ${drawn} while the import was unfinished, so its listed number ${listed} is imported without it. Void the one that the document doesn't use.`,
+      `Warning: ${document} drew ${drawn} before its row was imported, so its listed number ${listed} is imported without it. Void the one that the document doesn't use.`,
   );
 }
 

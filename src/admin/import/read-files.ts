@@ -6,7 +6,7 @@ import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { SequenceFormats } from "../format-history.js";
 import { COLUMN_ROLES, type ColumnRole } from "../number-lists/column-names.js";
 import { type ListOptions, type NumberList, readNumberList } from "../number-lists/number-list.js";
-import type { Answer } from "../number-lists/question.js";
+import { type Answer, ListQuestion } from "../number-lists/question.js";
 import type { RowOptions } from "../number-lists/row-filter.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { FileOptions } from "../spreadsheet/open-sheets.js";
@@ -29,13 +29,41 @@ export interface JoinedList extends NumberList {
   readonly files: readonly (NumberList & { readonly name: string })[];
 }
 
+export interface DocumentUse extends Pick<ListOptions, "usesDocuments"> {
+  /** The last numbers of unfinished imports that began before any draw named a document. */
+  readonly earlierEnds?: readonly string[];
+}
+
 /** The sequence that a list is read for. */
 export interface ListedSequence
   extends SequenceFormats,
-    Pick<ListOptions, "usesDocuments" | "isComparison" | "tenantZones"> {}
+    DocumentUse,
+    Pick<ListOptions, "isComparison" | "tenantZones"> {}
 
 /** @throws ListError that names the file */
 export async function readListFiles(
+  given: readonly ListFile[],
+  sequence: ListedSequence,
+  options: ReadOptions,
+): Promise<JoinedList> {
+  try {
+    return await readFiles(given, sequence, options);
+  } catch (error) {
+    const ends = new Set(sequence.earlierEnds);
+    if (!(error instanceof ListQuestion) || ends.size === 0) throw error;
+    // A draw since the first run must not change how the rerun reads the same list.
+    const list = await readFiles(given, { ...sequence, usesDocuments: false }, options);
+    let isRerun = false;
+    list.each(({ text }) => {
+      isRerun ||= ends.has(text);
+    });
+    if (!isRerun) throw error;
+    const note = "This list continues an unfinished import, and is read without documents as it was then.";
+    return { ...list, notes: [...list.notes, note] };
+  }
+}
+
+async function readFiles(
   given: readonly ListFile[],
   { formats, ...sequence }: ListedSequence,
   options: ReadOptions,

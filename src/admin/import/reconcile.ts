@@ -226,6 +226,19 @@ export class Reconciliation {
     return this.#options.hasDocumentIds === true || agreeing >= differing;
   }
 
+  /** The first number that the list has for each of these documents. */
+  listedNumbersOf(documentRefs: readonly string[]): ReadonlyMap<string, string> {
+    const wanted = new Map(documentRefs.map((given) => [foldedDocument(normalizeText(given)), given]));
+    const found = new Map<string, string>();
+    for (const { documents, fullNumber, isVoid } of wanted.size > 0 && this.#comparesDocuments ? this.#listed : []) {
+      for (const document of isVoid ? [] : documents.keys()) {
+        const given = wanted.get(document);
+        if (given !== undefined && !found.has(given)) found.set(given, fullNumber);
+      }
+    }
+    return found;
+  }
+
   /** Call this before adding any issued number, in ascending order per series. */
   end(ended: Ended): void {
     const series = `${ended.period}/${ended.epoch}/${ended.scopeKey}`;

@@ -7,6 +7,7 @@ import type { ImportPlan, ImportRun } from "./plan.js";
 import type { JoinedList } from "./read-files.js";
 import type { Finding } from "./reconcile.js";
 import type { Target } from "./target.js";
+import { readUnfinished, type UnfinishedImport } from "./unfinished.js";
 
 /** The limit of POST /import. */
 const RUNS_PER_CALL = 1000;
@@ -17,7 +18,7 @@ export interface Counts {
   readonly repeated: number;
   /** How many numbers were skipped, by "period/scope key". */
   readonly missing: ReadonlyMap<string, number>;
-  /** The listed documents that drew a number while the import was unfinished. */
+  /** The listed documents that drew a number while the import was unfinished, or after a restore. */
   readonly drawnMeanwhile: NonNullable<Body<"takeNumbersOver">["drawn_meanwhile"]>;
 }
 
@@ -39,7 +40,7 @@ const REPEATABLE = { repeatability: "read" } as const;
 
 /**
  * Rejects a list that would fail halfway, before anything is written.
- * @returns what the import would do; `counts` is undefined without an operator's key
+ * @returns what the import would do, and which earlier imports it leaves unfinished; `counts` is undefined without an operator's key
  */
 export async function dryRunImport(target: Target, list: JoinedList, plan: ImportPlan, checker: Sender) {
   const { prefix } = target.config;
@@ -62,7 +63,15 @@ export async function dryRunImport(target: Target, list: JoinedList, plan: Impor
     const repeated = Math.min(written.repeated, counts?.repeated ?? written.repeated);
     return { ...written, imported: written.imported + written.repeated - repeated, repeated };
   };
-  return { counts, corrections, write };
+  const unfinished = endsBeyond(plan, await readUnfinished(checker.client, { prefix }));
+  return { counts, corrections, unfinished, write };
+}
+
+function endsBeyond({ series }: ImportPlan, ends: readonly UnfinishedImport[]): readonly UnfinishedImport[] {
+  const reached = new Map(
+    series.map(({ period, scopeKey, numbers }) => [`${period}/${scopeKey}`, numbers.at(-1)?.counter]),
+  );
+  return ends.filter((end) => end.last_counter > (reached.get(`${end.period}/${end.scope_key}`) ?? -1));
 }
 
 /**

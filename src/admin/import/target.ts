@@ -8,7 +8,7 @@ import { parseDefinition, readConfig } from "../format-history.js";
 import { localDayReader } from "../number-lists/date-column.js";
 import type { Body } from "../responses.js";
 import { deletedWarning } from "./deleted.js";
-import { usesDocuments } from "./issued-numbers.js";
+import { readDocumentUse } from "./issued-numbers.js";
 import type { ListedSequence } from "./read-files.js";
 
 /** The sequence to import into. */
@@ -30,8 +30,8 @@ export async function readSingleTarget(client: Api, prefix: string) {
   const { config } = target;
   const warnings = [...(await checkNewSequence(client, config)), ...(await checkShared(client, config))];
   const notes = [...creationLines(config), ...warnings];
-  const hasDocuments = config.document_required || (await usesDocuments(client, prefix));
-  return { ...target, usesDocuments: hasDocuments, notes, warnings };
+  const documentUse = config.document_required ? { usesDocuments: true } : await readDocumentUse(client, prefix);
+  return { ...target, ...documentUse, notes, warnings };
 }
 
 export function creationLines({ prefix, version }: Target["config"]): readonly string[] {

@@ -5,6 +5,7 @@ import { Command } from "commander";
 import { orShared } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
+import { checkUnfinished } from "../../admin/import/unfinished.js";
 import {
   auditorFile,
   closingWarnings,
@@ -173,7 +174,12 @@ async function review(prefix: string, period: string, options: CloseOptions): Pr
 }
 
 async function readWarnings(report: PeriodReport, options: CloseOptions): Promise<readonly string[]> {
-  return [...closingWarnings(report, options.hard === true), ...(await unconfirmedWarning(connect(options), report))];
+  const client = connect(options);
+  return [
+    ...closingWarnings(report, options.hard === true),
+    ...(await checkUnfinished(client, report.prefix, report.period)).warnings,
+    ...(await unconfirmedWarning(client, report)),
+  ];
 }
 
 async function saveAuditorFile(

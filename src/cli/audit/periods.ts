@@ -1,9 +1,11 @@
 import { Command } from "commander";
 import { exitCodeHelp } from "../../admin/exit-code.js";
+import { checkUnfinished } from "../../admin/import/unfinished.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writeRecord } from "../output/output.js";
+import { formatCell } from "../output/tables.js";
 
 interface CloseOptions extends ConnectionOptions {
   readonly reason: string;
@@ -69,7 +71,10 @@ function periodCommand(name: string): Command {
 
 async function change(prefix: string, period: string, mode: string, options: CloseOptions): Promise<void> {
   const request = { prefix, period, mode, reason: options.reason, client_id: options.clientId };
-  const body = await connect(options).call("closePeriod", request);
+  const client = connect(options);
+  const warnings = mode === "open" ? [] : (await checkUnfinished(client, prefix, period)).warnings;
+  for (const warning of warnings) process.stderr.write(`${formatCell(warning)}\n`);
+  const body = await client.call("closePeriod", request);
   if (options.output === "table") writeLine(body.message);
   else writeRecord(options.output, body, CSV_COLUMNS.closing);
 }

@@ -7,6 +7,7 @@ import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
+import { readOpenEnds } from "../../admin/doctor/unfinished-imports.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { first, items, pages } from "../../admin/pages.js";
@@ -63,6 +64,7 @@ export function doctorCommand(): Command {
             ...(await readStops(connect(options), reports, notes)),
             ...(await overlaps(options)),
             ...(await mistypedPrefixes(options)),
+            ...(await openEnds(options)),
           ]
         : [];
       const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
@@ -92,6 +94,14 @@ function overlaps(options: ProbeOptions): Promise<readonly Finding[]> {
         remedy: "run folio doctor again",
       },
     ];
+  });
+}
+
+function openEnds(options: ProbeOptions): Promise<readonly Finding[]> {
+  return readOpenEnds(connect(options)).catch((error: Error) => {
+    if (FORBIDDEN.includes(errorCode(error))) return [];
+    const problem = `couldn't check for unfinished imports: ${error.message}`;
+    return [{ about: "the cluster", problem, remedy: "run folio doctor again" }];
   });
 }
 

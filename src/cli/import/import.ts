@@ -4,7 +4,7 @@ import { CommandFailure, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import { continuationAdvice } from "../../admin/import/deleted.js";
 import type { SeriesList } from "../../admin/import/group-by-series.js";
-import { usesDocuments } from "../../admin/import/issued-numbers.js";
+import { readDocumentUse } from "../../admin/import/issued-numbers.js";
 import { findProblem, type ImportPlan, type ImportRun, planImport } from "../../admin/import/plan.js";
 import {
   correctionLines,
@@ -20,6 +20,7 @@ import { fileNames, hasDocumentIds, type JoinedList, type ReadOptions } from "..
 import type { Finding } from "../../admin/import/reconcile.js";
 import { type Counts, dryRunImport, type Sender } from "../../admin/import/send.js";
 import { creationLines, readSingleTarget, readTarget, type Target } from "../../admin/import/target.js";
+import { type UnfinishedImport, unfinishedLines } from "../../admin/import/unfinished.js";
 import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { FolioError } from "../../client/error.js";
@@ -32,6 +33,7 @@ import { forEach, type Note } from "../base/many-sequences.js";
 import { isOutage } from "../base/sequence-outcomes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
+import { explainInterruption } from "./interruption.js";
 import { addListOptions, readList, withFileName } from "./list-options.js";
 import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
@@ -93,7 +95,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     const remarks = [...undatedLines(plan, target.today), ...documentLines(plan, list)];
     const notes = [...creation, ...list.notes, ...remarks, ...outcomeLines(target, plan, outcome)];
     writeListing(output, { prefix, ...toJson(plan, outcome), ...sourceJson(list), notes }, SERIES);
-    warn(drawnMeanwhileLines(outcome.counts));
+    warn([...drawnMeanwhileLines(outcome.counts), ...unfinishedLines(outcome.unfinished)]);
   };
   show(planLines(plan, list, target.today, true));
   const problem = findProblem(plan) ?? findMisfits(plan, options);
@@ -102,7 +104,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     throw new CommandFailure(exitCode.usage, `${fileNames(list)}: ${problem}`);
   }
   const { expected, write } = await prepare(client, target, list, plan, options, note);
-  const outcome = isWritten ? await write(note) : expected;
+  const outcome = isWritten ? await explainInterruption(list, options, write(note)) : expected;
   report(outcome);
   show([summarize(outcome, plan.voids.length)]);
   if (isWritten && tenantOf(prefix) !== "") await adviseOtherSequences(client, prefix, [tenantOf(prefix)]);
@@ -121,7 +123,7 @@ async function adviseOtherSequences(client: Api, pattern: string, tenants: reado
 /** Imports each tenant's rows into its own sequence. Every tenant is dry-run before any is written. */
 async function importTenants(pattern: string, paths: readonly string[], given: ImportOptions): Promise<void> {
   const client = connect(given);
-  const purpose = (await usesDocuments(client, pattern)) ? { usesDocuments: true } : {};
+  const purpose = await readDocumentUse(client, pattern);
   const { list, options, tenants } = await readTenantLists(client, pattern, paths, purpose, given);
   const show = (line: string) => options.output === "table" && writeLine(line);
   for (const line of sourceLines(list)) show(line);
@@ -130,7 +132,7 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
   const added = () => tenants.map(({ tenant }) => tenant).filter((tenant) => unused.has(tenant));
   const writers = new Map<string, (note: Note) => Promise<string>>();
   const imported: string[] = [];
-  const failure = await forEach(tenants, options.write ? options : { ...options, dryRun: true }, {
+  const finished = forEach(tenants, options.write ? options : { ...options, dryRun: true }, {
     atOnce: TENANTS_AT_ONCE,
     ...(options.write && { caution: "Until a tenant is done, a draw can repeat one of its old numbers" }),
     report: () => ({ written: options.write === true, new_tenants: added(), ...sourceJson(list), notes: list.notes }),
@@ -155,6 +157,7 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
       return detail;
     },
   }).catch((error: unknown) => (error instanceof CommandFailure ? error : Promise.reject(error)));
+  const failure = await (options.write ? explainInterruption(list, options, finished) : finished);
   const isReachable = failure === undefined || !isOutage(failure.exitCode);
   if (options.write && isReachable) await adviseOtherSequences(client, pattern, imported.sort());
   if (failure !== undefined) throw failure;
@@ -202,8 +205,9 @@ function planList({ formats: [definition] }: Target, list: JoinedList, options: 
 /** What the cluster's response adds to `planLines`. */
 function outcomeLines({ formats }: Target, plan: ImportPlan, outcome: Outcome): readonly string[] {
   if (outcome === NOT_CHECKED) return [];
-  const { isWritten, counts } = outcome;
-  return [...(isWritten ? [] : skippedLines(plan, formats[0], counts?.missing)), ...drawnMeanwhileLines(counts)];
+  const { isWritten, counts, unfinished } = outcome;
+  const skipped = isWritten ? [] : skippedLines(plan, formats[0], counts?.missing);
+  return [...skipped, ...drawnMeanwhileLines(counts), ...unfinishedLines(unfinished)];
 }
 
 /** Dry-runs the import of one sequence, alone or under a pattern. @returns what it would do, and a function that does it */
@@ -225,7 +229,9 @@ async function prepare(
   checking?.done({ isResult: false });
   const { counts, corrections } = dryRun;
   const closed = mode === undefined ? [] : pastPeriods(target.formats[0], plan, target.today);
-  const expected = { isWritten: false, counts, corrections, closed };
+  // A skipped end is a gap that no list has to fill, but a close may make that permanent.
+  const unfinished = dryRun.unfinished.filter(({ skipped, period }) => !skipped || closed.includes(period));
+  const expected = { isWritten: false, counts, corrections, closed, unfinished };
   notePreview(correctionLines(corrections));
   notePreview(outcomeLines(target, plan, { ...expected, isWritten: options.write === true }));
   const write = async (note: Note): Promise<Outcome> => {
@@ -236,7 +242,7 @@ async function prepare(
     for (const period of closed) {
       if (mode) await client.call("closePeriod", { prefix, period, mode, reason, client_id: clientId });
     }
-    return { isWritten: true, counts: written, corrections, closed };
+    return { isWritten: true, counts: written, corrections, closed, unfinished };
   };
   return { expected, write };
 }
@@ -263,10 +269,12 @@ export interface Outcome {
   readonly corrections: readonly Finding[];
   /** The names of the periods that are closed along with the import. */
   readonly closed: readonly string[];
+  /** The earlier imports that end beyond this list. */
+  readonly unfinished: readonly UnfinishedImport[];
 }
 
 /** The list has a problem, so the cluster wasn't asked. */
-const NOT_CHECKED: Outcome = { isWritten: false, counts: undefined, corrections: [], closed: [] };
+const NOT_CHECKED: Outcome = { isWritten: false, counts: undefined, corrections: [], closed: [], unfinished: [] };
 
 function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: number): string {
   if (counts === undefined) {
@@ -304,7 +312,7 @@ function sourceJson({ columns, examples, alternatives, sheets, assumedEncoding }
   };
 }
 
-function outcomeJson({ isWritten, counts, corrections, closed }: Outcome, voids: number): object {
+function outcomeJson({ isWritten, counts, corrections, closed, unfinished }: Outcome, voids: number): object {
   const { imported = 0, repeated = 0, drawnMeanwhile = [] } = counts ?? {};
   return {
     written: isWritten,
@@ -324,6 +332,7 @@ function outcomeJson({ isWritten, counts, corrections, closed }: Outcome, voids:
       document_date: listedDates[0],
     })),
     drawn_meanwhile: drawnMeanwhile,
+    unfinished_imports: unfinished,
   };
 }
 
@@ -393,7 +402,7 @@ function explainFailure(error: FolioError, batch: readonly ImportRun[], prefix: 
   }
   // Retrying won't help, so say what will.
   if (error.field.endsWith("document_ref"))
-    return `${sentence}. If the list uses different document ids than your draws, use --no-documents`;
+    return `${sentence}. If the list uses different document ids than your draws, use --no-documents. Otherwise correct or remove that row, so that the other documents keep their numbers`;
   if (!/\bdrawn\b/.test(error.message)) return sentence;
   return `${sentence}. folio reconcile ${prefix} FILE compares the list with Folio's numbers, and folio correct-date changes a date`;
 }

@@ -5,7 +5,7 @@ import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
 import { dateAdvice } from "../../admin/import/date-advice.js";
 import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { describeDates, documentNotes, sourceLines } from "../../admin/import/preview.js";
+import { describeDates, documentNotes, secondNumberAdvice, sourceLines } from "../../admin/import/preview.js";
 import {
   fileNames,
   hasDocumentIds,
@@ -14,6 +14,7 @@ import {
   type ReadOptions,
 } from "../../admin/import/read-files.js";
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
+import { readUnfinished, unfinishedLines } from "../../admin/import/unfinished.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
@@ -66,11 +67,11 @@ async function reconcile(
   const client = connect(given);
   const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
   const { list: numbers, options } = await readList([path, ...more], sequence, given);
-  const { reconciliation, findings, summary, advice } = await compare(client, sequence, numbers, options);
+  const { reconciliation, findings, summary, advice, warnings } = await compare(client, sequence, numbers, options);
   const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
   const { columns, examples, alternatives } = numbers;
-  const notes = [...numbers.notes, ...documentNotes(reconciliation, numbers)];
+  const notes = [...numbers.notes, ...documentNotes(reconciliation, numbers), ...warnings];
   const report = { prefix, ...counts, columns, examples, alternatives, notes, findings: findings.map(toJson) };
   writeListing(options.output, report, FINDINGS, () => {
     for (const line of sourceLines(numbers)) writeLine(line);
@@ -127,12 +128,18 @@ async function compare(client: Api, sequence: ListedSequence, list: JoinedList, 
   const findings = reconciliation.findings();
   const { numbersListed, numbersIssued } = reconciliation;
   const summary = `${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`;
+  const ends = await readUnfinished(client, { prefix: formats[0].prefix, period: options.period });
+  const warnings = [
+    ...secondNumberAdvice(findings, reconciliation),
+    ...unfinishedLines(ends.filter(({ skipped }) => !skipped)),
+  ];
   const advice = [
     ...(await dateAdvice(client, sequence, findings, reconciliation)),
     ...suggestOptions(reconciliation, findings, options),
     ...documentNotes(reconciliation, list),
+    ...warnings,
   ];
-  return { reconciliation, findings, summary, advice };
+  return { reconciliation, findings, summary, advice, warnings };
 }
 
 function parsePeriod(definition: Definition, name: string): Days {

@@ -35,13 +35,15 @@ export async function readTenantLists<Options extends ReadOptions>(
   client: Api,
   pattern: string,
   paths: readonly string[],
-  purpose: Pick<ListedSequence, "usesDocuments" | "isComparison">,
+  purpose: Pick<ListedSequence, "usesDocuments" | "earlierEnds" | "isComparison">,
   given: Options,
 ) {
   const name = localName(pattern);
   const copies = new Map<string, Definition>();
   for await (const copy of items(client, "listSequences", { prefix: pattern })) copies.set(tenantOf(copy.prefix), copy);
-  const { list, options } = await readList(paths, { ...(await readShared(client, name, copies)), ...purpose }, given);
+  const shared = await readShared(client, name, copies);
+  const sequence = { ...shared, ...purpose, ...(shared.usesDocuments && { earlierEnds: [] }) };
+  const { list, options } = await readList(paths, sequence, given);
   const { byTenant, emptyLines } = splitRows(list);
   const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
   const problems = await findIdProblems(client, byTenant, added, { name, column: list.columns.tenant ?? "" });

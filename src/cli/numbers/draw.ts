@@ -1,4 +1,5 @@
 import { Command, Option } from "commander";
+import { unfinishedLines } from "../../admin/import/unfinished.js";
 import type { Body, Replayable } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -157,12 +158,10 @@ export function statusCommand(): Command {
     async (prefix: string, options: DrawOptions & { readonly consistency?: "linearizable" | "local" }) => {
       const request = { prefix, consistency: options.consistency, ...scopeFields(options) };
       const body = await connect(options).call("getStatus", request);
-      writeRecord(
-        options.output,
-        body,
-        CSV_COLUMNS.status,
-        options.output === "table" && process.stdout.isTTY ? LEGACY_FIELDS : [],
-      );
+      if (options.output !== "table") return writeRecord(options.output, body, CSV_COLUMNS.status);
+      const { unfinished_imports: unfinished = [], ...status } = body;
+      writeRecord(options.output, status, CSV_COLUMNS.status, process.stdout.isTTY ? LEGACY_FIELDS : []);
+      for (const line of unfinishedLines(unfinished)) writeLine(line);
     },
   );
 }

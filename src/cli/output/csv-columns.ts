@@ -23,7 +23,7 @@ export const CSV_COLUMNS = {
     ...["prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released"],
     ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
     ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
-    ...["refusal", "refusal_code"],
+    ...["refusal", "refusal_code", "unfinished_imports"],
   ],
   definition: [
     ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
@@ -35,6 +35,7 @@ export const CSV_COLUMNS = {
   suspension: ["tenant", "suspended", "changed", "warning"],
   reset: ["success", "message", "old_value", "new_value", "reset_id"],
   skippingEnded: ["message", "was_skipping"],
+  importGivenUp: ["message", "message_id"],
   closing: ["message", "period", "mode", "first_day", "last_day"],
   correctedDate: ["full_number", "old_document_date", "document_date", "changed", "warnings"],
   key: ["name", "role", "prefixes", "sites", "calls_per_minute", "key", "warning"],

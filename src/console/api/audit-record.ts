@@ -30,7 +30,9 @@ export function describeAction(record: AuditEntry): string {
     case "voided":
       return "voided";
     case "takenOver":
-      return "imported from another system";
+      return record.count === 0 ? `had an import up to ${record.last_numbers} started` : "imported from another system";
+    case "importGivenUp":
+      return `had its import up to ${record.last_numbers} given up`;
     case "reserved":
       return `reserved for ${span((record.limit_ms ?? 0) / 1000)}`;
     case "reset":

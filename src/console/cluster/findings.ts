@@ -5,6 +5,7 @@ import { issuesNumbers } from "../../admin/doctor/outage.js";
 import { securityReport } from "../../admin/doctor/security-report.js";
 import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
+import { readOpenEnds } from "../../admin/doctor/unfinished-imports.js";
 import type { Connection } from "../api/connection.js";
 
 /** Problems that need attention, as `folio doctor` finds them. */
@@ -30,11 +31,11 @@ export interface Attention {
 export async function loadFindings(connection: Connection): Promise<Findings> {
   const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
   // Without a majority, or with a restricted key, the nodes' own findings are still shown.
-  const overlaps = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
-    ? await readOverlaps(connection).catch(() => [])
+  const ofSequences = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
+    ? (await Promise.all([readOverlaps, readOpenEnds].map((read) => read(connection).catch(() => [])))).flat()
     : [];
   const stops = issuesNumbers(reports) ? await readStops(connection, reports) : [];
-  const findings = [...diagnose(reports, Date.now()), ...stops, ...overlaps].map(({ alert, ...finding }) => {
+  const findings = [...diagnose(reports, Date.now()), ...stops, ...ofSequences].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
   });
   const safety = (securityReport(reports) ?? []).map(({ nodes, problem, remedy, is_exposed: isUrgent }) => {

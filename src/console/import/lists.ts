@@ -9,6 +9,7 @@ import {
   documentNotes,
   drawnMeanwhileLines,
   planLines,
+  secondNumberAdvice,
   skippedLines,
   sourceLines,
 } from "../../admin/import/preview.js";
@@ -22,6 +23,7 @@ import {
 import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
 import { type Counts, dryRunImport, type Sender } from "../../admin/import/send.js";
 import { checkNewSequence, readSingleTarget } from "../../admin/import/target.js";
+import { readUnfinished, unfinishedLines } from "../../admin/import/unfinished.js";
 import type { Answer, Question } from "../../admin/number-lists/question.js";
 import type { Definition } from "../../admin/responses.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
@@ -108,6 +110,7 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
     lines: [
       ...notes,
       ...drawnMeanwhileLines(expected.counts),
+      ...unfinishedLines(expected.unfinished.filter(({ skipped }) => !skipped)),
       ...sourceLines(list),
       ...planLines(plan, list, target.today, false),
       ...(misfits.length === 0 ? [] : [`rows ignored because they don't match the format: ${misfits.length}`]),
@@ -146,10 +149,15 @@ export async function compare(request: ListRequest): Promise<Comparison> {
     const what = [FINDING_TEXTS[finding.kind], describeDates(finding)].filter((text) => text !== "").join(": ");
     return { ...finding, what, lineNumbers: abridge(finding.lines) };
   });
+  const ends = await readUnfinished(request.connection, { prefix: request.prefix });
   const { numbersListed: listed, numbersIssued: issued } = reconciliation;
   return {
     lines: [...sourceLines(list), ...documentNotes(reconciliation, list)],
-    advice: await dateAdvice(request.connection, sequence, findings, reconciliation),
+    advice: [
+      ...(await dateAdvice(request.connection, sequence, findings, reconciliation)),
+      ...secondNumberAdvice(findings, reconciliation),
+      ...unfinishedLines(ends.filter(({ skipped }) => !skipped)),
+    ],
     listed,
     issued,
     findings,

@@ -33,6 +33,7 @@ const KINDS: readonly (readonly [string, string])[] = [
   ["configured", "settings changed"],
   ["periodClosed", "periods closed"],
   ["takenOver", "numbers imported"],
+  ["importGivenUp", "imports given up"],
   ["deleted", "sequences deleted"],
   ["dateCorrected", "dates corrected"],
   ["explained", "explanations"],

@@ -1,3 +1,4 @@
+import { checkUnfinished } from "../../admin/import/unfinished.js";
 import {
   auditorFile,
   closingWarnings,
@@ -27,7 +28,9 @@ function loadFigures(connection: Connection, prefix: string, period: string, sig
 /** Loads a period's report, worded as `folio report` words it, and what to do and know before it is closed. */
 export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
   const figures = await loadFigures(connection, prefix, period, signal);
+  const unfinished = await checkUnfinished(signal ? connection.until(signal) : connection, prefix, period);
   const work = [
+    ...(unfinished.hasOpenEnd && figures.mode !== "hard" ? ["an unfinished import"] : []),
     ...(hasUnconfirmed(figures) ? [pluralize(figures.unconfirmed ?? 0, "unconfirmed number")] : []),
     ...(figures.reserved > 0 && figures.mode !== "hard" ? [pluralize(figures.reserved, "reserved number")] : []),
   ];
@@ -37,7 +40,7 @@ export async function loadReview(connection: Connection, prefix: string, period:
     fileName: `${reportName(figures)}.json`,
     /** A sequence with any of this is left out when several are closed together. */
     work,
-    warnings: (isHard: boolean) => closingWarnings(figures, isHard),
+    warnings: (isHard: boolean) => [...closingWarnings(figures, isHard), ...unfinished.warnings],
   };
 }
 

@@ -11,6 +11,7 @@ import { type Column, Table } from "../components/table.js";
 import { capitalised, count, fieldLabel, instant, span } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
 import { ImportList } from "../import/import-list.js";
+import { UnfinishedImports } from "../import/unfinished-imports.js";
 import { saveAs } from "../page.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
@@ -129,6 +130,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
       {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
       {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
+      <UnfinishedImports imports={status.value?.unfinished_imports} />
       {definition !== undefined && (
         <Ranges definition={definition} counter={status.value?.current_counter} onDone={refresh} />
       )}

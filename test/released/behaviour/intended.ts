@@ -10,5 +10,12 @@ export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
       differences: [/^GET .*audit\?document_ref=0B9C6F1E/],
       explanation: "ignore the letter case of a UUID",
     },
+    {
+      differences: [
+        /^GET gaps\/OLD: body\.gaps\[0\]\.reason: "unfinished import/,
+        /\.reason: "unfinished import.* -> "skipped for an import up to/,
+      ],
+      explanation: "names this record instead of the draw",
+    },
   ],
 };

@@ -1,0 +1,61 @@
+import { shellWord } from "../../lib/shell-word.js";
+import { type Api, isUnsupported } from "../calls.js";
+import { errorCode, FORBIDDEN } from "../errors.js";
+import type { Body, Request } from "../responses.js";
+
+/** What the command line and the console say about imports that haven't reached the end of their list. */
+
+export type UnfinishedImport = Body<"listUnfinishedImports">["imports"][number];
+
+const SHOWN_MAX = 10;
+
+/** Nodes before 0.12.0 list none. */
+export function readUnfinished(
+  client: Api,
+  request: Request<"listUnfinishedImports">,
+): Promise<readonly UnfinishedImport[]> {
+  return client.call("listUnfinishedImports", request).then(
+    ({ imports }) => imports,
+    (error: unknown) => (isUnsupported(error) ? [] : Promise.reject(error)),
+  );
+}
+
+/** "an import up to INV2025-0500 is unfinished (started by admin on 2026-11-20), so the next draw there skips past that number" */
+export function describeUnfinished(end: UnfinishedImport): string {
+  const { last_full_number: number, noted_by: principal, noted_at: time, skipped } = end;
+  const started = time === "" ? "" : ` (started by ${principal} on ${time.slice(0, "YYYY-MM-DD".length)})`;
+  const effect = skipped ? "and its missing numbers are a gap" : "so that counter's next draw skips past this number";
+  return `an import up to ${number} is unfinished${started}, ${effect}`;
+}
+
+/** Ends with the command, so that no punctuation follows it. */
+export function unfinishedRemedy({ prefix, last_full_number: number, skipped }: UnfinishedImport): string {
+  const finish = "run that import again with its whole list";
+  if (skipped) return finish;
+  const names = `${prefix} ${shellWord(number)}`;
+  const words = number.startsWith("-") ? `--reason TEXT -- ${names}` : `${names} --reason TEXT`;
+  return `${finish}. If that number is a mistake, give it up afterwards: folio give-up-import ${words}`;
+}
+
+export function unfinishedLines(imports: readonly UnfinishedImport[]): readonly string[] {
+  const lines = imports
+    .slice(0, SHOWN_MAX)
+    .map((end) => `Warning: ${describeUnfinished(end)}. First ${unfinishedRemedy(end)}`);
+  const rest = imports.length - lines.length;
+  return rest === 0 ? lines : [...lines, `… and ${rest} more unfinished imports: see folio status -o json`];
+}
+
+/** What to know before a period is closed. It must not prevent the close, so a failure becomes a warning too. */
+export async function checkUnfinished(client: Api, prefix: string, period: string) {
+  try {
+    const imports = await readUnfinished(client, { prefix, period });
+    const effect = "Once the period is closed permanently, its missing numbers can never be imported.";
+    const warnings = imports.length === 0 ? [] : [...unfinishedLines(imports), effect];
+    return { warnings, hasOpenEnd: imports.some(({ skipped }) => !skipped) };
+  } catch (error) {
+    // The close itself reports a wrong prefix, period or key.
+    const isReported = ["NOT_FOUND", "VALIDATION_ERROR", ...FORBIDDEN].includes(errorCode(error));
+    const failure = `The period couldn't be checked for unfinished imports: ${(error as Error).message}`;
+    return { warnings: isReported ? [] : [failure], hasOpenEnd: false };
+  }
+}

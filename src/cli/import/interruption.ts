@@ -1,0 +1,26 @@
+import type { JoinedList, ReadOptions } from "../../admin/import/read-files.js";
+import { exitWithSignal, stopSignals } from "../base/signals.js";
+
+/** Waits for an import, and says what is left to do if a signal ends it. */
+export async function explainInterruption<Result>(
+  list: JoinedList,
+  { documents }: ReadOptions,
+  running: Promise<Result>,
+): Promise<Result> {
+  // Once a draw has named a document, another run would ask about the columns that this one left alone.
+  const mayAsk = documents !== false && list.files.every(({ columns }) => columns.document === undefined);
+  const option = mayAsk && list.alternatives.document !== undefined ? ", with --no-documents" : "";
+  const stop = () => {
+    for (const signal of stopSignals) process.off(signal, onSignal);
+  };
+  const onSignal = (signal: NodeJS.Signals) => {
+    stop();
+    const lines = [
+      `\nThe import was interrupted. To finish it, run the same command again${option}.`,
+      "If the list has a mistake, correct it first: the import then says what else to do. folio status shows what is unfinished.",
+    ];
+    process.stderr.write(`${lines.join("\n")}\n`, () => exitWithSignal(signal));
+  };
+  for (const signal of stopSignals) process.on(signal, onSignal);
+  return running.finally(stop);
+}
