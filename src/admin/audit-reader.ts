@@ -1,7 +1,7 @@
 import { isPattern, tenantOf } from "../sequence/tenants.js";
 import type { Api } from "./calls.js";
 import { PAGE, pages } from "./pages.js";
-import type { Body, Gap } from "./responses.js";
+import type { Gap } from "./responses.js";
 
 /** The fields that read a tenant's sequence as an unused copy of the shared definition, if it doesn't exist yet. */
 export function orShared(prefix: string) {
@@ -11,22 +11,6 @@ export function orShared(prefix: string) {
 /** The endpoint for the audit trail of a sequence, a pattern, or everything. Only the first fails if there is no such sequence. */
 export function trailOf(prefix: string | undefined) {
   return prefix === undefined || isPattern(prefix) ? "listAllRecords" : "listRecords";
-}
-
-export type Tenant = Body<"listTenants">["tenants"][number];
-
-/** Lists the tenants, or those whose id contains `search` in any letter case, until there are enough. */
-export async function findTenants(
-  client: Api,
-  query: { readonly search?: string | undefined; readonly limit?: number } = {},
-  isEnough: (found: readonly Tenant[]) => boolean = () => false,
-): Promise<readonly Tenant[]> {
-  const found: Tenant[] = [];
-  for await (const page of pages(client, "listTenants", { limit: PAGE, ...query })) {
-    found.push(...page.tenants);
-    if (isEnough(found)) break;
-  }
-  return found;
 }
 
 /** A node looks each gap up in the log, and the cost varies widely, so the page size adapts to the response time. */

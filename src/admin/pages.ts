@@ -60,10 +60,11 @@ export async function first<Entry>(all: AsyncIterable<Entry>, isWanted = (_: Ent
 }
 
 /** Collects at most `most` wanted items. @returns them, and whether the list has no others */
-export async function collect<Entry>(all: AsyncIterable<Entry>, most: number, isWanted = (_: Entry): unknown => true) {
+export async function collect<Entry>(all: AsyncIterable<Entry>, most = Infinity, isWanted?: (one: Entry) => unknown) {
   const entries: Entry[] = [];
   for await (const entry of all) {
-    if (isWanted(entry) && entries.push(entry) > most) return { entries: entries.slice(0, most), isComplete: false };
+    if (isWanted && !isWanted(entry)) continue;
+    if (entries.push(entry) > most) return { entries: entries.slice(0, most), isComplete: false };
   }
   return { entries, isComplete: true };
 }

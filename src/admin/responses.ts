@@ -60,6 +60,7 @@ export type Member = Cluster["nodes"][number];
 export type Definition = Body<"getSequence">;
 export type Status = Body<"getStatus">;
 export type FoundNumbers = Extract<Body<"findNumbers">, { numbers: unknown }>;
+export type Tenant = Body<"listTenants">["tenants"][number];
 export type Gap = Body<"listGaps">["gaps"][number];
 export type Unconfirmed = Body<"listUnconfirmed">["numbers"][number];
 export type Planned = Body<"planSequences">["sequences"][number];

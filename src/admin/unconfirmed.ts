@@ -5,11 +5,6 @@ import type { Unconfirmed } from "./responses.js";
 
 /** The numbers that a period's report counts as unconfirmed. The command line and the console share this. */
 
-export interface UnconfirmedList {
-  readonly entries: readonly Unconfirmed[];
-  readonly isComplete: boolean;
-}
-
 interface Selection {
   /** RFC 3339. */
   readonly since?: string;
@@ -22,11 +17,7 @@ const PAGE = 200;
 const SHOWN_AT_CLOSE = 20;
 const END_OF_TIME = "2999-01-01T00:00:00Z";
 
-export function readUnconfirmed(
-  client: Api,
-  prefix: string,
-  { since, before, most, isWanted }: Selection,
-): Promise<UnconfirmedList> {
+export function readUnconfirmed(client: Api, prefix: string, { since, before, most, isWanted }: Selection) {
   const request = { prefix, drawn_since: since, drawn_before: before, limit: PAGE };
   return collect(items(client, "listUnconfirmed", request), most, isWanted);
 }
@@ -36,7 +27,7 @@ export async function readUnconfirmedOf(
   client: Api,
   { prefix, first_day: first, last_day: last, first_record_time: since }: PeriodReport,
   { before = END_OF_TIME, most }: { readonly before?: string; readonly most: number },
-): Promise<UnconfirmedList> {
+) {
   if (Date.parse(since) >= Date.parse(before)) return { entries: [], isComplete: true };
   const isWanted = ({ document_date: date }: Unconfirmed) => date >= first && date <= last;
   return readUnconfirmed(client, prefix, { since, before, most, isWanted });

@@ -3,21 +3,16 @@ import { ANY, withTenant } from "../../sequence/tenants.js";
 import type { Api } from "../calls.js";
 import { FORBIDDEN, unless } from "../errors.js";
 import { readConfig } from "../format-history.js";
-import { first, items, PAGE, pages } from "../pages.js";
-import type { Body } from "../responses.js";
+import { collect, items, PAGE } from "../pages.js";
+import type { AuditEntry } from "../responses.js";
 
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];
 
 /** Says how a deleted sequence can continue after its last number. A reset to a lower one is rejected, and names the right one. */
 export async function continuationAdvice(client: Api, prefix: string): Promise<string> {
-  const issuesOf = ({ records }: Body<"listRecords">) =>
-    records.filter(({ kind, ranges }) => ISSUING.includes(kind) && ranges?.length);
-  const trail = pages(client, "listRecords", { prefix, order: "desc", limit: PAGE });
-  const page = await unless(
-    [...FORBIDDEN, "NOT_FOUND"],
-    first(trail, (one) => issuesOf(one).length),
-  );
-  const issues = page === undefined ? [] : issuesOf(page);
+  const isIssue = ({ kind, ranges }: AuditEntry) => ISSUING.includes(kind) && ranges?.length;
+  const latest = collect(items(client, "listRecords", { prefix, order: "desc" }), PAGE, isIssue);
+  const issues = (await unless([...FORBIDDEN, "NOT_FOUND"], latest))?.entries ?? [];
   const { period = "", scope_key: scopeKey = "", epoch } = issues[0] ?? {};
   const own = issues.filter(
     (one) => (one.period ?? "") === period && (one.scope_key ?? "") === scopeKey && one.epoch === epoch,

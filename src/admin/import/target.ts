@@ -1,11 +1,11 @@
 import { describeDifference, isPlaceholder, plainId } from "../../sequence/tenant-typos.js";
 import { tenantOf } from "../../sequence/tenants.js";
-import { findTenants } from "../audit-reader.js";
 import type { Api } from "../calls.js";
 import { CommandFailure } from "../errors.js";
 import { exitCode } from "../exit-code.js";
 import { parseDefinition, readConfig } from "../format-history.js";
 import { localDayReader } from "../number-lists/date-column.js";
+import { collect, items } from "../pages.js";
 import type { Body } from "../responses.js";
 import { deletedWarning } from "./deleted.js";
 import { readDocumentUse } from "./issued-numbers.js";
@@ -61,8 +61,8 @@ export interface MisspeltTenant {
 export async function findMisspeltTenants(client: Api, ids: readonly string[]): Promise<readonly MisspeltTenant[]> {
   const [first, second] = ids;
   if (first === undefined) return [];
-  const found = await findTenants(client, { search: second === undefined ? plainId(first) : undefined });
-  const known = new Set(found.map(({ tenant }) => tenant));
+  const found = items(client, "listTenants", { search: second === undefined ? plainId(first) : undefined });
+  const known = new Set((await collect(found)).entries.map(({ tenant }) => tenant));
   const spellings = new Map<string, string[]>();
   for (const id of new Set([...known, ...ids])) spellings.set(plainId(id), [...(spellings.get(plainId(id)) ?? []), id]);
   return ids.flatMap((tenant): MisspeltTenant[] => {

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { type ExitCode, exitCode, exitCodeOf } from "../../admin/exit-code.js";
-import { items } from "../../admin/pages.js";
+import { collect, items } from "../../admin/pages.js";
 import type { Definition } from "../../admin/responses.js";
 import { FolioError } from "../../client/error.js";
 import { fileStem } from "../../sequence/tenants.js";
@@ -78,9 +78,7 @@ export function rejectDryRun({ dryRun }: ManyOptions): void {
 }
 
 export async function listSequences(pattern: string, options: ConnectionOptions): Promise<Definition[]> {
-  const sequences: Definition[] = [];
-  for await (const sequence of items(connect(options), "listSequences", { prefix: pattern })) sequences.push(sequence);
-  return sequences;
+  return (await collect(items(connect(options), "listSequences", { prefix: pattern }))).entries;
 }
 
 /** Runs `forEach` on the sequences that a pattern selects. */

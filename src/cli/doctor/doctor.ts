@@ -1,6 +1,5 @@
 import { stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
-import { findTenants } from "../../admin/audit-reader.js";
 import { type Api, isUnsupported } from "../../admin/calls.js";
 import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
 import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
@@ -10,7 +9,7 @@ import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { readOpenEnds } from "../../admin/doctor/unfinished-imports.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { first, items, pages } from "../../admin/pages.js";
+import { collect, first, items, pages } from "../../admin/pages.js";
 import type { AuditEntry } from "../../admin/responses.js";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { findStartupError } from "../../raft/data-dir/local-folders.js";
@@ -120,7 +119,7 @@ const NOTES_MAX = 100;
 async function tenantNotes(options: ProbeOptions): Promise<string[]> {
   try {
     const client = connect(options);
-    const ids = (await findTenants(client)).map(({ tenant }) => tenant);
+    const ids = (await collect(items(client, "listTenants", {}))).entries.map(({ tenant }) => tenant);
     if (tenantFindings(ids).length === 0) return [];
     const shared = items(client, "listSequences", { prefix: ANY });
     const open = await unless(

@@ -105,10 +105,8 @@ function splitRows(list: JoinedList) {
 export async function missingSequenceLines(client: Api, name: string, tenants: readonly string[]) {
   const lacking = new Set<string>();
   const names: string[] = [];
-  for await (const { prefix: other, tenant_required: isRequired, per_tenant } of items(client, "listSequences", {
-    prefix: ANY,
-  })) {
-    if (other === name || !per_tenant || !isRequired) continue;
+  for await (const { prefix: other, ...shared } of items(client, "listSequences", { prefix: ANY })) {
+    if (other === name || !shared.per_tenant || !shared.tenant_required) continue;
     const copies = new Set<string>();
     const pattern = tenants.length === 1 ? withTenant(tenants[0] ?? "", ANY) : withTenant(ANY, other);
     for await (const { prefix } of items(client, "listSequences", { prefix: pattern })) copies.add(prefix);

@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import { list, property } from "../../admin/json.js";
 import { PAGE, type Page } from "../../admin/pages.js";
+import { type Request } from "../../admin/responses.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
@@ -94,11 +95,6 @@ interface PageOptions {
   readonly after?: string;
 }
 
-interface PageQuery {
-  readonly limit: number | undefined;
-  readonly after: string | undefined;
-}
-
 /**
  * Writes one page and the cursor of the next, which goes to stderr for CSV. Writes all pages with --all, and for CSV
  * without --limit.
@@ -106,7 +102,7 @@ interface PageQuery {
 export async function writePages(
   { output, all, limit, after }: PageOptions,
   listing: Listing,
-  read: (query: PageQuery) => AsyncIterable<Page>,
+  read: (query: Pick<Request<"listSequences">, "limit" | "after">) => AsyncIterable<Page>,
 ): Promise<void> {
   const isFile = output === "csv" && limit === undefined;
   let isContinuation = false;

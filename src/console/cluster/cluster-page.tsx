@@ -60,11 +60,9 @@ export function ClusterPage() {
 /** Lists the changes to keys, nodes and the clock from before the page was opened. */
 function EarlierChanges() {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded(
-    (signal) =>
-      first(pages(connection.until(signal), "listAllRecords", { kind: "cluster", order: "desc", limit: EVENTS_MAX })),
-    "cluster",
-  );
+  const request = { kind: "cluster", order: "desc", limit: EVENTS_MAX } as const;
+  const load = (signal: AbortSignal) => first(pages(connection.until(signal), "listAllRecords", request));
+  const { value, error, reload } = useLoaded(load, "cluster");
   return (
     <>
       <Failure error={error} onRetry={reload} />

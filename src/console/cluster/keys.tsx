@@ -24,10 +24,8 @@ const DAY_SECONDS = 86_400;
 export function Keys() {
   const { connection, patterns, showToast } = useShared();
   const [newKey, setNewKey] = useState<NewKey>();
-  const { value, error, reload } = useLoaded(
-    (signal) => connection.call("listKeys", { with_keyless: true }, { signal }),
-    "keys",
-  );
+  const load = (signal: AbortSignal) => connection.call("listKeys", { with_keyless: true }, { signal });
+  const { value, error, reload } = useLoaded(load, "keys");
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const create = async ({ name = "", role = "", prefixes = "" }: Readonly<Record<string, string>>): Promise<void> => {
     setNewKey(await connection.call("makeKey", { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) }));

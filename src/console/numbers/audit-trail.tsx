@@ -101,13 +101,9 @@ export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
     to: startOfDay(given("to"), 1),
   };
   const after = given("after");
-  const { value, error, reload } = useLoaded(
-    (signal) =>
-      first(
-        pages(connection.until(signal), "listAllRecords", { ...filters, prefix, after, order: "desc", limit: PAGE }),
-      ),
-    `${prefix} ${JSON.stringify(filters)} ${after}`,
-  );
+  const request = { ...filters, prefix, after, order: "desc", limit: PAGE } as const;
+  const load = (signal: AbortSignal) => first(pages(connection.until(signal), "listAllRecords", request));
+  const { value, error, reload } = useLoaded(load, JSON.stringify(request));
   const filter = (event: SubmitEvent): void => {
     event.preventDefault();
     const wanted = [...new FormData(event.currentTarget as HTMLFormElement)];

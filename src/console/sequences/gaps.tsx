@@ -25,10 +25,8 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
   // Unless each site has its own counter, a gap doesn't show which site reserved it.
   const maySettle = ({ scope_key: key }: Gap) =>
     may("drawer") && (!key.startsWith("site=") || coversScope(shared, key));
-  const { value, error, reload } = useLoaded(
-    (signal) => first(pages(connection.until(signal), "listGaps", { prefix, limit: SHOWN })),
-    `${prefix} ${round}`,
-  );
+  const load = (signal: AbortSignal) => first(pages(connection.until(signal), "listGaps", { prefix, limit: SHOWN }));
+  const { value, error, reload } = useLoaded(load, `${prefix} ${round}`);
   const columns: readonly Column<Gap>[] = [
     {
       title: "Number",

@@ -79,12 +79,9 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
   const { value, error } = useLoaded(
     async (signal) => {
       if (where[scope] === "") return undefined;
+      const request = { ...where, prefix, or_shared: definition.version === 0 || undefined };
       const [status, { checkNewSequence, numberWriter }] = await Promise.all([
-        connection.call(
-          "getStatus",
-          { ...where, prefix, or_shared: definition.version === 0 || undefined },
-          { signal },
-        ),
+        connection.call("getStatus", request, { signal }),
         loadLists(),
       ]);
       // A misspelt id is reported when the form is submitted.

@@ -99,11 +99,8 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   // Before its first use, a tenant's sequence is shown as the copy that it will be.
   const request = orShared(prefix);
   const status = useLoaded((signal) => connection.call("getStatus", request, { signal }), prefix, EVERY_MS);
-  const {
-    value: definition,
-    error,
-    reload,
-  } = useLoaded((signal) => connection.call("getDefinition", request, { signal }), prefix);
+  const load = (signal: AbortSignal) => connection.call("getDefinition", request, { signal });
+  const { value: definition, error, reload } = useLoaded(load, prefix);
   const exists = definition !== undefined && definition.version > 0;
   // With tenant_required, only the copies have numbers, unless it issued some before.
   const isCounted = definition?.tenant_required !== true;

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
-import { findTenants, type Tenant } from "../../admin/audit-reader.js";
+import { first, items } from "../../admin/pages.js";
+import { type Tenant } from "../../admin/responses.js";
 import type { Connection } from "../api/connection.js";
 import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
@@ -15,8 +16,8 @@ const EVERY_MS = 10_000;
 export function useTenant(connection: Connection, id: string, principal: string | undefined) {
   const isWanted = ({ tenant }: Tenant) => id === "" || tenant === id;
   const query = id === "" ? { limit: 1 } : { search: id };
-  const find = (signal: AbortSignal) => findTenants(connection.until(signal), query, (found) => found.some(isWanted));
-  return useLoaded(async (signal) => (await find(signal)).find(isWanted), `${id} ${principal}`, EVERY_MS);
+  const find = (signal: AbortSignal) => first(items(connection.until(signal), "listTenants", query), isWanted);
+  return useLoaded(find, `${id} ${principal}`, EVERY_MS);
 }
 
 /** Shows whose data the pages show, and switches to another tenant. @param page where a switch leads */
@@ -38,11 +39,13 @@ function TenantList({ page, onClose }: { readonly page: string; readonly onClose
   const [text, setText] = useState("");
   const search = useDebounced(text.trim(), 150);
   const { value, error, reload } = useLoaded(async (signal) => {
-    const isExact = ({ tenant }: Tenant) => tenant === search;
-    // The search goes on until it has the exact match, because "1" is part of many ids.
-    const isEnough = (found: readonly Tenant[]) => found.length > SHOWN_MAX && (search === "" || found.some(isExact));
-    const found = await findTenants(connection.until(signal), { search }, isEnough);
-    return [...found.filter(isExact), ...found.filter((one) => !isExact(one))];
+    const found: Tenant[] = [];
+    for await (const one of items(connection.until(signal), "listTenants", { search })) {
+      found[one.tenant === search ? "unshift" : "push"](one);
+      // The search goes on until it has the exact match, because "1" is part of many ids.
+      if (found.length > SHOWN_MAX && (search === "" || found[0]?.tenant === search)) break;
+    }
+    return found;
   }, search);
   // The results of an earlier search must not be chosen by a quick Enter.
   const found = search === text.trim() ? value : undefined;

@@ -1,9 +1,9 @@
-import { sentence } from "../format.js";
 import { useState } from "preact/hooks";
-import { findTenants } from "../../admin/audit-reader.js";
+import { first, items } from "../../admin/pages.js";
 import { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, ReasonField } from "../components/field.js";
+import { sentence } from "../format.js";
 import { loadLists } from "../import/load-lists.js";
 import { linkTo } from "../router.js";
 import { useShared } from "../state.js";
@@ -16,8 +16,8 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
   /** The id whose deleted sequence the user was told about. */
   const [deleted, setDeleted] = useState<string>();
   const add = async ({ tenant: id = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    const found = await findTenants(connection, { search: id });
-    const twin = found.find(({ tenant }) => tenant !== id && tenant.toLowerCase() === id.toLowerCase());
+    const isTwin = ({ tenant }: { tenant: string }) => tenant !== id && tenant.toLowerCase() === id.toLowerCase();
+    const twin = await first(items(connection, "listTenants", { search: id }), isTwin);
     if (twin !== undefined && warned !== id) {
       setWarned(id);
       throw new Error(`${twin.tenant} already exists. If ${id} is a different company, choose “Add tenant” again.`);
