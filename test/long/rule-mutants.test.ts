@@ -19,6 +19,7 @@ const FROM: Readonly<Record<string, number>> = {
   "unguarded-fill": 935,
   "wrong-code": 97,
   "wrong-next": 48,
+  "promised-number": 1146,
   "import-by-counter": 54,
   "archive-ignored": 487,
   "clipped-distance": 150,

@@ -215,6 +215,8 @@ folio verify inv.ndjson -o json
 ! folio verify orders.ndjson -o json
 folio checkpoints INV -o *
 GET status/INV
+folio config set GST --profile india --template {PREFIX}/{SEQ:4} -o json
+GET status/GST
 ! GET status/NONE
 GET audit/INV?limit=3
 GET audit/INV?limit=3&after=$next

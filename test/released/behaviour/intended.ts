@@ -7,6 +7,10 @@ import type { Intended } from "./differences.js";
 export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
   "825b8bbd": [
     {
+      differences: [/(?:status\/|\/GetStatus\b).*: body\.remaining: /],
+      explanation: "it is no longer null where a profile limits a number's length",
+    },
+    {
       differences: [/^GET .*audit\?document_ref=0B9C6F1E/],
       explanation: "ignore the letter case of a UUID",
     },

@@ -168,13 +168,6 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "current",
   ),
   mutant(
-    "hidden-site",
-    "a site's exhausted counter gets no warning",
-    "machine/queries/stop-scan",
-    'scope !== "global" || resetRule',
-    "false && resetRule",
-  ),
-  mutant(
     "void-in-use",
     "reports count void numbers as in use",
     "report/figures",

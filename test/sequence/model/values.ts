@@ -79,7 +79,7 @@ export const PROFILED: readonly DefinitionChange[] = [
   { profile: "gapless", chronological: true },
   { profile: "france", chronological: true },
   { profile: "spain", chronological: true },
-  { profile: "india", template: "{PREFIX}/{FY}/{SEQ:2}", resetRule: "yearly", fiscalYearStart: 4 },
+  { profile: "india", template: "{PREFIX}/{FY}/ends-at/{SEQ:1}", resetRule: "yearly", fiscalYearStart: 4 },
   { profile: "portugal", template: "FT {PREFIX}/{SEQ}", seriesCode: "CSDF7T5H" },
   { profile: "turkey", template: "GI{PREFIX}{YYYY}{SEQ:9}" },
   { profile: "peru", template: "F00{PREFIX}-{SEQ}" },
