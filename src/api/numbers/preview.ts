@@ -5,9 +5,9 @@ import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";
 import { prefixField, previewCountField } from "../schema/fields.js";
+import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
-import { refusalFields, refusalProperties } from "./status.js";
 
 const COUNT_DEFAULT = 10;
 

@@ -1,6 +1,5 @@
 import { Type } from "typebox";
 import { instantText } from "../../lib/time.js";
-import type { NextRefusal } from "../../sequence/query.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import {
@@ -12,6 +11,7 @@ import {
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField } from "../schema/fields.js";
+import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { noSequence } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
@@ -21,19 +21,6 @@ const replicatedLog = {
   deprecated: true,
   description: "An alias of cluster_healthy: Folio has no separate queue, database or audit service",
 };
-
-export const refusalProperties = {
-  refusal: Type.Union([Type.String(), Type.Null()], {
-    description:
-      "Why a draw for today would be refused, in the words of its error; null if it would succeed. " +
-      "Soft closes and document_required depend on the request, and don't count",
-  }),
-  refusal_code: Type.Union([Type.String(), Type.Null()], { description: "The code of that error, such as EXHAUSTED" }),
-};
-
-export function refusalFields(refusal: NextRefusal | undefined) {
-  return { refusal: refusal?.detail ?? null, refusal_code: refusal?.code ?? null };
-}
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
 const routeRequest = { ...request, or_shared: Type.Optional(flagField) };

@@ -3,7 +3,6 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
-import { refusalFields, refusalProperties } from "../numbers/status.js";
 import { definitionExample } from "../schema/examples.js";
 import {
   flagField,
@@ -13,6 +12,7 @@ import {
   prefixField,
   prefixStartField,
 } from "../schema/fields.js";
+import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
 

@@ -1,6 +1,11 @@
 import { Gauge, type Registry } from "prom-client";
-import type { Limit } from "../../../sequence/draws/stops.js";
 import { localName } from "../../../sequence/tenants.js";
+
+/** What the metrics need of a limit (sequence/draws/stops.ts). */
+type Limit = { readonly definition: { readonly prefix: string } } & (
+  | { readonly kind: "range"; readonly usedShare: number }
+  | { readonly kind: "validity"; readonly daysLeft: number }
+);
 
 /** How near sequences are to their limits. All sites and tenants of a name share its label, which shows the nearest. */
 export class RangeMetrics {

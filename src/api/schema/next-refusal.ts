@@ -1,0 +1,15 @@
+import { Type } from "typebox";
+import type { NextRefusal } from "../../sequence/query.js";
+
+export const refusalProperties = {
+  refusal: Type.Union([Type.String(), Type.Null()], {
+    description:
+      "Why a draw for today would be refused, in the words of its error; null if it would succeed. " +
+      "Soft closes and document_required depend on the request, and don't count",
+  }),
+  refusal_code: Type.Union([Type.String(), Type.Null()], { description: "The code of that error, such as EXHAUSTED" }),
+};
+
+export function refusalFields(refusal: NextRefusal | undefined) {
+  return { refusal: refusal?.detail ?? null, refusal_code: refusal?.code ?? null };
+}
