@@ -103,7 +103,7 @@ export async function send<Result>(
       cache: "no-store",
     });
     if (response.ok) return await read(response);
-    throw decodeError(response, await response.text(), url.host, requestId);
+    throw decodeError(response, parseJson(await response.text()), url.host, requestId);
   } catch (error) {
     throw error instanceof FolioError ? error : networkError(error, url.host, requestId);
   }
@@ -249,8 +249,7 @@ const STATUS_CODES: Readonly<Record<number, FolioErrorCode>> = {
 };
 
 /** Reads Folio's problems (RFC 9457), the format of users and orders, and that of the inventory port. */
-function decodeError(response: Response, content: string, server: string, sentId: string): RestError {
-  const body = parseJson(content);
+function decodeError(response: Response, body: unknown, server: string, sentId: string): RestError {
   const { status, statusText, headers } = response;
   const seconds = headers.get("retry-after") ?? "";
   const retryAfterMs = /^\d{1,9}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
@@ -260,9 +259,7 @@ function decodeError(response: Response, content: string, server: string, sentId
     return new RestError(code, String(detail ?? title ?? code), about, status, body, true);
   }
   const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
-  // A node's only plain-text error.
-  const cause = content.startsWith("This port requires TLS") ? `: ${content}` : "";
-  const text = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}${cause}`.trimEnd()}${issues}`;
+  const text = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
   const about = { requestId: sentId, retryAfterMs };
   return new RestError(STATUS_CODES[status] ?? OUTCOME_UNKNOWN, text, about, status, body, false);
 }

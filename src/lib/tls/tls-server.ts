@@ -17,5 +17,6 @@ export function secureServer(server: Server, security: CallerSecurity): TlsAccep
   return port;
 }
 
-const SENTENCE = "This port requires TLS: use https:// instead of http://\n";
-const USE_HTTPS = `HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: ${SENTENCE.length}\r\nconnection: close\r\n\r\n${SENTENCE}`;
+/** JSON, because REST clients of every version show its `message`. */
+const BODY = '{"message":"This port requires TLS: use https:// instead of http://"}\n';
+const USE_HTTPS = `HTTP/1.1 400 Bad Request\r\ncontent-type: application/json\r\ncontent-length: ${BODY.length}\r\nconnection: close\r\n\r\n${BODY}`;
