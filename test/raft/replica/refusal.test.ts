@@ -87,3 +87,22 @@ t.test("one disk that hangs stops only its own node", async (t) => {
   hang(cluster, [cluster.leader]);
   checkPredictions(t, cluster, { executes: true });
 });
+
+t.test("an empty node that reaches only one voter gives no advice while that voter has a majority", async (t) => {
+  const cluster = await readyCluster(3);
+  cluster.lostMajorityAdvice = ({ survivor }) => `Recover node ${survivor}.`;
+  const { leader } = cluster;
+  const [follower, empty] = cluster.followers as [VirtualNode, VirtualNode];
+  await empty.crash();
+  empty.wipe();
+  cluster.network.cut(empty.id, leader.id);
+  await empty.start();
+  cluster.time.advance(15_000);
+  t.ok(follower.isReady);
+  t.equal(empty.replica?.view().remedy, "");
+  t.notMatch(empty.notices.join(), "Recover");
+
+  await leader.crash();
+  cluster.time.advance(15_000);
+  t.equal(empty.replica?.view().remedy, `Recover node ${follower.id}.`);
+});

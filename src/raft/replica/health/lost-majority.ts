@@ -7,7 +7,7 @@ import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
 import type { LostMajority } from "../ports.js";
 
-type LogEnd = Pick<PeerStatus, "lastIndex" | "lastTerm">;
+type LogEnd = Pick<PeerStatus, "lastIndex" | "lastTerm"> & Partial<Pick<PeerStatus, "ready">>;
 
 /**
  * Notices that too few voters are left, and asks the host what the operator should do. A voter and a node that has lost
@@ -77,6 +77,8 @@ export class MajorityWatch {
   #count(configuration: Configuration, logOf: (voter: NodeId) => LogEnd | undefined): LostMajority | undefined {
     const { clusterId } = configuration;
     const voters = voterIds(configuration).toSorted((a, b) => a - b);
+    // A ready voter has a leader, so the majority exists even if this node can't reach it.
+    if (voters.some((id) => logOf(id)?.ready === true)) return undefined;
     const present = voters.flatMap((id) => {
       const log = logOf(id);
       return log === undefined ? [] : [{ id, lastIndex: log.lastIndex, lastTerm: log.lastTerm }];

@@ -2,7 +2,12 @@ import { InvariantViolation } from "../../../../src/lib/assert.js";
 import { type FailureCode, OperatingFailure } from "../../../../src/lib/errors.js";
 import type { Transition } from "../../../../src/raft/core/types.js";
 import type { ReplicaOptions } from "../../../../src/raft/replica/options.js";
-import type { ReplicaObserver, SnapshotTransferred, StateDivergence } from "../../../../src/raft/replica/ports.js";
+import type {
+  LostMajority,
+  ReplicaObserver,
+  SnapshotTransferred,
+  StateDivergence,
+} from "../../../../src/raft/replica/ports.js";
 import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { CommandPart, Machine } from "../../../../src/raft/state-machine/state-machine.js";
@@ -123,6 +128,7 @@ export class VirtualNode {
         timers: time,
         randomness: random,
         observer: this.#observer(),
+        lostMajorityAdvice: (lost) => this.#cluster.lostMajorityAdvice(lost),
         fatal: (failure) => {
           this.failures.push(failure);
           if (failure instanceof InvariantViolation) throw failure;
@@ -230,6 +236,7 @@ export class VirtualCluster {
   machines: (state: StateStore) => readonly Machine[] = () => [];
   /** Adds what a host would, such as an archiver. */
   beforeStart: (node: VirtualNode, replica: Replica, state: StateStore) => void = () => undefined;
+  lostMajorityAdvice: (lost: LostMajority) => string = () => "";
   readonly founders: readonly { readonly id: number; readonly address: string }[];
   readonly network: SimulatedNetwork;
   readonly random: Random;
