@@ -113,7 +113,8 @@ function startCommands({ nodeId, dataDir, address, others = [], isDrill }: Start
   }).map(([name, value]) => `${name}=${shellWord(value)}`);
   const backupTo = archive === "" ? [] : [`BACKUP_TO=${shellWord(archive)}`];
   const command = (...variables: readonly string[]) => `${variables.join(" ")} folio node`;
-  const drill = command(...settings, "BACKUP_TO=");
+  // In Folio's image, the prefixed variable wins.
+  const drill = command(...settings, "FOLIO_BACKUP_TO=", "BACKUP_TO=");
   return {
     start: isDrill ? drill : command(...settings, ...backupTo),
     drill,

@@ -1,4 +1,5 @@
 import t from "tap";
+import { adaptToContainer } from "../../../src/cli/serve/container-env.js";
 import { describeNewCluster } from "../../../src/node/recovery/new-cluster.js";
 import type { RecoveryPorts } from "../../../src/node/recovery/ports.js";
 
@@ -47,4 +48,12 @@ t.test("a restore prints either production's commands or the drill's", async (t)
   const drill = describeNewCluster(shellWith("archive"), REPORT, { ...NODE, isDrill: true });
   t.same(commands(drill.nextSteps), ["BACKUP_TO= folio node"]);
   t.equal(drill.commands.start, drill.commands.drill);
+});
+
+t.test("a drill's command also turns off an archive that the image takes from FOLIO_BACKUP_TO", async (t) => {
+  const { start } = describeNewCluster(shellWith("archive"), REPORT, { ...NODE, isDrill: true }).commands;
+  const env: NodeJS.ProcessEnv = { FOLIO_BACKUP_TO: "s3://production/archive" };
+  for (const [, name = "", value] of start.matchAll(/(\w+)=(\S*)/g)) env[name] = value;
+  adaptToContainer(env);
+  t.equal(env["BACKUP_TO"], "");
 });
