@@ -39,8 +39,8 @@ export function CloseTogether({ rows, period, onDone }: CloseProps) {
     <Opener label={label} class={isOpen ? "primary" : ""} if={may("operator", "allSites") && chosen.length > 0}>
       {(close) => (
         <FormDialog
-          title={`Close ${periodName(period)} of ${sequences}`}
-          action={`Close ${sequences}`}
+          title={`Close ${periodName(period)} for ${sequences}`}
+          action={mode.isHard ? "Close permanently" : "Close period"}
           isDangerous={mode.isHard}
           save={save}
           onClose={() => (failures.current === undefined ? close() : onDone(failures.current))}

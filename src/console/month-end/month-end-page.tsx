@@ -77,6 +77,12 @@ function Month({ period, after }: Selection) {
         <CloseTogether rows={rows} period={period} onDone={refresh} />
         <ClosedReports rows={rows} name={[period, shared.tenant, !isWhole && prefixes[0]]} />
       </div>
+      {rows.some(({ stage }) => stage === "soft" || stage === "hard") && (
+        <p class="hint">
+          Print and save without leaving this page, so that the reports and the files have the same fingerprints. The
+          auditor verifies the files.
+        </p>
+      )}
       {rows.length > 0 && <MonthTable rows={rows} period={period} after={after} />}
       {rows.length === 0 && isWhole && <Empty>There are no sequences yet.</Empty>}
       {!isWhole && (

@@ -9,7 +9,7 @@ import { useShared } from "../state.js";
 const ACTIONS = {
   confirm: {
     action: "Confirm",
-    about: "Use this if the number is on a document. It stays in use, and can no longer be released.",
+    about: "Use this if the number is on a document. It stays in use: it can be voided, but no longer given back.",
     done: "is confirmed",
   },
   release: {

@@ -9,7 +9,7 @@ import { useLoaded, useShared } from "../state.js";
 import { isRecent, loadUnsettled, type Report } from "./report.js";
 
 const ADVICE =
-  "Look up each document in your own system. If it has this number, confirm the number. If no document or draft has it, void it.";
+  "Look up each document in your own system. If it has this number, confirm the number. If it is still a draft, finish or delete it first. If no document has the number, void it.";
 
 interface SettleProps {
   readonly onSettled: () => void;

@@ -131,8 +131,9 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     await page.getByLabel("Mode").selectOption("Close permanently");
     await page.getByLabel("Your name").fill("Maria Lopez");
     await shoot("close-together-dialog");
-    await press("Close 3 sequences");
+    await press("Close permanently");
     await see("Checked 3 sequences: 3 closed.");
+    await see("Print and save without leaving this page");
     t.same(await rows(), [
       "acme:INV | 12 | 0 | 1 | Closed permanently",
       "globex:INV | 9 | 0 | 1 | Closed permanently",
@@ -243,7 +244,7 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
     const refusal = { status: 409, json: { code: "CONFLICT", detail: "too many closings" } };
     await page.route(/t200.*\/close$/, (route) => route.fulfill(refusal));
     await press("Close 4 ready sequences");
-    await press("Close 4 sequences");
+    await press("Close period");
     await see("t199:INV wasn't closed: 1 unconfirmed number");
     await see("t200:INV wasn't closed: too many closings");
     await see("2 need work, 1 ready to close, 2 closed.");
@@ -300,7 +301,7 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
     ]);
     await signIn(await make("tom", "operator", { prefixes: ["t201:*"] }), "month-end?month=2026-10");
     await press("Close 1 sequence permanently");
-    await press("Close 1 sequence");
+    await press("Close permanently");
     await page.getByRole("cell", { name: "Closed permanently" }).waitFor();
     t.match(await closings("t201:INV"), [{ mode: "hard" }]);
   });
