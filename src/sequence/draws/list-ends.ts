@@ -53,7 +53,15 @@ export function noteEnds(
     const name = { prefix, period: place.period, scopeKey: place.scopeKey };
     const series = state.series(prefix, name.period, name.scopeKey);
     const earlier = endOf(state, name, series);
-    if (counter <= Math.max(series?.guard ?? NO_FLOOR, earlier?.counter ?? NO_FLOOR) || isDrawing(series)) continue;
+    if (counter <= (series?.guard ?? NO_FLOOR) || isDrawing(series)) continue;
+    const put = (listEnd: ListEnd) =>
+      series === undefined ? state.putListEnd(name, listEnd) : state.putSeries(Object.assign(series, { listEnd }));
+    if (earlier !== undefined && counter <= earlier.counter) {
+      // The higher end may be a typo. Every later call of a list names a lower one, so these leave no record.
+      const { replaced } = withEnd(earlier, { since: earlier.since, counter, note: undefined, replaced: undefined });
+      if (context.rules.recordsListEnds) put({ ...earlier, replaced: openEnds(replaced, series) });
+      continue;
+    }
     let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined, replaced: undefined };
     if (context.rules.recordsListEnds) {
       const fullNumber = numberRenderer(sequence.definition, place.date, normalizedScope(end, context.rules))(counter);
@@ -62,14 +70,19 @@ export function noteEnds(
       state.indexUnfinished(name, true);
       noted.push(fullNumber);
     }
-    if (series === undefined) state.putListEnd(name, listEnd);
-    else state.putSeries(Object.assign(series, { listEnd }));
+    put(listEnd);
     // The old system has issued these texts, so a change of the definition must not produce them either.
     if (ledger.form.highest === NOTHING_ISSUED) ledger.form.isTracked = true;
     recordReach(ledger, { last: counter, day: place.day });
     state.putLedger(sequence);
   }
   return noted;
+}
+
+/** Inserts an end into a chain of replaced ends, which is descending. */
+function withEnd(chain: ListEnd | undefined, added: ListEnd): ListEnd {
+  if (chain === undefined || chain.counter < added.counter) return { ...added, replaced: chain };
+  return chain.counter === added.counter ? chain : { ...chain, replaced: withEnd(chain.replaced, added) };
 }
 
 /** The end and the highest of those that it replaced, without any that the series has passed. */

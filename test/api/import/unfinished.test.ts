@@ -138,6 +138,18 @@ t.test("giving up an end brings back the lower one that it replaced", async (t) 
   }
 });
 
+t.test("giving up an end brings back that of a shorter list which was sent after it", async (t) => {
+  const { send, world, giveUp, ends } = await desk(t);
+  await send(["2026-1"], { last_numbers: ["2026-9999", "2027-9999"] });
+  await send(["2026-2"], { last_numbers: ["2026-300", "2027-40"] });
+  for (const _ of [1, 2]) await send(["2026-3"], { last_numbers: ["2026-500"] });
+  for (const typo of ["2026-9999", "2027-9999"]) t.match(await giveUp(typo), { status: 200 });
+  t.same(await ends(), ["2026-500", "2027-40"]);
+  t.match(await giveUp("2026-500"), { status: 200 });
+  t.equal(world.number("INV"), "2026-301");
+  t.equal(world.number("INV", { documentDate: "2027-01-02" }), "2027-41");
+});
+
 t.test("a series remembers ten ends, and none that an import has reached", async (t) => {
   const { send, world, giveUp, ends } = await desk(t);
   for (let end = 10; end <= 20; end++) await send(["2026-1"], { last_numbers: [`2026-${end}`] });

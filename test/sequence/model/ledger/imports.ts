@@ -132,7 +132,14 @@ function noteEnds(books: Books, call: Call<Import>): void {
       (isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard));
     const earlier = listEndOf(target);
     const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
-    if (isInvalid || isDrawing || counter <= Math.max(series?.guard ?? -1, earlier?.counter ?? -1)) continue;
+    if (isInvalid || isDrawing || counter <= (series?.guard ?? -1)) continue;
+    if (earlier !== undefined && counter <= earlier.counter) {
+      if (call.level < 12 || [earlier, ...earlier.replaced].some((one) => one.counter === counter)) continue;
+      const lower = [...earlier.replaced, { since: earlier.since, counter, notedBy: undefined, replaced: [] }];
+      const replaced = lower.sort((a, b) => b.counter - a.counter).slice(0, 9);
+      sequence.listEnds.set(`${target.period}/${target.scopeKey}`, { ...earlier, replaced });
+      continue;
+    }
     const notedBy = call.level >= 12 ? call : undefined;
     const replaced = notedBy && earlier ? [earlier, ...earlier.replaced].slice(0, 9) : [];
     const end = { since: entryIndex(call), ...earlier, counter, notedBy, replaced };
