@@ -24,7 +24,7 @@ import { validityRefusal } from "./select-series.js";
 // How draws, imports and restores use a definition's `ranges`.
 
 /** Today in the definition's time zone, YYYY-MM-DD. */
-export function todayOf({ zoneTransitions }: Definition, time: number): string {
+export function todayOf({ zoneTransitions }: Pick<Definition, "zoneTransitions">, time: number): string {
   return formatCivilDate(localDate(time, zoneTransitions));
 }
 

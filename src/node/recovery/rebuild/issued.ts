@@ -3,6 +3,7 @@ import { markAt, readHeader } from "../../../raft/offline.js";
 import type { Command } from "../../../sequence/command.js";
 import type { NumberFormat } from "../../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
+import type { GrantedRanges } from "../../../sequence/definition/ranges.js";
 import { isSkipping } from "../../../sequence/draws/skips.js";
 import { decodeCommand } from "../../../sequence/machine/codec/commands.js";
 import { ALL_SERIES } from "../../../sequence/machine/codec/row-keys.js";
@@ -21,6 +22,8 @@ export interface Reach extends CounterName {
   readonly highest: number;
   /** How many slots that is from the sequence's start. */
   readonly slots: number;
+  /** The sequence's ranges in that state, if it has any. The restored definition may lack some. */
+  readonly ranges?: GrantedRanges;
   /** It drew, confirmed or imported after the point that is restored, perhaps only numbers that were free or reserved then. */
   readonly hasDrawn: boolean;
   /** The formats of those draws. */
@@ -103,13 +106,14 @@ export async function readReaches(
   const reaches = new Map<string, Reach>();
   const note = (name: CounterName, counter: number, isDraw: boolean, format?: NumberFormat) => {
     const { prefix, period, scopeKey } = name;
-    const { start = 1, step = 1 } = machine.tables.sequence(prefix)?.definition ?? {};
+    const { start = 1, step = 1, ranges = [] } = machine.tables.sequence(prefix)?.definition ?? {};
     const before = reaches.get(counterId(name));
     const highest = Math.max(counter, before?.highest ?? counter);
     const slots = Math.max(1, Math.ceil((highest - start) / step) + 1);
     const formats = addFormat(before?.formats ?? [], format, counter);
     const hasDrawn = isDraw || before?.hasDrawn === true;
-    reaches.set(counterId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats });
+    const granted = ranges.length > 0 && { ranges };
+    reaches.set(counterId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats, ...granted });
   };
   for await (const row of eachRow(state, ALL_SERIES)) {
     const series = seriesOfRow(row);

@@ -2,7 +2,7 @@ import { ChoiceNeeded, RecoveryRefused } from "../../../lib/recovery-errors.js";
 import { type StateStore, scanRows } from "../../../raft/machine.js";
 import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../../raft/offline.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
-import { countUngranted, rangeHolding } from "../../../sequence/definition/ranges.js";
+import { countUsable, todayOf } from "../../../sequence/draws/ranges.js";
 import { allMachines, mountMachines } from "../../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
@@ -167,7 +167,7 @@ async function chooseDistance(state: StateStore, cluster: RestoredCluster, { rep
   const isFinal = chosen !== "auto" && !isTrial;
   if (isFinal && replaced.length === 0) return { safetyDistance: chosen };
   const known = mergeReaches([...(await readReaches(state)), ...(later?.reaches ?? [])]);
-  const shortfall = findShortfall(state, replaced, known);
+  const shortfall = findShortfall(state, replaced, known, pace.now);
   if (isFinal) return { safetyDistance: chosen, shortfall };
   const estimate = await propose(state, { ...pace, shortfall: shortfall?.slots ?? 0, known });
   const obstacle = obstacleToProposal(later, pace.elapsedMs);
@@ -198,6 +198,7 @@ function findShortfall(
   state: StateStore,
   replaced: readonly ReplacedData[],
   known: readonly Reach[],
+  now: number,
 ): Shortfall | undefined {
   const { tables } = mountMachines(state).sequence;
   const highest = new Map(known.map((reach) => [counterId(reach), reach.highest]));
@@ -206,18 +207,27 @@ function findShortfall(
     for (const reach of reaches) {
       const definition = tables.sequence(reach.prefix)?.definition;
       const from = highest.get(counterId(reach)) ?? (definition && definition.start - definition.step);
-      const slots = from === undefined ? reach.slots : distanceBetween(definition, from, reach.highest);
+      const slots = distanceAfter(from, reach, definition, now);
       if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
     }
   }
   return worst;
 }
 
-/** The distance counts granted numbers. If the restore has lost the counter's range, it can't tell which those are. */
-function distanceBetween(definition: Definition | undefined, from: number, to: number): number {
-  const { ranges = [], step = 1 } = definition ?? {};
-  const ungranted = rangeHolding(ranges, to) ? countUngranted(ranges, { first: from + 1, last: to }) : 0;
-  return Math.ceil((to - from) / step) - ungranted;
+/**
+ * The distance that covers a series' counters after `from`. With ranges, it counts those that a skip would count. The skip
+ * passes the replaced numbers in any case.
+ */
+function distanceAfter(
+  from: number | undefined,
+  reach: Reach,
+  definition: Definition | undefined,
+  now: number,
+): number {
+  const { ranges, highest, slots } = reach;
+  if (ranges === undefined) return from === undefined ? slots : Math.ceil((highest - from) / (definition?.step ?? 1));
+  const today = todayOf(definition ?? { zoneTransitions: [] }, now);
+  return countUsable(ranges, (from ?? -1) + 1, today) - countUsable(ranges, highest + 1, today);
 }
 
 function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {
