@@ -22,6 +22,7 @@ import {
   tenantCopy,
   versionRefusal,
 } from "../definition-checks/validate.js";
+import { renewSkipForFirstList } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
@@ -121,6 +122,7 @@ function define(
     const refusal = sequence && amend(state, sequence, next, context.rules);
     if (refusal !== undefined) return refusal;
     put(state, target, context);
+    if (current !== undefined) renewSkipForFirstList(state, current, next, context.time);
   }
   if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
   if (isNewFormat) state.putFormatChange(next);

@@ -40,11 +40,13 @@ export function rangeUse(
   appearance?: Appearance,
   countReusable?: () => number,
 ): RangeUse | undefined {
-  const { maximum } = definition;
+  const { start, maximum, ranges } = definition;
+  // With a list, a draw moves up to the first range on its own.
+  const passed = ranges.length === 0 ? last : Math.max(last, start - 1);
   const end =
     appearance === undefined
       ? Math.min(maximum, profiledMaximum(definition))
-      : lastAllowedCounter(definition, last, appearance);
+      : lastAllowedCounter(definition, passed, appearance);
   if (end === Number.MAX_SAFE_INTEGER) return undefined;
   const { fresh, total } = countUpTo(definition, last, end, time);
   const left = Math.max(0, fresh) + (countReusable?.() ?? 0);

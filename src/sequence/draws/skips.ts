@@ -1,5 +1,5 @@
 import type { Definition } from "../definition/definition.js";
-import { grantedParts, ungrantedParts } from "../definition/ranges.js";
+import { grantedParts, hasExpired, ungrantedParts } from "../definition/ranges.js";
 import {
   type DrawSkip,
   type ListEnd,
@@ -12,7 +12,7 @@ import {
 } from "../state/series.js";
 import type { Restore, SequenceState } from "../state/state.js";
 import { endOf, openEnd } from "./list-ends.js";
-import { distanceInSlots } from "./ranges.js";
+import { distanceInSlots, todayOf } from "./ranges.js";
 
 // A restore can only advance the series that it knows, under today's definitions. The lost data may have had others, or
 // a higher maximum, so each of those series skips the safety distance at its next draw, until an administrator ends that.
@@ -42,6 +42,17 @@ export function markRestored(series: Series, first: number, index: number): void
 export function waiveSkipIfForced(state: SequenceState, series: Series, plan: SeriesReset, index: number): void {
   if (plan.newEpoch && !plan.isNewSeries && isSkipping(state.restore()))
     markRestored(series, series.current + 1, index);
+}
+
+/**
+ * Without a list, the distance was skipped within the expired range. The lost data may have had this list and moved on to
+ * its next range, so the series skips again.
+ */
+export function renewSkipForFirstList(state: SequenceState, before: Definition, next: Definition, time: number): void {
+  const isFirstList = before.ranges.length === 0 && next.ranges.length > 0;
+  if (!isFirstList || !isSkipping(state.restore()) || !hasExpired(before, todayOf(before, time))) return;
+  const series = state.series(next.prefix, "", "");
+  if (series !== undefined) state.putSeries(Object.assign(series, { restoredIndex: 0 }));
 }
 
 /** The slots that a series skips at its next draw. Until then, it reuses no released number. */

@@ -164,6 +164,10 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   if (!isChanged) return;
   changeForm(sequence, next, call.level);
   if (next.step !== before.step) for (const series of sequence.series.values()) series.hasKnownGaps = false;
+  const only = sequence.series.get("/");
+  const hadExpired = before.validUntil !== "" && before.validUntil < dateAt(books.time, before.timeZone);
+  const isFirstList = before.ranges.length === 0 && next.ranges.length > 0;
+  if (only && isFirstList && hadExpired && books.skips.length > 0) only.restoredIndex = 0;
   sequence.settings = next;
   sequence.isDefined = true;
   sequence.hasChosenZone ||= choosesZone;
