@@ -31,11 +31,12 @@ const options = {
     findings: join(root, "src/console/cluster/findings.ts"),
     lists: join(root, "src/console/import/lists.ts"),
     plot: join(root, "src/console/components/plot.ts"),
+    samples: join(root, "src/console/sequences/samples.ts"),
     zip: join(root, "src/console/month-end/zip.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),
   },
   // The page loads them on demand.
-  external: ["./findings.js", "./lists.js", "./plot.js", "./zip.js"],
+  external: ["./findings.js", "./lists.js", "./plot.js", "./samples.js", "./zip.js"],
   absWorkingDir: root,
   outdir,
   tsconfig: join(root, "src/console/tsconfig.json"),

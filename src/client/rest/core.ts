@@ -125,7 +125,7 @@ export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
 const PROOFS: readonly (readonly [routes: RegExp, fields: RegExp])[] = [
   [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges|numbers|sequences)$/],
   [/^(gaps|unconfirmed|validate|checkpoints|audit|tenants)$/, /^(next|message_id|tenant)$/],
-  [/^(config|sequences|status|import|periods)$/, /^(prefix|period|issued|sequences)$/],
+  [/^(config|sequences|status|import|periods)$/, /^(prefix|period|issued|sequences|message_id)$/],
   [/^(reset|health)$/, /^(new_value|ready)$/],
   [/^(orders|users|products|stock)$/, /^data$/],
 ];

@@ -1,4 +1,7 @@
 import type { Status } from "../../admin/responses.js";
+import { DialogButton } from "../components/dialog-button.js";
+import { ReasonField } from "../components/field.js";
+import { useShared } from "../state.js";
 
 type UnfinishedImport = NonNullable<Status["unfinished_imports"]>[number];
 
@@ -6,10 +9,11 @@ const SHOWN_MAX = 20;
 
 interface UnfinishedImportsProps {
   readonly imports: readonly UnfinishedImport[] | undefined;
+  readonly onDone: () => void;
 }
 
 /** The ends that draws will skip to. Those that were skipped already are among the sequence's gaps. */
-export function UnfinishedImports({ imports = [] }: UnfinishedImportsProps) {
+export function UnfinishedImports({ imports = [], onDone }: UnfinishedImportsProps) {
   const open = imports.filter(({ skipped }) => !skipped);
   if (open.length === 0) return null;
   return (
@@ -20,13 +24,38 @@ export function UnfinishedImports({ imports = [] }: UnfinishedImportsProps) {
           <li key={`${end.period} ${end.scope_key}`} class="urgent">
             <p>
               <strong>An import up to {end.last_full_number} is unfinished.</strong> That counter's next draw skips past
-              this number. First import the whole list again. If that number is a mistake, give it up afterwards with{" "}
-              <code>folio give-up-import</code>.
+              this number. First import the whole list again. If that number is a mistake, give it up afterwards.
             </p>
+            <GiveUp end={end} onDone={onDone} />
           </li>
         ))}
       </ul>
       {open.length > SHOWN_MAX && <p class="aside">And {open.length - SHOWN_MAX} more.</p>}
     </section>
+  );
+}
+
+function GiveUp({ end, onDone }: { readonly end: UnfinishedImport; readonly onDone: () => void }) {
+  const { connection, may, showToast } = useShared();
+  const { prefix, last_full_number: number } = end;
+  const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
+    showToast((await connection.call("giveUpImport", { prefix, last_full_number: number, reason })).message);
+    onDone();
+  };
+  return (
+    <DialogButton
+      label={`Give up ${number}`}
+      title={`Give up the import up to ${number}`}
+      action="Give up"
+      if={may("operator")}
+      isDangerous
+      save={save}
+    >
+      <p>
+        Draws then no longer skip to that number. If your previous system issued any of the numbers up to {number} that
+        aren't imported yet, Folio issues them again.
+      </p>
+      <ReasonField example="a typo in the list" />
+    </DialogButton>
   );
 }

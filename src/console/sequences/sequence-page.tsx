@@ -127,7 +127,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
       {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
       {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
       {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
-      <UnfinishedImports imports={status.value?.unfinished_imports} />
+      <UnfinishedImports imports={status.value?.unfinished_imports} onDone={refresh} />
       {definition !== undefined && (
         <Ranges definition={definition} counter={status.value?.current_counter} onDone={refresh} />
       )}

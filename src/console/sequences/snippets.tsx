@@ -1,13 +1,14 @@
 import { useState } from "preact/hooks";
-import { buildSnippets } from "../../admin/snippets.js";
-import { useShared } from "../state.js";
+import { Failure } from "../components/feedback.js";
+import { useLoaded, useShared } from "../state.js";
 
 /** The draw call, for a developer to copy. */
 export function Snippets({ prefix, scope }: { readonly prefix: string; readonly scope: string }) {
   const { cluster, connection, showToast } = useShared();
   const [language, setLanguage] = useState("curl");
   const grpcAddresses = (cluster?.nodes ?? []).map((node) => node.grpc_address).filter((address) => address !== "");
-  const snippets = buildSnippets({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope });
+  const { value: samples, error } = useLoaded(() => import("./samples.js"), "samples");
+  const snippets = samples?.buildSamples({ bases: [...connection.bases].sort(), grpcAddresses, prefix, scope }) ?? [];
   const text = snippets.find((snippet) => snippet.language === language)?.text ?? "";
   const copy = async (): Promise<void> => {
     try {
@@ -25,6 +26,7 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
         Send your document's UUID. If you send it again, you get the same number, so a retry never uses up a second one.
         An auto-increment key isn't enough: it can recur after your database is restored.
       </p>
+      <Failure error={error} />
       <fieldset class="tokens">
         <legend class="unseen">Language</legend>
         {snippets.map((snippet) => (

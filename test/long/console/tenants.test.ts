@@ -305,7 +305,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     const reading = ["Compare a list", "Export", "Review", "Find", "Show"];
     const drawing = ["Reserve", "Draw", "Copy", "Confirm", "Release", "Void"];
     const everywhere = ["Explain", "Top up", "Count", "New customer"];
-    const operating = ["Set the next number", "Import a list", "Settings"];
+    const operating = ["Set the next number", "Import a list", "Settings", "Add a range"];
     const operator = [...reading.with(2, "Review and close"), ...drawing, ...operating, "Correct the date"];
     for (const [name, role, limits, expected] of [
       ["reader", "reader", {}, reading],
