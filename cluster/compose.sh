@@ -43,6 +43,13 @@ build_if_missing() { [ -n "$(docker image ls --quiet folio:local)" ] || docker c
 
 is_healthy() { [ "$(compose ps --format '{{.Health}}' "$1")" = healthy ]; }
 
+# Runs a node's health check now, because Docker's verdict is some seconds old.
+is_ready() {
+  is_healthy "$1" || return 1
+  check=$(docker inspect --format '{{index .Config.Healthcheck.Test 3}}' "$(compose ps --quiet "$1")")
+  compose exec -T "$1" node -e "$check" </dev/null
+}
+
 # Asks a node with its own settings, because the others may already have new keys or certificates.
 # Images of earlier versions have no `folio` command.
 has_all_voters() {
@@ -130,13 +137,15 @@ give_up() {
 # A node that is given as the second argument starts before the others.
 start_new_cluster() {
   learners=$(compose ps --all --quiet learner | wc -l)
+  without_learners=''
+  [ "$learners" -eq 0 ] || without_learners=". Afterwards, start the learners: docker compose up -d --no-deps --scale learner=$((learners)) learner"
   stores=$({ enabled 'stock|store-.*' && services 'stock|store-.*'; } | sort -u)
   missing=$(enabled '.*' | grep -vxE 'folio-[0-9]+|learner|stock|store-.*|restore|drill' | grep -vxF "$(services '.*')" || true)
   for store in $stores; do run_in "$store" "$SET_ASIDE" sh /data </dev/null; done
   # Learners keep the old cluster's data in their containers.
   compose rm --force --volumes $nodes $others
   for group in ${2:-} "$nodes"; do
-    compose up -d --wait --wait-timeout 300 $group || fail "the data is $1, but the nodes aren't ready: see docker compose logs"
+    compose up -d --wait --wait-timeout 300 $group || fail "the data is $1, but the nodes aren't ready: see docker compose logs$without_learners"
   done
   [ -z "$stores$missing" ] || compose up -d --no-deps $stores $missing
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
@@ -247,16 +256,23 @@ survey() {
 }
 
 # Sets $survivor to the id of the node with the newest log: the highest term, then the highest index.
+# A node whose state is suspect is only chosen if there is no other.
 choose_survivor() {
   logs=$(echo "$surveys" | sed -n 's/^\([0-9]\) log ends at entry \([0-9]*\) of term \([0-9]*\).*/\3 \2 \1/p')
   clusters=$(echo "$surveys" | sed -n 's/^[0-9] node .* in cluster \([0-9a-f]*\) .*/\1/p' | sort -u | wc -l)
+  for id in $(echo "$surveys" | sed -n 's/^\([0-9]\) .*may issue duplicate numbers.*/\1/p'); do
+    rest=$(echo "$logs" | grep -v " $id\$" || true)
+    [ -z "$rest" ] || logs=$rest
+  done
   survivor=$(echo "$logs" | sort -k1,1n -k2,2n | tail -n 1 | cut -d ' ' -f 3)
   echo "$surveys" | sed -nE 's/^([0-9]) (node .* in cluster|log ends|folio:)/folio-\1: \2/p'
   if [ -n "$survivor" ] && [ "$clusters" -eq 1 ]; then return; fi
-  if [ -z "$survivor" ]; then
+  if echo "$surveys" | grep -q 'unset BACKUP_TO'; then
+    echo "The archive can't be read. Fix that, or set BACKUP_TO= in .env to recover without it." >&2
+  elif [ -z "$survivor" ]; then
     echo "There is no usable data to continue with. To restore a backup, run: cluster/compose.sh restore --safety-distance auto" >&2
   else
-    echo "The nodes' data is from different clusters. Name the node to continue with, such as folio-2." >&2
+    echo "The nodes' data is from different clusters. Name the node to continue with, such as folio-2. After an interrupted recovery, that is the node with one member." >&2
   fi
   give_up recovered 2
 }
@@ -280,15 +296,18 @@ recover() {
   require_distance "may have drawn since the survivor's newest entry" "$@"
   build_if_missing
   create_backups_volume
+  for voter in $(voters); do
+    ! is_ready "$voter" || fail "$voter is ready, so the majority isn't lost. To recover anyway, stop the nodes first" 2
+  done
   # A running node has locked its data.
   stop_nodes
-  trap 'give_up recovered 2' INT
+  trap 'give_up recovered 2' INT HUP TERM PIPE
   surveys=$(survey $candidates) || give_up recovered 2
   choose_survivor
   if [ -z "$answer" ]; then echo && echo "$surveys" | sed -n "s/^$survivor //p"; fi
   ask "This continues with only the data of folio-$survivor, and moves that of the other nodes aside."
   [ "$answer" = yes ] || give_up recovered 2
-  trap - INT
+  trap - INT HUP TERM PIPE
   compose run --rm -T restore recover --new-cluster --data-dir "$(folder_of "$survivor")" --node-id "$survivor" \
     "$@" --yes --no-next-steps -o table </dev/null || give_up recovered $?
   rest=$(for id in 1 2 3 4 5; do [ "$id" = "$survivor" ] || folder_of "$id"; done)

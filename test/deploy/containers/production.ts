@@ -186,6 +186,10 @@ async function agreedAdvice({ t, application }: Setup, like: RegExp): Promise<st
 async function loseTwoVolumes(setup: Setup): Promise<void> {
   const { page, terminal, t } = setup;
   const { leader_id: leader } = await members(setup);
+  const needless = await terminal.attempt(
+    "cluster/compose.sh recover --safety-distance 1000 --yes 2>&1 | grep 'is ready, so'",
+  );
+  t.equal(needless.code, 0, "a healthy cluster isn't stopped for a recovery");
   await lose(
     setup,
     [1, 2, 3].filter((id) => id !== leader),
