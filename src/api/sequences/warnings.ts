@@ -90,7 +90,8 @@ function validityRemedy({ definition }: ValidityLimit): string {
   return nextRangeRemedy(definition) ?? `extend it: ${extend}. ${retire}`;
 }
 
-function rangeProblem({ cause, definition, laterPeriod, left, usedShare }: RangeLimit): string {
+function rangeProblem({ cause, awaitedDay, definition, laterPeriod, left, usedShare }: RangeLimit): string {
+  if (cause === "tooEarly") return `its next range is only valid from ${awaitedDay}, so draws for today fail`;
   if (cause === "belowStart")
     return `its counter is below the granted range, which starts at ${definition.start}, so draws fail`;
   const granted = definition.ranges.length > 0 ? "in its valid ranges" : "up to its maximum";
@@ -104,6 +105,10 @@ function rangeRemedy(limit: RangeLimit): string {
   const { prefix, profile, maximum } = limit.definition;
   if (limit.cause === "belowStart")
     return `move the counter there: ${reset(limit, limit.definition.start - 1, "new range")}`;
+  if (limit.cause === "tooEarly") {
+    const add = command("config add-range", [prefix, "FIRST", "LAST"], "--valid-until DATE");
+    return `wait for that day, or add a range below it that is valid now: ${add}`;
+  }
   if (limit.cause === "format") {
     const reformat = command("config set", [prefix], "--template FORMAT");
     return `choose a format with room for more digits: ${reformat}. If the profile allows no more, name a new series in that format, and then restart the counter: ${reset(limit, 0, "new series")}`;

@@ -4,7 +4,7 @@ import { templateOf } from "../definition/definition-template.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { lastValidDay } from "../definition/warnings.js";
 import type { Standing } from "./next-draw.js";
-import { lastCoveredDay } from "./ranges.js";
+import { awaitedDay, lastCoveredDay } from "./ranges.js";
 import { rangeUse, WARNING_SHARE } from "./remaining.js";
 
 // What will stop soon. The alerts FolioNumbersRunOut and FolioValidityEnds have the same two thresholds.
@@ -17,8 +17,10 @@ export type Limit = RangeLimit | ValidityLimit;
 
 export interface RangeLimit {
   readonly kind: "range";
-  /** belowStart: the counter has yet to be moved into its granted range. */
-  readonly cause: "maximum" | "format" | "belowStart";
+  /** belowStart: the counter has yet to be moved into its granted range. tooEarly: its next range isn't valid yet. */
+  readonly cause: "maximum" | "format" | "belowStart" | "tooEarly";
+  /** With tooEarly: that range's first valid day. */
+  readonly awaitedDay?: string;
   readonly definition: Definition;
   /** "" for the current period. */
   readonly laterPeriod: string;
@@ -54,10 +56,16 @@ export function mayStop(definition: Definition, today: CivilDate): boolean {
 
 export function rangeLimit(
   definition: Definition,
-  { use, reach }: Standing,
+  { use, reach, series: stored }: Standing,
   series: Pick<RangeLimit, "laterPeriod" | "scopeKey">,
+  time: number,
 ): RangeLimit | undefined {
   if (use === undefined) return undefined;
+  // A sequence that is set up ahead of its first range hasn't stopped.
+  const day = stored === undefined ? undefined : awaitedDay(definition, reach + 1, time);
+  if (day !== undefined) {
+    return { kind: "range", cause: "tooEarly", awaitedDay: day, definition, ...series, left: 0, usedShare: 1, reach };
+  }
   const isBelow = definition.profile === "granted" && reach + definition.step < definition.start;
   const cause = !use.isLimitedByProfile ? "maximum" : isBelow ? "belowStart" : "format";
   return { kind: "range", cause, definition, ...series, left: use.left, usedShare: use.usedShare, reach };

@@ -48,6 +48,17 @@ t.test("ranges are set, planned and audited over REST under their public names",
   t.match(await send("/warnings"), { warnings: [{ remaining: 4, remedy: /folio config add-range FE FIRST LAST/ }] });
 });
 
+t.test("a used-up range gets a warning while the next one isn't valid yet", async (t) => {
+  const { send } = await serve(t);
+  const later = { start: 501, maximum: 600, valid_from: "2099-01-01" };
+  await send("/config/FE", { ranges: [{ start: 101, maximum: 101 }, later] });
+  await send("/next", { prefix: "FE" });
+  t.match(await send("/next", { prefix: "FE" }), { code: "CONFLICT" });
+  t.match(await send("/warnings"), { warnings: [{ remaining: 0, problem: /only valid from 2099-01-01, so draws/ }] });
+  await send("/config/FE", { ranges: [{ start: 201, maximum: 300 }, later] });
+  t.match(await send("/next", { prefix: "FE" }), { counter: 201 }, "the remedy works");
+});
+
 t.test("the longest list fits into one request", async (t) => {
   const { send } = await serve(t);
   const ranges = Array.from({ length: 1000 }, (_, index) => ({

@@ -55,7 +55,7 @@ const REPAIRS: Readonly<Record<string, { run: number[]; values?: Record<string, 
   "sequence INV": { run: [0], values: { FORMAT: "'{PREFIX}/{FY:YY-YY}/{SEQ:6}'" }, draw: "next INV" },
   "sequence PE": { run: [0, 1], values: { FORMAT: "'F002-{SEQ}'" }, draw: "batch PE 2" },
   "sequence G": { run: [0], draw: "next G" },
-  "sequence H": { run: [0], values: { LAST: "500", DATE: dayIn(400) }, draw: "next H" },
+  "sequence H": { run: [0], values: { FIRST: "101", LAST: "500", DATE: dayIn(400) }, draw: "next H" },
 };
 
 t.test("doctor and the alerts name what will stop, and the printed advice ends it on every node", async (t) => {

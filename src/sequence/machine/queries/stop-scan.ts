@@ -157,7 +157,7 @@ class Scan {
     const { definition } = sequence;
     const standing = this.#standing(tables, { sequence, scope: EMPTY_SCOPE });
     this.#note(validityLimit(definition, standing, this.#today(definition)));
-    this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }));
+    this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }, this.#context.time));
   }
 
   #checkSeries(tables: SequenceTables, sequence: Sequence, { period, scopeKey }: SeriesRef): void {
@@ -169,7 +169,7 @@ class Scan {
     const standing = this.#standing(tables, { sequence, scope, date: isLater ? first : undefined });
     // The row may be from an earlier reset rule, or from a deleted sequence of this name.
     if (standing.period !== period || standing.series === undefined) return;
-    this.#note(rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }));
+    this.#note(rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }, this.#context.time));
   }
 
   #standing(tables: SequenceTables, prospect: Prospect): Standing {
