@@ -2,7 +2,7 @@ import { AUDIT_KINDS, type AuditKind, COMMAND_FAILED } from "./audit-trail.js";
 import { kindOfResult } from "./command.js";
 import type { AuditValues } from "./command-kind.js";
 import { publicSettingName, SETTING_NAMES } from "./definition/definition.js";
-import { publicRange } from "./definition/ranges.js";
+import { publicValue } from "./definition/ranges.js";
 import type { Provenance } from "./state/provenance.js";
 import type { NumberRange } from "./state/series.js";
 import { snakeCase } from "./text.js";
@@ -102,7 +102,7 @@ const PUBLIC_NAMES: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((nam
 function settingsText(settings: Readonly<Record<string, unknown>>): string {
   const members = Object.entries(settings).map(
     ([name, value]) =>
-      `"${PUBLIC_NAMES.get(name)}":${JSON.stringify(Array.isArray(value) ? value.map(publicRange) : value)}`,
+      `"${PUBLIC_NAMES.get(name)}":${JSON.stringify(publicValue(name, value))}`,
   );
   return `{${members.sort().join(",")}}`;
 }

@@ -6,7 +6,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { type GrantedRanges, publicRange } from "../../sequence/definition/ranges.js";
+import { type GrantedRanges, type publicRange, publicValue } from "../../sequence/definition/ranges.js";
 import { snakeCase } from "../../sequence/text.js";
 
 /** Settings that ConfigInfo has under other names. */
@@ -48,11 +48,6 @@ export function toRanges(given: readonly GivenRange[]): GrantedRanges {
   });
 }
 
-/** A setting's value as JSON has it. */
-export function settingJson(value: unknown): unknown {
-  return Array.isArray(value) ? value.map(publicRange) : value;
-}
-
 /** Converts the settings in a validated body to the domain's change. Absent settings stay absent. */
 export function toSettingChange(body: Readonly<Partial<ByRestName<GivenSettings>>>): SettingChange {
   const entries = SETTING_NAMES.map((name) => [name, body[PUBLIC_NAMES[name].rest]]);
@@ -71,7 +66,7 @@ export function restName(field: string): string {
 export function changeJson(change: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const named: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(change)) {
-    if (field !== "zoneTransitions") named[restName(field)] = settingJson(value);
+    if (field !== "zoneTransitions") named[restName(field)] = publicValue(field, value);
   }
   return named;
 }

@@ -9,6 +9,7 @@ import {
   type SettingName,
   type SettingValue,
 } from "../../sequence/definition/definition.js";
+import { publicValue } from "../../sequence/definition/ranges.js";
 import { definitionWarning } from "../../sequence/definition/warnings.js";
 import { settingFields } from "../schema/fields.js";
 import { instant } from "../schema/responses.js";
@@ -18,7 +19,6 @@ import {
   type GrpcName,
   PUBLIC_NAMES,
   type RangeJson,
-  settingJson,
 } from "../schema/setting-names.js";
 
 /** Converts definitions to and from their REST and gRPC forms. */
@@ -73,7 +73,7 @@ export function definitionJson(definition: Definition): Static<typeof definition
   const warning = definitionWarning(definition, Date.now());
   return {
     prefix: definition.prefix,
-    ...byRestName<SettingsJson>((name) => settingJson(definition[name])),
+    ...byRestName<SettingsJson>((name) => publicValue(name, definition[name])),
     version: definition.version,
     explicit: definition.explicit,
     created_at: instantText(definition.createdAt),

@@ -15,7 +15,8 @@ import { flagField, prefixField } from "../schema/fields.js";
 import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
-import { PUBLIC_NAMES, restName, settingJson, toSettingChange } from "../schema/setting-names.js";
+import { publicValue } from "../../sequence/definition/ranges.js";
+import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { configureCommand } from "./configure.js";
 import { settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
@@ -138,8 +139,8 @@ function describeOutcome(dryRun: ConfigureDryRun): Static<typeof planned> {
 function differences(before: Definition, after: Definition): Static<typeof planned>["changes"] {
   const changes = SETTING_NAMES.filter((name) => !isSameValue(before[name], after[name])).map((name) => ({
     setting: PUBLIC_NAMES[name].rest as string,
-    from: settingJson(before[name]),
-    to: settingJson(after[name]),
+    from: publicValue(name, before[name]),
+    to: publicValue(name, after[name]),
   }));
   // Time zone rules change, so the same name may stand for other rules than when it was configured.
   const hasNewRules = JSON.stringify(before.zoneTransitions) !== JSON.stringify(after.zoneTransitions);

@@ -93,3 +93,8 @@ export function countUngranted(ranges: GrantedRanges, counters: NumberRange): nu
 export function publicRange({ start, maximum, validFrom, validUntil }: GrantedRange) {
   return { start, maximum, valid_from: validFrom, valid_until: validUntil };
 }
+
+/** A changed value as JSON has it. Other changes have lists too, such as a key's prefixes. */
+export function publicValue(name: string, value: unknown): unknown {
+  return name === "ranges" && Array.isArray(value) ? value.map(publicRange) : value;
+}
