@@ -58,8 +58,14 @@ interface Kind<Fields, Answer, Otherwise = never> {
 interface Queries {
   /** A series' counter and next number, and its sequence's totals. */
   status: Kind<
-    OrShared & { prefix: string; scope: ScopeValues },
+    OrShared & {
+      prefix: string;
+      scope: ScopeValues;
+      /** Also lists the sequence's unfinished imports, with this `seriesMax`. */
+      importSeriesMax?: number;
+    },
     {
+      unfinishedImports?: readonly UnfinishedImport[];
       definition: Definition;
       period: string;
       epoch: number;

@@ -11,7 +11,7 @@ import { refusalProblem } from "../schema/problem.js";
 import { authorProperties } from "../schema/requests.js";
 
 /** How many series are searched for ends from before level 12, where a search of all could take too long. */
-const STATUS_SERIES_MAX = 100;
+export const STATUS_SERIES_MAX = 100;
 const PATTERN_SERIES_MAX = 2000;
 
 export const unfinishedImportSchema = Type.Object({

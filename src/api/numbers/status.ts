@@ -2,12 +2,7 @@ import { Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
-import {
-  unfinishedImportSchema,
-  unfinishedImportsOf,
-  unfinishedJson,
-  unfinishedMessage,
-} from "../import/unfinished.js";
+import { STATUS_SERIES_MAX, unfinishedImportSchema, unfinishedJson, unfinishedMessage } from "../import/unfinished.js";
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField } from "../schema/fields.js";
@@ -76,8 +71,7 @@ export const GET_STATUS = defineEndpoint({
   example: { response: statusExample },
   handler: async (fields, { backend }) => {
     const { status, reading: result } = await readStatus(backend, fields);
-    const { definition } = status;
-    const unfinished = await unfinishedImportsOf(backend, definition.prefix);
+    const { definition, unfinishedImports: unfinished = [] } = status;
     return {
       prefix: definition.prefix,
       current_counter: status.currentCounter,
@@ -133,7 +127,7 @@ export const GET_STATUS_RPC = defineEndpoint({
       lag: BigInt(result.lag),
       released: BigInt(status.released),
       reserved: BigInt(status.reserved),
-      unfinishedImports: (await unfinishedImportsOf(backend, definition.prefix)).map(unfinishedMessage),
+      unfinishedImports: (status.unfinishedImports ?? []).map(unfinishedMessage),
       remaining: remaining === undefined ? undefined : BigInt(remaining),
     };
   },
@@ -144,7 +138,13 @@ export async function readStatus(
   { prefix, consistency = "linearizable", or_shared: orShared, ...scope }: Fields<typeof routeRequest>,
 ) {
   const result = await backend.query(
-    { kind: "status", prefix, scope: requestScope(scope), ...(orShared && { orShared }) },
+    {
+      kind: "status",
+      prefix,
+      scope: requestScope(scope),
+      importSeriesMax: STATUS_SERIES_MAX,
+      ...(orShared && { orShared }),
+    },
     consistency,
   );
   if (result.answer.kind === "absent") throw noSequence(prefix, result.answer);

@@ -116,7 +116,13 @@ export class SequenceQueries {
   }
 
   readonly #handlers: { readonly [Kind in QueryKind]: Handler<Kind> } = {
-    status: this.#ofSequence((sequence, { scope }, reading) => this.#status({ sequence, scope }, reading)),
+    status: this.#ofSequence(async (sequence, { prefix, scope, importSeriesMax: seriesMax }, reading) => {
+      const status = this.#status({ sequence, scope }, reading);
+      if (seriesMax === undefined) return status;
+      const query = { kind: "unfinishedImports", prefix, seriesMax } as const;
+      const { imports } = await listUnfinishedImports(this.#state, this.#tables, query, reading.pause);
+      return { ...status, unfinishedImports: imports };
+    }),
     preview: this.#ofSequence((sequence, { kind, scope, count }, reading) => {
       const upcoming = upcomingNumbers(this.#tables, { sequence, scope }, { count }, this.#entry(reading));
       const period = periodOf(localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
