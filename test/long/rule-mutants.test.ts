@@ -16,10 +16,9 @@ const FROM: Readonly<Record<string, number>> = {
   "deleted-replay": 82,
   "void-confirmed": 1204,
   "no-floor": 61,
-  "unguarded-fill": 935,
+  "unguarded-fill": 1680,
   "wrong-code": 97,
   "wrong-next": 48,
-  "promised-number": 1146,
   "import-by-counter": 54,
   "archive-ignored": 487,
   "clipped-distance": 150,
@@ -34,21 +33,43 @@ const FROM: Readonly<Record<string, number>> = {
   "unlisted-hole": 278,
   "shared-reuse": 85,
   "closed-reuse": 55,
-  "void-pooled": 43,
+  "void-pooled": 60,
   "no-tenant": 31,
   "suspension-leaks": 1126,
+  "stale-lane": 22,
+  "two-systems": 12,
+  "lost-on-restart": 12,
+  "void-by-counter": 14,
+  "known-series": 14,
+  "restored-release": 26,
+  "restored-import": 22,
+  "no-new-series": 27,
+  "forgotten-voids": 12,
+  "range-typo": 13,
 };
 
+/** The faults that the focused lives are for. */
+const FOCUSED = [
+  "uuid-case",
+  "hidden-uuid",
+  "stale-date",
+  "early-retry",
+  "kept-end",
+  "old-maximum",
+  "promised-number",
+  "promised-rest",
+];
+
 for (const mutant of RULE_MUTANTS) {
-  const hasRanges = mutant.bug.startsWith("range-");
+  const family = mutant.bug.startsWith("range-") ? "ranges" : FOCUSED.includes(mutant.bug) ? "focused" : "general";
   t.test(`the model-based test fails when ${mutant.name}`, async (t) => {
     let life = FROM[mutant.bug] ?? 0;
     const failure = await withMutatedModule(mutant, "test/sequence/model/run.js", (mutated: ModelModule) =>
-      mutated.playLives({ seed: 1, from: life, count: LIVES_MAX, hasRanges, shrinks: false, onLife: () => life++ }),
+      mutated.playLives({ seed: 1, from: life, count: LIVES_MAX, family, shrinks: false, onLife: () => life++ }),
     );
     t.ok(failure !== undefined, `in life ${life}: ${failure?.split("\n").at(-1)}`);
     t.equal(
-      await playLives({ seed: 1, from: life, count: 1, hasRanges, shrinks: false }),
+      await playLives({ seed: 1, from: life, count: 1, family, shrinks: false }),
       undefined,
       "the same run passes without the mutation",
     );

@@ -28,7 +28,7 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
     const failure = await playLives({
       seed,
       count: LIVES_PER_SEED,
-      hasRanges: seed % 8 === 0,
+      family: seed % 8 === 0 ? "ranges" : seed % 8 === 4 ? "focused" : "general",
       shrinks: true,
       onLife: ({ books }) => {
         total.lives++;

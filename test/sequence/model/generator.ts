@@ -232,16 +232,9 @@ export const SEQUENCE_STEPS = {
 /** Steps that the cluster's simulator leaves out: they concern the whole cluster, or other sequences' texts. */
 export const CLUSTER_STEPS = {
   rivalFormat: kind(1, { change: pick(...RIVAL_FORMATS), ifAbsent: pick(false), version }, configureOf),
-  limit: kind(1, { change: pick(...LIMITS), ifAbsent: pick(false), version }, configureOf),
   share: kind(1, { change: pick({ perTenant: true }), ifAbsent: pick(false), version }, configureOf),
   importAgain: kind(1, { back: recent }, ({ back }, fields, scene) =>
     importAgain(scene.books, requestOf(fields, scene), back),
-  ),
-  importForDrawn: kind(2, { back: recent }, ({ back }, fields, scene) =>
-    importForDrawn(scene.books, requestOf(fields, scene), back),
-  ),
-  giveUpImport: kind(6, { back: recent, isStale: rarely(false, true) }, ({ back, isStale }, fields, scene) =>
-    giveUpImport(scene, requestOf(fields, scene), back, isStale),
   ),
   startOver: kind(1, { back: recent, force: pick(false, false, true) }, ({ back, force }, fields, scene) => {
     const { prefix, provenance } = requestOf(fields, scene);
@@ -327,7 +320,18 @@ const TENANT_STEPS = {
   close: { ...SEQUENCE_STEPS.close, weight: 2 },
   delete: { ...SEQUENCE_STEPS.delete, weight: 2 },
 };
-const ALL_STEPS: typeof STEPS = { ...STEPS, ...TENANT_STEPS };
+
+/** Only the lives of focused-lives.ts have these. */
+export const FOCUSED_STEPS = {
+  limit: kind(1, { change: pick(...LIMITS), ifAbsent: pick(false), version }, configureOf),
+  importForDrawn: kind(2, { back: recent }, ({ back }, fields, scene) =>
+    importForDrawn(scene.books, requestOf(fields, scene), back),
+  ),
+  giveUpImport: kind(6, { back: recent, isStale: rarely(false, true) }, ({ back, isStale }, fields, scene) =>
+    giveUpImport(scene, requestOf(fields, scene), back, isStale),
+  ),
+};
+const ALL_STEPS: typeof STEPS = { ...STEPS, ...TENANT_STEPS, ...FOCUSED_STEPS };
 
 export interface CommandStep {
   readonly does: string;
@@ -382,7 +386,7 @@ export const restore: fc.Arbitrary<Step> = fc.record({
 });
 const backUpOrRestore: fc.Arbitrary<Step> = fc.oneof(fc.record({ does: pick("backUp" as const) }), restore);
 
-const step: fc.Arbitrary<Step> = fc.oneof(
+export const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(STEPS),
   {
     weight: 5,
@@ -400,7 +404,6 @@ const counterStep: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps({
     reset: { ...SEQUENCE_STEPS.reset, weight: 12 },
     import: { ...SEQUENCE_STEPS.import, weight: 8 },
-    giveUpImport: CLUSTER_STEPS.giveUpImport,
     draw: { ...SEQUENCE_STEPS.draw, weight: 5 },
     release: { ...SEQUENCE_STEPS.release, weight: 3 },
     configure: kind(6, { change: pick(...COUNTING), ifAbsent: pick(false), version }, configureOf),
@@ -418,7 +421,6 @@ const textStep = (prefixes: readonly number[], more: typeof STEPS = {}): fc.Arbi
         draw: { ...SEQUENCE_STEPS.draw, weight: 16 },
         rivalFormat: { ...CLUSTER_STEPS.rivalFormat, weight: 12 },
         startOver: { ...CLUSTER_STEPS.startOver, weight: 7 },
-        limit: { ...CLUSTER_STEPS.limit, weight: 2 },
         share: { ...CLUSTER_STEPS.share, weight: 3 },
         importAgain: { ...CLUSTER_STEPS.importAgain, weight: 5 },
         configure: { ...SEQUENCE_STEPS.configure, weight: 2 },
@@ -452,7 +454,6 @@ const lostStep: fc.Arbitrary<Step> = fc.oneof(
       settleReservation: { ...SEQUENCE_STEPS.settleReservation, weight: 2 },
       import: { ...SEQUENCE_STEPS.import, weight: 2 },
       reset: { ...SEQUENCE_STEPS.reset, weight: 2 },
-      giveUpImport: CLUSTER_STEPS.giveUpImport,
       startOver: CLUSTER_STEPS.startOver,
       delete: SEQUENCE_STEPS.delete,
     },

@@ -9,6 +9,7 @@ import { CHANGES, FORMATS, PROFILED, RANGE_LISTS, SHARING } from "./values.js";
 
 const LIVES = 40;
 const RANGE_LIVES = 10;
+const FOCUSED_LIVES = 16;
 
 /** What the lives did successfully: the kinds of commands and queries, and whether any went through REST. */
 const produced = new Set<string>();
@@ -31,19 +32,24 @@ t.test("randomly generated sequence histories match the reference model", async 
   t.ok(total.open < total.verdicts * 0.03, `${total.open} of ${total.verdicts} verdicts accept either outcome`);
 });
 
+t.test("histories with UUIDs, unfinished imports, check digits and limits match the reference model", async (t) => {
+  t.equal(
+    await playLives({ seed: 1, count: FOCUSED_LIVES, family: "focused", shrinks: true, onLife: note }),
+    undefined,
+  );
+});
+
 t.test("histories of sequences with granted ranges match the reference model", async (t) => {
-  t.equal(await playLives({ seed: 1, count: RANGE_LIVES, hasRanges: true, shrinks: true }), undefined);
+  t.equal(await playLives({ seed: 1, count: RANGE_LIVES, family: "ranges", shrinks: true }), undefined);
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {
   const wanted = [...Object.keys(COMMANDS), ...Object.keys(QUERY_JUDGES), "direct", "REST"];
-  const missing = () => wanted.filter((name) => !produced.has(name));
-  // Every change of the generator reshuffles the lives, so the first ones may miss a rare command.
-  for (let seed = 2; seed <= 12 && missing().length > 0; seed++) {
-    const failure = await playLives({ seed, count: LIVES / 4, shrinks: true, onLife: note });
-    if (failure !== undefined) t.fail(failure);
-  }
-  t.same(missing(), [], "generator.ts covers every command and query");
+  t.same(
+    wanted.filter((name) => !produced.has(name)),
+    [],
+    "generator.ts covers every command and query",
+  );
 });
 
 t.test("the generator covers every setting and country profile", async (t) => {

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { focusedLives } from "./focused-lives.js";
 import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 import { rangeLives } from "./range-lives.js";
@@ -11,13 +12,17 @@ const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 11, 10, 
 /** It listens on no port and has no timers, so it needs no closing. */
 const REST = new RestDriver();
 
+/** A new step reshuffles all lives of its family, including those in which the mutants are known to show. */
+const FAMILIES = { general: lives, focused: focusedLives, ranges: rangeLives };
+export type Family = keyof typeof FAMILIES;
+
 export interface LivesOptions {
   readonly seed: number;
   readonly count: number;
   /** Start with this life of the seed; default: 0. */
   readonly from?: number;
-  /** Play the lives with granted ranges instead of the others. */
-  readonly hasRanges?: boolean;
+  /** Default: general. */
+  readonly family?: Family;
   /** Reduce a failing life to a few calls. */
   readonly shrinks: boolean;
   /** Called after each life that holds, but not while a failure is being shrunk. */
@@ -26,9 +31,9 @@ export interface LivesOptions {
 
 /** Plays random lives. Returns the calls of the first that fails and what went wrong, or undefined if all hold. */
 export async function playLives(options: LivesOptions): Promise<string | undefined> {
-  const { seed, count, from = 0, hasRanges = false, shrinks, onLife } = options;
+  const { seed, count, from = 0, family = "general", shrinks, onLife } = options;
   let failure: Failure | undefined;
-  const property = fc.asyncProperty((hasRanges ? rangeLives : lives)(LEVELS), async (life) => {
+  const property = fc.asyncProperty(FAMILIES[family](LEVELS), async (life) => {
     failure = await findFailure(life, onLife);
     return failure === undefined;
   });

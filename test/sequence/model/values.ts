@@ -12,8 +12,6 @@ const laneKey = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${t
 /** A single leading digit counts years from the scene's. */
 const DATES = ["0-12-31", "1-01-01", "0-12-31", "1-01-01", "0-11-30", "1-01-04", "1-04-06", "0-01-05"] as const;
 
-const UUID = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
-
 export const FIELDS = {
   prefix: rarely(0, 1, 1, 3),
   /** How a call through REST names a number. */
@@ -31,7 +29,7 @@ export const FIELDS = {
     { weight: 40, arbitrary: pick("", "", ...DATES) },
     { weight: 1, arbitrary: pick("1-02-30", "3-01-01", "1026-12-31") },
   ),
-  document: pick("", "", "", "", "x", "x", "y", "z", "X", "x ", UUID, UUID.toUpperCase(), UUID.replace("b", "B")),
+  document: pick("", "", "", "x", "x", "y", "y", "z", "w", "x "),
   key: pick("", "", "", "", "k", "k", "l", "m", '"k"', laneKey(1), laneKey(2), laneKey(2, "nonce-two"), laneKey(3)),
 };
 export type Fields = {
@@ -62,7 +60,6 @@ export const RIVAL_FORMATS: readonly DefinitionChange[] = [
   ...[
     ...["RE-{SEQ:4}", "RE-{SEQ:4}", "RE-{SEQ:3}", "RE-0{SEQ:3}", "RE-{SEQ:1}", "RE-1{SEQ:1}", "RE-{YY}{SEQ:2}"],
     ...["OLD-{SEQ:4}", "NEW-{SEQ:4}", "{PREFIX}{SEQ:2}", "{PREFIX}{SEQ:3}", "{PREFIX}-{SEQ}", "RE{YYYY}-{SEQ:4}"],
-    ...["RE-{SEQ:3}{CHECK:gs1}", "RE-{SEQ:3}{CHECK:qr}", "RE-{SEQ:2}{CHECK:ogm}", "RF{CHECK:rf}{PREFIX}{SEQ:2}"],
   ].map((template) => ({ template, resetRule: "never", scope: "global" })),
   { template: "RE{YYYY}-{SEQ:4}", resetRule: "yearly", scope: "global" },
   { template: "RE-{YY}{SEQ:2}", resetRule: "yearly", scope: "global" },

@@ -256,7 +256,10 @@ function holeBeside(target: Target, { first, count }: Import): number[] {
 /** Why the list contradicts what the ledger knows about numbers and documents. */
 function holderReasons(books: Books, { prefix, documentRef, count }: Import, known: readonly Holding[]): Reasons {
   const document = books.document(prefix, documentRef);
-  const last = document ?? books.grantsOf(prefix, documentRef)[0];
+  const grants = books.grantsOf(prefix, documentRef);
+  // A UUID's void number stays known while its other spelling has drawn again.
+  const voided = known[0]?.state === "void" ? grants.find(({ holdings }) => holdings[0] === known[0]) : undefined;
+  const last = voided ?? document ?? grants[0];
   const isOwn = (holding: Holding) =>
     last?.holdings.some(({ series, counter }) => series === holding.series && counter === holding.counter) === true;
   // A document that lost a void number may have drawn again since.
