@@ -11,6 +11,10 @@ export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
       explanation: "it is no longer null where a profile limits a number's length",
     },
     {
+      differences: [/^GET .*preview\/.*: body\.(?:count|full_numbers\.length): /],
+      explanation: "A preview ends before the first number that a draw would refuse",
+    },
+    {
       differences: [/^GET .*audit\?document_ref=0B9C6F1E/],
       explanation: "ignore the letter case of a UUID",
     },

@@ -27,8 +27,8 @@ export const PLANTED: readonly Planted[] = [
   {
     name: "another exit code",
     file: "src/cli/audit/gaps.ts",
-    find: "process.exitCode = exitCode.unexpected",
-    replace: "process.exitCode = exitCode.conflict",
+    find: "if (!page.valid)",
+    replace: "if (!page.valid) process.exitCode = exitCode.conflict; else if (false)",
     reported: /^folio validate -o json: exit: 1 -> 4$/,
   },
   {
