@@ -8,7 +8,7 @@ import { folio } from "./harness/command-line.js";
 /** What is typed, and a word that Tab then offers. */
 const TYPED = [
   ["folio ne", "next"],
-  ["folio config re", "refresh-zones"],
+  ["folio config ref", "refresh-zones"],
   ["folio next INV --document-r", "--document-ref"],
   ["folio config set INV --reset-rule year", "yearly"],
   ["folio audit -o cs", "csv"],

@@ -17,7 +17,7 @@ import { folio } from "./harness/command-line.js";
 const SETTINGS =
   "format_template,padding_length,separator,start,step,maximum,reset_rule,time_zone,fiscal_year_start,fiscal_year_start_day,scope,gap_policy,profile,is_active,description,any_date,days_ahead,days_back,chronological,valid_from,valid_until,suppressed_seconds,series_code,document_required,per_tenant";
 const DEFINITION = `prefix,${SETTINGS},version,explicit,created_at,updated_at`;
-const DEFINITIONS = `prefix,${SETTINGS},version,created_at,updated_at,tenant_required`;
+const DEFINITIONS = `prefix,${SETTINGS},version,created_at,updated_at,tenant_required,ranges`;
 const RECORD =
   "first_full_number,last_full_number,count,document_ref,reason,principal,client_id,generated_by,correlation_id,request_id,message_id,period,epoch,scope_key,site,partition,document_type,ranges,reused,skipped,step,document_date,idempotency_key,old_value,new_value,force,version,change,issued,late,limit_ms,drawn,reservation,mode,first_day,last_day,hard_until,action,name,node_id,address,old_document_date,not_granted,expired,unused,last_numbers";
 const EXPORT = `record,time,kind,${RECORD}`;
@@ -29,8 +29,8 @@ const KEY = "name,role,prefixes,sites,calls_per_minute";
 
 /** Each command with its header, in an order in which they succeed. */
 const HEADERS: readonly (readonly [string, string])[] = [
-  ["config set CSV --template {PREFIX}-{SEQ}", `${DEFINITION},message,tenant_required`],
-  ["config get CSV", `${DEFINITION},tenant_required`],
+  ["config set CSV --template {PREFIX}-{SEQ}", `${DEFINITION},message,tenant_required,ranges`],
+  ["config get CSV", `${DEFINITION},tenant_required,ranges`],
   ["config list", DEFINITIONS],
   ["config refresh-zones", "prefix,time_zone,version"],
   ["config set *:CSV --description any", "prefix,outcome,detail,notes"],
@@ -38,7 +38,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["next CSV --document-ref a", DRAWN],
   ["next CSV --document-ref a", `${DRAWN},replayed`],
   ["next NEW", `${DRAWN},created`],
-  ["config set FEW --maximum 1", `${DEFINITION},message,tenant_required`],
+  ["config set FEW --maximum 1", `${DEFINITION},message,tenant_required,ranges`],
   ["next FEW", `${DRAWN},remaining`],
   ["batch CSV 2", "full_number"],
   ["batch CSV 10001", "first_full_number,last_full_number,first_counter,last_counter"],

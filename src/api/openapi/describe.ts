@@ -212,6 +212,7 @@ export const OPERATION_PURPOSES: Readonly<Record<string, Readonly<Record<string,
     prefix: "Limit the results to this sequence",
     issued_twice: "Only include series with duplicates (a number issued twice without being released in between)",
   },
+  giveUpImport: { last_full_number: "The end of the import's list, as a status shows it" },
   listGaps: { prefix: "A sequence or a pattern" },
   listUnconfirmed: { prefix: "A sequence or a pattern" },
   explain: {

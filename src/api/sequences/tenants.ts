@@ -1,8 +1,8 @@
-import { type Found } from "../../sequence/query.js";
-import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { Type } from "typebox";
 import { restartRefusal } from "../../sequence/commands/configure.js";
 import { rulesAt } from "../../sequence/levels.js";
+import type { Found } from "../../sequence/query.js";
+import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";

@@ -65,23 +65,31 @@ async function verify(first: string, more: readonly string[], options: VerifyOpt
   if (options.output === "json") writeJson(outcome);
 }
 
-/** A file that can't be checked doesn't stop the others. */
+/** Like `verifyOne`, but a file that can't be checked doesn't stop the others. */
+async function verifyAmongMany(
+  path: string,
+  saved: readonly SavedCheckpoints[],
+  options: VerifyOptions,
+): Promise<Outcome> {
+  try {
+    const outcome = await verifyOne(path, saved, options);
+    if (!outcome.valid) process.exitCode = exitCode.conflict;
+    return outcome;
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+    // A file that was altered matters more than one that couldn't be read.
+    if (process.exitCode !== exitCode.conflict) process.exitCode = error.exitCode;
+    if (options.output === "table") writeLine(formatCell(error.message));
+    return { valid: false, error: error.message };
+  }
+}
+
 async function verifyMany(paths: readonly string[], saved: readonly SavedCheckpoints[], options: VerifyOptions) {
   const isTable = options.output === "table";
   const files: (Outcome & { readonly file: string })[] = [];
   for (const file of paths) {
     if (isTable) writeLine(`${formatCell(file)}:`);
-    try {
-      const outcome = await verifyOne(file, saved, options);
-      if (!outcome.valid) process.exitCode = exitCode.conflict;
-      files.push({ file, ...outcome });
-    } catch (error) {
-      if (!(error instanceof CommandFailure)) throw error;
-      // A file that was altered matters more than one that couldn't be read.
-      if (process.exitCode !== exitCode.conflict) process.exitCode = error.exitCode;
-      if (isTable) writeLine(formatCell(error.message));
-      files.push({ file, valid: false, error: error.message });
-    }
+    files.push({ file, ...(await verifyAmongMany(file, saved, options)) });
     if (isTable) writeLine("");
   }
   const failed = files.filter(({ valid }) => !valid).map(({ file }) => formatCell(file));

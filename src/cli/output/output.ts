@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { list, property } from "../../admin/json.js";
 import { PAGE, type Page } from "../../admin/pages.js";
-import { type Request } from "../../admin/responses.js";
+import type { Request } from "../../admin/responses.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";

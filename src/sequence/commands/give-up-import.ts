@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { indexInAudit } from "../draws/allocate.js";
-import { endOf, openEnd, openEnds } from "../draws/list-ends.js";
+import { endOf, openEnd, openEnds, putEnd } from "../draws/list-ends.js";
 import { awaitsRestoreSkip } from "../draws/skips.js";
 import { type Refused, refused } from "../refusal.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -43,8 +43,7 @@ function applyGiveUp(state: SequenceState, command: GiveUpImport, context: Comma
   }
   // The previous system has still issued the numbers of an earlier, shorter list.
   const listEnd = openEnds(end.replaced, series);
-  if (series === undefined) state.putListEnd(command, listEnd);
-  else state.putSeries(Object.assign(series, { listEnd }));
+  putEnd(state, command, series, listEnd);
   state.indexUnfinished(command, listEnd?.note !== undefined);
   indexInAudit(state, sequence, context.index);
   return { kind: "importGivenUp", messageId: messageIdOf(context) };

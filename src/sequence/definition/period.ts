@@ -153,11 +153,11 @@ function firstDay({ week, quarter, ...date }: Named, rule: PeriodRule): CivilDat
 
 /** Whether both dates are in the period, under the first rule that puts `from` there; undefined if no rule does. */
 export function staysInPeriod(
-  rules: readonly PeriodRule[],
+  periodRules: readonly PeriodRule[],
   period: string,
   from: CivilDate,
   to: CivilDate,
 ): boolean | undefined {
-  const rule = rules.find((candidate) => periodOf(from, candidate) === period);
+  const rule = periodRules.find((candidate) => periodOf(from, candidate) === period);
   return rule && periodOf(to, rule) === period;
 }

@@ -54,12 +54,11 @@ export function noteEnds(
     const series = state.series(prefix, name.period, name.scopeKey);
     const earlier = endOf(state, name, series);
     if (counter <= (series?.guard ?? NO_FLOOR) || isDrawing(series)) continue;
-    const put = (listEnd: ListEnd) =>
-      series === undefined ? state.putListEnd(name, listEnd) : state.putSeries(Object.assign(series, { listEnd }));
     if (earlier !== undefined && counter <= earlier.counter) {
       // The higher end may be a typo. Every later call of a list names a lower one, so these leave no record.
       const { replaced } = withEnd(earlier, { since: earlier.since, counter, note: undefined, replaced: undefined });
-      if (context.rules.recordsListEnds) put({ ...earlier, replaced: openEnds(replaced, series) });
+      if (context.rules.recordsListEnds)
+        putEnd(state, name, series, { ...earlier, replaced: openEnds(replaced, series) });
       continue;
     }
     let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined, replaced: undefined };
@@ -70,13 +69,24 @@ export function noteEnds(
       state.indexUnfinished(name, true);
       noted.push(fullNumber);
     }
-    put(listEnd);
+    putEnd(state, name, series, listEnd);
     // The old system has issued these texts, so a change of the definition must not produce them either.
     if (ledger.form.highest === NOTHING_ISSUED) ledger.form.isTracked = true;
     recordReach(ledger, { last: counter, day: place.day });
     state.putLedger(sequence);
   }
   return noted;
+}
+
+/** Stores a series' end in its row, or in a separate one if the series doesn't exist yet. */
+export function putEnd(
+  state: SequenceState,
+  name: Pick<Series, "prefix" | "period" | "scopeKey">,
+  series: Series | undefined,
+  listEnd: ListEnd | undefined,
+): void {
+  if (series === undefined) state.putListEnd(name, listEnd);
+  else state.putSeries(Object.assign(series, { listEnd }));
 }
 
 /** Inserts an end into a chain of replaced ends, which is descending. */

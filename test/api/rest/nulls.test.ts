@@ -56,6 +56,11 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
     if (kind === "definitions")
       return { kind, definitions: [{ ...defaultDefinition("SG", 0), perTenant: true }], next: undefined };
     if (kind === "sharedNumbers") return { kind, shared: [], formatChanges: 0 };
+    if (kind === "tenants") return { kind, tenants: [], next: undefined };
+    if (kind === "unfinishedImports") {
+      const end = { prefix: "SG", period: "", scopeKey: "", counter: 9, fullNumber: "SG9", isSkipped: false };
+      return { kind, imports: [{ ...end, note: undefined }], isMore: false };
+    }
     if (kind === "otherText") return { kind, found: undefined };
     if (kind === "correction") return { kind, result: REFUSED, textOnDate: undefined, passed: [] };
     return kind === "counter" || kind === "number" ? { kind, numbers: [FOUND] } : { kind: "absent" };

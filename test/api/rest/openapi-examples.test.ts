@@ -94,8 +94,8 @@ t.test("the OpenAPI security requirements show which key each route needs", asyn
   );
 });
 
-/** Nobody can know the id of a reservation beforehand. */
-const UNKNOWN = ["confirmReservation", "releaseReservation"];
+/** An example can't know the id of a reservation, or where an interrupted import ends. */
+const UNKNOWN = ["confirmReservation", "releaseReservation", "giveUpImport"];
 
 /** Some numbers, as a new cluster has them soon. */
 async function drawSome(app: RestApp): Promise<void> {

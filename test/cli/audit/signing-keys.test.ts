@@ -26,7 +26,7 @@ t.test("`checkpoints --keys` lists the key that each member signs with, and fail
     return folio(`checkpoints --keys --server ${server}`);
   };
   const listed = await run(one.url, member(1, one.url), member(2, two.url));
-  const keys = [];
+  const keys: { node_id: number; public_key: string }[] = [];
   for (const [place, { url }] of [one, two].entries()) {
     const { checkpoints } = JSON.parse((await folio(`checkpoints INV --server ${url}`)).stdout);
     keys.push({ node_id: place + 1, public_key: checkpoints[0].public_key });

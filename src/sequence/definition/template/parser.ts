@@ -161,7 +161,7 @@ function otherItem(text: string, prefix: string, rules: Rules): TemplateItem | T
   const argument = colon < 0 ? undefined : text.slice(colon + 1, -1);
   if (name === "SEQ") return counterItem(text, argument);
   if (name === "CHECK") {
-    if (argument !== undefined && isCheck(argument) && supports(rules, CHECKS[argument].needs)) {
+    if (argument !== undefined && isCheck(argument) && checkNames(rules).includes(argument)) {
       return { kind: "check", algorithm: argument };
     }
     return rules.referenceChecks
@@ -180,9 +180,12 @@ function unknownToken(text: string, rules: Rules): TemplateProblem {
   return problem("unknownToken", { text, tokens });
 }
 
+function checkNames(rules: Rules): readonly string[] {
+  return Object.entries(CHECKS).flatMap(([name, { needs }]) => (supports(rules, needs) ? [name] : []));
+}
+
 function checkTokens(rules: Rules): string {
-  const names = Object.entries(CHECKS).flatMap(([name, { needs }]) => (supports(rules, needs) ? [name] : []));
-  return `{CHECK:${names.join("|")}}`;
+  return `{CHECK:${checkNames(rules).join("|")}}`;
 }
 
 function counterItem(text: string, argument: string | undefined): TemplateItem | TemplateProblem {
