@@ -46,9 +46,9 @@ export function nextGranted(definition: Definition, next: number, date: CivilDat
   return definition.ranges.length === 0 ? next : Math.max(next, nextRange(definition, next, date, time).start);
 }
 
-/** The first valid day of the range that has the next new number, if that day is still to come; otherwise undefined. */
+/** The first valid day of the range that has the next number, if that day is still to come; otherwise undefined. */
 export function awaitedDay(definition: Definition, next: number, time: number): string | undefined {
-  if (definition.ranges.length === 0 || next > definition.maximum) return undefined;
+  if (definition.ranges.length === 0) return undefined;
   const { validFrom } = nextRange(definition, next, localDate(time, definition.zoneTransitions), time);
   return validFrom > todayOf(definition, time) ? validFrom : undefined;
 }

@@ -56,13 +56,13 @@ export function mayStop(definition: Definition, today: CivilDate): boolean {
 
 export function rangeLimit(
   definition: Definition,
-  { use, reach, series: stored }: Standing,
+  { use, reach, nextCounter, series: stored }: Standing,
   series: Pick<RangeLimit, "laterPeriod" | "scopeKey">,
   time: number,
 ): RangeLimit | undefined {
   if (use === undefined) return undefined;
   // A sequence that is set up ahead of its first range hasn't stopped.
-  const day = stored === undefined ? undefined : awaitedDay(definition, reach + 1, time);
+  const day = stored === undefined || nextCounter === undefined ? undefined : awaitedDay(definition, nextCounter, time);
   if (day !== undefined) {
     return { kind: "range", cause: "tooEarly", awaitedDay: day, definition, ...series, left: 0, usedShare: 1, reach };
   }

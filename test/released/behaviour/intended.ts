@@ -11,6 +11,10 @@ export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
       explanation: "it is no longer null where a profile limits a number's length",
     },
     {
+      differences: [/(?:status\/|\/GetStatus\b|with_status=true).*\.next_full_number: ".+" -> (?:null|"")$/],
+      explanation: "If a draw for today would be refused, a status has no `next_full_number`",
+    },
+    {
       differences: [/^GET .*preview\/.*: body\.(?:count|full_numbers\.length): /],
       explanation: "A preview ends before the first number that a draw would refuse",
     },

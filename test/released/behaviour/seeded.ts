@@ -1,8 +1,6 @@
 import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, levelOf } from "../../../src/sequence/command.js";
-import { rulesAt } from "../../../src/sequence/levels.js";
-import { foldedDocument } from "../../../src/sequence/state/normalize.js";
 import { type CommandStep, lives, type Scene, toCommand } from "../../sequence/model/generator.js";
 import { Books } from "../../sequence/model/ledger/books.js";
 import { judge } from "../../sequence/model/ledger/commands.js";
@@ -35,10 +33,7 @@ export async function seededScenario(level: number): Promise<Scenario> {
         (step): step is CommandStep => "fields" in step && !skipped.includes(step.does),
       )) {
         // Lanes belong to the caller, so each life needs its own.
-        const key = step.fields.key.replace(".0~", `.${index}~`);
-        // The release may take a UUID's spellings for different documents. everyday.ts shows that difference.
-        const document = rulesAt(level).uuidsIgnoreCase ? step.fields.document : foldedDocument(step.fields.document);
-        const fields = { ...step.fields, key, document };
+        const fields = { ...step.fields, key: step.fields.key.replace(".0~", `.${index}~`) };
         const command = toCommand({ ...step, fields, isJoined: false }, scene);
         if (command !== undefined && (await recorder.send(command, fields.allowsOverlap))) sent.push(command);
       }

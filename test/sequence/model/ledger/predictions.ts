@@ -107,6 +107,19 @@ export async function judgePreview(books: Books, folio: Folio, sequence: Sequenc
   }
 }
 
+/** With a list of ranges, the one in use and those after it. */
+function numbersInAll({ sequence: { settings }, date }: Target, next: number | undefined): number {
+  const range = rangeOf(settings, next);
+  if (range !== undefined) return countUsable(settings, range.start, date);
+  return Math.floor((settings.maximum - settings.start) / settings.step) + 1;
+}
+
+/** A counter that waits for its next range to become valid has stopped, however many numbers that range has. */
+function numbersBeforeStop(books: Books, target: Target, next: number | undefined): number | undefined {
+  const validFrom = rangeOf(target.sequence.settings, next)?.validFrom ?? "";
+  return target.series !== undefined && validFrom > target.date ? 0 : countRemaining(books, target);
+}
+
 /** Today's counters that are used up must be listed, and every listed limit must be true. */
 export async function judgeStops(books: Books, folio: Folio): Promise<void> {
   const { near, isComplete } = await read(folio, { kind: "stops" });
@@ -122,18 +135,18 @@ export async function judgeStops(books: Books, folio: Folio): Promise<void> {
     const days = listed.flatMap((limit) => (limit.kind === "validity" ? [limit.daysLeft] : []));
     same(`days left of ${prefix}`, days, daysLeft <= 14 ? [daysLeft] : []);
     for (const scope of new Set([HQ, ...sequence.holdings.map((holding) => holding.scope)])) {
-      const { target, isKnown } = upcoming(books, sequence, scope, 1);
+      const { target, next, isKnown } = upcoming(books, sequence, scope, 1);
       const isGlobal = settings.scope === "global";
       if (!isKnown || (!isGlobal && target.series === undefined) || lacksCentury(settings, target.date)) continue;
       // The scan only knows the value that selects the counter, so it can't try a format that shows others.
       const own = { site: "site", partition: "partition", document_type: "documentType" }[settings.scope as string];
       const known = own === undefined ? NO_SCOPE : { ...NO_SCOPE, [own]: Reflect.get(scope, own) };
       if (lacksScope(settings, known)) continue;
-      const left = countRemaining(books, target);
+      const left = numbersBeforeStop(books, target, next);
       const [found] = listed.flatMap((limit) =>
         limit.kind === "range" && limit.laterPeriod === "" && limit.scopeKey === target.scopeKey ? [limit.left] : [],
       );
-      const all = Math.floor((settings.maximum - settings.start) / settings.step) + 1;
+      const all = numbersInAll(target, next);
       const isFew = left !== undefined && left * 10 <= all;
       // Where a profile may end the range before the maximum, only an exhausted counter is certain to be listed.
       if (found !== undefined || left === 0 || (isFew && settings.profile === ""))
