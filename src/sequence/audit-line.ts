@@ -101,8 +101,7 @@ const PUBLIC_NAMES: ReadonlyMap<string, string> = new Map(SETTING_NAMES.map((nam
 
 function settingsText(settings: Readonly<Record<string, unknown>>): string {
   const members = Object.entries(settings).map(
-    ([name, value]) =>
-      `"${PUBLIC_NAMES.get(name)}":${JSON.stringify(publicValue(name, value))}`,
+    ([name, value]) => `"${PUBLIC_NAMES.get(name)}":${JSON.stringify(publicValue(name, value))}`,
   );
   return `{${members.sort().join(",")}}`;
 }

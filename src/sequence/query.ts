@@ -9,6 +9,7 @@ import type { Closing, Days } from "./definition/closed-periods.js";
 import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/overlap-index.js";
 import type { ScopeValues } from "./definition/template/template.js";
+import type { UnfinishedImport } from "./draws/list-ends.js";
 import type { Limit } from "./draws/stops.js";
 import type { NumberSlot } from "./format/parse.js";
 import type { Refused } from "./refusal.js";
@@ -16,19 +17,10 @@ import type { Calendar } from "./report/calendar.js";
 import type { ReportLists } from "./report/report.js";
 import type { KeyHolder } from "./state/api-keys.js";
 import type { Drawn } from "./state/draw-request.js";
-import type { EndNote, Series } from "./state/series.js";
 import type { SlotState } from "./state/slot-states.js";
 
 export type { AuditKind, AuditRecord } from "./audit-trail.js";
-
-/** Where the list of an unfinished import ends in a series. */
-export interface UnfinishedImport extends Pick<Series, "prefix" | "period" | "scopeKey"> {
-  readonly counter: number;
-  readonly fullNumber: string;
-  /** The series has passed the end, so the missing numbers are a gap. */
-  readonly isSkipped: boolean;
-  readonly note: EndNote | undefined;
-}
+export type { UnfinishedImport } from "./draws/list-ends.js";
 
 export type QueryKind = keyof Queries;
 

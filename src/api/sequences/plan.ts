@@ -7,6 +7,7 @@ import {
   isSameValue,
   SETTING_NAMES,
 } from "../../sequence/definition/definition.js";
+import { publicValue } from "../../sequence/definition/ranges.js";
 import type { ConfigureDryRun } from "../../sequence/query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestProvenance } from "../schema/caller.js";
@@ -15,7 +16,6 @@ import { flagField, prefixField } from "../schema/fields.js";
 import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
-import { publicValue } from "../../sequence/definition/ranges.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { configureCommand } from "./configure.js";
 import { settingProperties } from "./definition-schema.js";

@@ -10,7 +10,7 @@ import { messageIdOf } from "../state/idempotency-record.js";
 import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
 import { normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { type ListEnd, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import { type EndNote, type ListEnd, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { futureRefusal, hasDrawn } from "./import-rules.js";
 import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
@@ -24,6 +24,15 @@ export interface LastListed {
   /** Already composed (NFC). */
   readonly scope: ScopeValues;
   readonly documentDate: string;
+}
+
+/** Where the list of an unfinished import ends in a series. */
+export interface UnfinishedImport extends Pick<Series, "prefix" | "period" | "scopeKey"> {
+  readonly counter: number;
+  readonly fullNumber: string;
+  /** The series has passed the end, so the missing numbers are a gap. */
+  readonly isSkipped: boolean;
+  readonly note: EndNote | undefined;
 }
 
 /** A call's own series, and as many from the rest of its list. */
@@ -55,10 +64,7 @@ export function noteEnds(
     const earlier = endOf(state, name, series);
     if (counter <= (series?.guard ?? NO_FLOOR) || isDrawing(series)) continue;
     if (earlier !== undefined && counter <= earlier.counter) {
-      // The higher end may be a typo. Every later call of a list names a lower one, so these leave no record.
-      const { replaced } = withEnd(earlier, { since: earlier.since, counter, note: undefined, replaced: undefined });
-      if (context.rules.recordsListEnds)
-        putEnd(state, name, series, { ...earlier, replaced: openEnds(replaced, series) });
+      noteLowerEnd(state, { ...name, series, earlier, counter }, context);
       continue;
     }
     let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined, replaced: undefined };
@@ -76,6 +82,22 @@ export function noteEnds(
     state.putLedger(sequence);
   }
   return noted;
+}
+
+/** The higher end may be a typo. Every later call of a list names a lower one, so these leave no record. */
+function noteLowerEnd(
+  state: SequenceState,
+  {
+    series,
+    earlier,
+    counter,
+    ...name
+  }: Pick<Series, "prefix" | "period" | "scopeKey"> & { series: Series | undefined; earlier: ListEnd; counter: number },
+  { rules }: CommandContext,
+): void {
+  if (!rules.recordsListEnds) return;
+  const { replaced } = withEnd(earlier, { since: earlier.since, counter, note: undefined, replaced: undefined });
+  putEnd(state, name, series, { ...earlier, replaced: openEnds(replaced, series) });
 }
 
 /** Stores a series' end in its row, or in a separate one if the series doesn't exist yet. */

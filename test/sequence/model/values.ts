@@ -29,7 +29,7 @@ export const FIELDS = {
     { weight: 40, arbitrary: pick("", "", ...DATES) },
     { weight: 1, arbitrary: pick("1-02-30", "3-01-01", "1026-12-31") },
   ),
-  document: pick("", "", "", "x", "x", "y", "y", "z", "w", "x "),
+  document: pick<string>("", "", "", "x", "x", "y", "y", "z", "w", "x "),
   key: pick("", "", "", "", "k", "k", "l", "m", '"k"', laneKey(1), laneKey(2), laneKey(2, "nonce-two"), laneKey(3)),
 };
 export type Fields = {
