@@ -66,7 +66,7 @@ export function downloadWith<File>(send: (call: HttpCall) => Promise<File>) {
 
 /**
  * Whether an older node rejected a call because it lacks the route, a field, or a word that a field may hold.
- * Released nodes have no error code for this, so it goes by their messages.
+ * Released nodes have no error code for this, so this checks their messages.
  * @param field only an error about this field counts
  */
 export function isUnsupported(error: unknown, field?: Field<RouteName>): boolean {

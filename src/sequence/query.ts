@@ -408,7 +408,7 @@ interface Queries {
   >;
 }
 
-/** What a draw for today would be refused with, whoever sends it. */
+/** The refusal that a draw for today would get from any caller. */
 export type NextRefusal = Pick<Refused, "code" | "detail">;
 
 /** There is no such sequence. */
