@@ -63,7 +63,7 @@ export interface ClusterView {
   readonly healthy: boolean;
   /** Why a draw that reached this node now would fail, in a sentence; "" if it wouldn't. */
   readonly refusal: string;
-  /** What to do about a lost majority, which `refusal` ends with; absent or "" if there is no such advice. */
+  /** The advice for a lost majority, with which `refusal` ends; absent or "" if there is none. */
   readonly remedy?: string;
   /** This node serves requests: it belongs to a cluster, has a session, knows a leader, and isn't stopping. */
   readonly ready: boolean;

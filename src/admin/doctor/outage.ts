@@ -20,7 +20,7 @@ export function readyAddresses(reports: readonly NodeReport[]): readonly string[
 /** Whether any node can issue numbers, according to those that responded. */
 export function issuesNumbers(reports: readonly NodeReport[]): boolean {
   const responding = reports.filter(hasCluster);
-  // Before 0.12.0, `healthy` only meant that there is a leader.
+  // Nodes before 0.12.0 report `healthy` whenever there is a leader.
   const isBelieved = (cluster: Cluster) =>
     cluster.refusal !== undefined || cluster.ready || hasUnheardMember(cluster, responding);
   return responding.some(({ cluster }) => cluster.healthy && isBelieved(cluster));

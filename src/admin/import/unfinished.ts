@@ -45,7 +45,7 @@ export function unfinishedLines(imports: readonly UnfinishedImport[]): readonly 
   return rest === 0 ? lines : [...lines, `… and ${rest} more unfinished imports: see folio status -o json`];
 }
 
-/** What to know before a period is closed. It must not prevent the close, so a failure becomes a warning too. */
+/** Warns of a period's unfinished imports. It must not prevent the close, so a failure becomes a warning too. */
 export async function checkUnfinished(client: Api, prefix: string, period: string) {
   try {
     const imports = await readUnfinished(client, { prefix, period });

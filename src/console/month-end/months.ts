@@ -17,7 +17,7 @@ export const STAGES = ["work", "ready", "soft", "hard"] as const;
 export interface Row {
   readonly prefix: string;
   readonly stage: (typeof STAGES)[number];
-  /** What to do before it is closed. */
+  /** The tasks that remain before the month is closed. */
   readonly work: readonly string[];
   /** Absent if the report failed. */
   readonly review?: Review;

@@ -73,7 +73,7 @@ export interface ReplicaPorts {
   readonly memberChangeStarted?: (change: StartedMemberChange) => void;
   /** Why this node must not create a cluster, as a clause; "" if it may. It can still join one. Polled while it is empty. */
   readonly bootstrapVeto?: () => string;
-  /** What an operator should do, in sentences; "" for no advice. Polled while the majority is missing. */
+  /** The advice for an operator, in sentences; "" for none. Polled while the majority is missing. */
   readonly lostMajorityAdvice?: (lost: LostMajority) => string;
   /** The process must end: what is on disk can no longer be trusted or reached. */
   readonly fatal: (failure: StorageFailure | Error) => void;

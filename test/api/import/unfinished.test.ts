@@ -182,7 +182,7 @@ t.test("a key only gives up the ends of its own sites, and only as an operator",
   t.match(await giveUp("A/2026-9", shop), { status: 200 });
 });
 
-t.test("a close names an unfinished import of its period, and a deletion forgets it", async (t) => {
+t.test("closing a period warns of its unfinished import, and deleting the sequence removes that import", async (t) => {
   const { send, asked, ends } = await desk(t);
   await send(["2025-1"], { last_numbers: ["2025-500"] });
   const close = async (period: string) =>

@@ -59,7 +59,7 @@ t.test("a used-up range gets a warning while the next one isn't valid yet", asyn
   t.match(await send("/next", { prefix: "FE" }), { counter: 201 }, "the remedy works");
 });
 
-t.test("the longest list fits into one request", async (t) => {
+t.test("a definition with 1 000 ranges fits into one request", async (t) => {
   const { send } = await serve(t);
   const ranges = Array.from({ length: 1000 }, (_, index) => ({
     ...SECOND,

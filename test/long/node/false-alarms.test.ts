@@ -142,7 +142,7 @@ for (const third of ["is down", "has no archive"]) {
   });
 }
 
-t.test("a node without an archive advises a restart after the alarm's sender died, and that reopens it", async (t) => {
+t.test("a node that a dead leader's rollback alarm stopped advises a restart, and then serves again", async (t) => {
   const { cluster } = await healthy(5);
   const [wrong, without] = cluster.followers as [VirtualNode, VirtualNode];
   await cluster.restart(without, undefined);

@@ -82,7 +82,7 @@ t.test("a ready leader knows that its followers' disks hang, and that they recov
   checkPredictions(t, cluster, { executes: true });
 });
 
-t.test("one disk that hangs stops only its own node", async (t) => {
+t.test("a hung disk stops draws only at its own node", async (t) => {
   const cluster = await readyCluster(3);
   hang(cluster, [cluster.leader]);
   checkPredictions(t, cluster, { executes: true });

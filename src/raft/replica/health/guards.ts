@@ -39,7 +39,7 @@ export class SkewGuard {
     this.#clocks = new ClockOffsets({ windowMs: options.windowMs });
   }
 
-  /** What `forbidsStamp` or `watch` last found. */
+  /** Whether the last call of `forbidsStamp` or `watch` found the clock skewed. */
   get isSkewed(): boolean {
     return this.#isSkewed;
   }
