@@ -60,7 +60,7 @@ const WRITERS: { readonly [Kind in keyof AuditValues]: (value: AuditValues[Kind]
   integer: String,
   flag: String,
   range: rangeText,
-  ranges: (ranges) => `[${ranges.map(rangeText).join(",")}]`,
+  ranges: (ranges) => `[${ranges.reduce((text, range) => (text && `${text},`) + rangeText(range), "")}]`,
   settings: settingsText,
 };
 

@@ -20,6 +20,7 @@ export interface NormalForms {
 const AS_GIVEN = { composed: undefined, decomposed: undefined } as const;
 const ASCII = /^[\x20-\x7e]*$/;
 const BLANK = "[ \\u00a0\\u1680\\u2000-\\u200a\\u202f\\u205f\\u3000]";
+const ANY_BLANK = new RegExp(BLANK);
 const BLANKS = new RegExp(BLANK, "g");
 const ENDS = new RegExp(`^${BLANK}+|${BLANK}+$`, "g");
 
@@ -38,7 +39,7 @@ export function normalForms(
 
 /** Trims the text and replaces special spaces with plain ones. */
 export function withPlainBlanks(text: string): string {
-  if (text === "") return text;
+  if (text === "" || !ANY_BLANK.test(text)) return text;
   return text.replace(ENDS, "").replace(BLANKS, " ");
 }
 
@@ -67,11 +68,31 @@ export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef"
   return withPlainBlanks(draw.composed?.documentRef ?? draw.documentRef);
 }
 
-const UUID = /^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/;
+const UUID_LENGTH = 36;
+const [DIGIT, LOWER, UPPER, DASH, OTHER] = [1, 2, 4, 8, 16];
+const KINDS = Uint8Array.from({ length: 128 }, (_, code) => {
+  const character = String.fromCharCode(code);
+  return [DIGIT, LOWER, UPPER, DASH][[/\d/, /[a-f]/, /[A-F]/, /-/].findIndex((kind) => kind.test(character))] ?? OTHER;
+});
 const NO_SPELLINGS: readonly string[] = [];
 
+/**
+ * The kinds of hex digits in a UUID, as bits, or 0 for any other text. Every draw asks, and a regular expression takes
+ * several times as long, because it branches on each random digit.
+ */
+function uuidDigits(text: string): number {
+  if (text.length !== UUID_LENGTH) return 0;
+  let kinds = 0;
+  for (let at = 0; at < UUID_LENGTH; at++) {
+    const kind = KINDS[text.charCodeAt(at)] ?? OTHER;
+    if (at !== 8 && at !== 13 && at !== 18 && at !== 23) kinds |= kind;
+    else if (kind !== DASH) return 0;
+  }
+  return kinds & (DASH | OTHER) ? 0 : kinds;
+}
+
 export function isUuid(text: string): boolean {
-  return UUID.test(text);
+  return uuidDigits(text) !== 0;
 }
 
 /** The form in which normalized document ids are compared. Programs and databases write a UUID in different letter cases. */
@@ -85,17 +106,15 @@ export function isSameDocument(one: string, other: string, rules: Rules): boolea
 
 /** The spellings that a lookup tries after the exact one: a UUID in lower case, then in capitals. */
 export function otherCases(documentRef: string, rules: Rules): readonly string[] {
-  if (!rules.uuidsIgnoreCase || !isUuid(documentRef)) return NO_SPELLINGS;
-  const lower = documentRef.toLowerCase();
-  const upper = documentRef.toUpperCase();
-  if (documentRef === lower) return lower === upper ? NO_SPELLINGS : [upper];
-  return documentRef === upper ? [lower] : [lower, upper];
+  const kinds = rules.uuidsIgnoreCase ? uuidDigits(documentRef) : 0;
+  if (!(kinds & UPPER)) return kinds & LOWER ? [documentRef.toUpperCase()] : NO_SPELLINGS;
+  return kinds & LOWER ? [documentRef.toLowerCase(), documentRef.toUpperCase()] : [documentRef.toLowerCase()];
 }
 
 /** The spelling in the keys of a document's rows: as sent, unless a UUID mixes both cases, which no other lookup would try. */
 export function storedCase(documentRef: string, rules: Rules): string {
-  const isMixed = rules.uuidsIgnoreCase && /[A-F]/.test(documentRef) && /[a-f]/.test(documentRef);
-  return isMixed ? foldedDocument(documentRef) : documentRef;
+  const kinds = rules.uuidsIgnoreCase ? uuidDigits(documentRef) : 0;
+  return kinds & LOWER && kinds & UPPER ? documentRef.toLowerCase() : documentRef;
 }
 
 function mapped(texts: Texts, change: (text: string) => string): Texts {

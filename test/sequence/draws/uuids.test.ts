@@ -1,4 +1,8 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
 import t from "tap";
+import { rulesAt } from "../../../src/sequence/levels.js";
+import { isUuid, otherCases, storedCase } from "../../../src/sequence/state/normalize.js";
 import { confirm, draw, fullNumbers, importing, NOBODY, reserve, voided, World } from "../world.js";
 
 const LOWER = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
@@ -119,4 +123,19 @@ t.test("an import gives a UUID one number in either case", async (t) => {
   t.match(world.apply(importing("INV", 1, { documentRef: UPPER })), { repeated: true });
   t.match(world.refused(importing("INV", 2, { documentRef: LOWER })).detail, /already has the number INV2026-1/);
   t.equal(world.number("INV", { documentRef: UPPER }), "INV2026-1");
+});
+
+t.test("only a text that is exactly a UUID has other spellings", async () => {
+  const isExactly = (text: string) => /^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/.test(text);
+  const uuids = fc.constantFrom("12345678-1234-1234-1234-123456789012", ...SPELLINGS);
+  const characters = fc.constantFrom("", "aa", ..."/09:@AFG`afg-_ \n\0\u00e1\u0161\uff41");
+  const rules = rulesAt(12);
+  const property = fc.property(uuids, fc.nat(36), characters, (uuid, at, character) => {
+    const text = uuid.slice(0, at) + character + uuid.slice(at + 1);
+    const others = isExactly(text) ? [text.toLowerCase(), text.toUpperCase()].filter((other) => other !== text) : [];
+    assert.equal(isUuid(text), isExactly(text));
+    assert.deepEqual(otherCases(text, rules), others);
+    assert.equal(storedCase(text, rules), others.length === 2 ? others[0] : text);
+  });
+  fc.assert(property, { seed: 1, numRuns: 20_000 });
 });

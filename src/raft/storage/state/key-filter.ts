@@ -9,6 +9,8 @@ export const FILTER_BYTES = 32 * 1024 * 1024;
 
 /** A key sets one bit in each word of one block, so a lookup touches one cache line. */
 const BLOCK_WORDS = 8;
+/** A new UUID is looked up in both letter cases. They share a block, so the second lookup needs no access to main memory. */
+const LOWER_CASE_BIT = 0x20;
 /** Rows read per turn of the event loop while the filter loads. */
 const PAGE_BYTES = 64 * 1024;
 
@@ -38,7 +40,7 @@ class BloomFilter {
     let bits = 1;
     for (let position = 0; position < key.length; position++) {
       const code = key.charCodeAt(position);
-      block = Math.imul(block ^ code, 0x9e3779b1);
+      block = Math.imul(block ^ (code | LOWER_CASE_BIT), 0x9e3779b1);
       block ^= block >>> 15;
       bits = Math.imul(bits ^ code, 0x85ebca6b);
       bits ^= bits >>> 13;
