@@ -1,12 +1,11 @@
 import { connect, type Socket } from "node:net";
-import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { pidsOf } from "../measured-cluster.js";
 import { readMetrics } from "../metrics.js";
 import { processorSeconds } from "../processor-time.js";
 import { streamLoad } from "../stream-load.js";
-import { measureDigest } from "./digest.js";
+import { measureDigest, movableClocks } from "./digest.js";
 import { fillWithDocuments } from "./documents.js";
 import { measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
@@ -154,12 +153,12 @@ async function memoryHeldByReaders(cluster: LocalCluster, dataDir: string, prefi
 }
 
 async function manyDocuments(context: ScenarioContext): Promise<Findings> {
-  const shape = { nodes: 3, dataDir: join(context.folder, "documents"), ports: await context.ports(3) };
-  const cluster = await context.cluster(shape);
+  const { env, startNextDay } = await movableClocks(context.folder);
+  const cluster = await context.cluster({ nodes: 3, env });
   const filled = await fillWithDocuments(cluster, context.parameters.draws, context.say);
-  await cluster.stop();
   context.say("a digest of all rows ...");
-  const digest = await measureDigest(context, shape);
+  const digest = await measureDigest(context, cluster, startNextDay);
+  await cluster.stop();
   return {
     tables: [...filled.tables, ...digest.tables],
     faults: [...filled.faults, ...digest.faults],
