@@ -53,7 +53,6 @@ export function noteEnds(
   if (!context.rules.notesListEnds) return [];
   const { keyId, principal } = provenance;
   const noted: string[] = [];
-  const { ledger } = sequence;
   const { prefix } = sequence.definition;
   for (const end of ends) {
     const place = placeOf(state, sequence, end, keyId, context);
@@ -64,7 +63,9 @@ export function noteEnds(
     const earlier = endOf(state, name, series);
     if (counter <= (series?.guard ?? NO_FLOOR) || isDrawing(series)) continue;
     if (earlier !== undefined && counter <= earlier.counter) {
-      noteLowerEnd(state, { ...name, series, earlier, counter }, context);
+      if (!context.rules.recordsListEnds) continue;
+      putEnd(state, name, series, withLowerEnd(earlier, counter, series));
+      countAsIssued(state, sequence, counter, place.day);
       continue;
     }
     let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined, replaced: undefined };
@@ -76,28 +77,23 @@ export function noteEnds(
       noted.push(fullNumber);
     }
     putEnd(state, name, series, listEnd);
-    // The old system has issued these texts, so a change of the definition must not produce them either.
-    if (ledger.form.highest === NOTHING_ISSUED) ledger.form.isTracked = true;
-    recordReach(ledger, { last: counter, day: place.day });
-    state.putLedger(sequence);
+    countAsIssued(state, sequence, counter, place.day);
   }
   return noted;
 }
 
+/** The old system has issued the texts up to an end, so a change of the definition must not produce them either. */
+function countAsIssued(state: SequenceState, sequence: Sequence, last: number, day: number): void {
+  const { ledger } = sequence;
+  if (ledger.form.highest === NOTHING_ISSUED) ledger.form.isTracked = true;
+  recordReach(ledger, { last, day });
+  state.putLedger(sequence);
+}
+
 /** The higher end may be a typo. Every later call of a list names a lower one, so these leave no record. */
-function noteLowerEnd(
-  state: SequenceState,
-  {
-    series,
-    earlier,
-    counter,
-    ...name
-  }: Pick<Series, "prefix" | "period" | "scopeKey"> & { series: Series | undefined; earlier: ListEnd; counter: number },
-  { rules }: CommandContext,
-): void {
-  if (!rules.recordsListEnds) return;
+function withLowerEnd(earlier: ListEnd, counter: number, series: Series | undefined): ListEnd {
   const { replaced } = withEnd(earlier, { since: earlier.since, counter, note: undefined, replaced: undefined });
-  putEnd(state, name, series, { ...earlier, replaced: openEnds(replaced, series) });
+  return { ...earlier, replaced: openEnds(replaced, series) };
 }
 
 /** Stores a series' end in its row, or in a separate one if the series doesn't exist yet. */

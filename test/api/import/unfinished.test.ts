@@ -150,6 +150,15 @@ t.test("giving up an end brings back that of a shorter list which was sent after
   t.equal(world.number("INV", { documentDate: "2027-01-02" }), "2027-41");
 });
 
+t.test("an end that is sent after a higher one counts as issued when the reset rule changes", async (t) => {
+  const { send, world, giveUp } = await desk(t, { template: "{YYYY}/{MM}-{SEQ}" });
+  await send(["2026/01-1"], { last_numbers: ["2026/01-9999"] });
+  await send(["2026/01-2"], { last_numbers: ["2026/11-5"] });
+  t.match(await giveUp("2026/01-9999"), { status: 200 });
+  world.configured("INV", { resetRule: "monthly" });
+  t.equal(world.number("INV"), "2026/11-10000", "the previous system has issued numbers in November");
+});
+
 t.test("a series remembers ten ends, and none that an import has reached", async (t) => {
   const { send, world, giveUp, ends } = await desk(t);
   for (let end = 10; end <= 20; end++) await send(["2026-1"], { last_numbers: [`2026-${end}`] });

@@ -133,8 +133,14 @@ function noteEnds(books: Books, call: Call<Import>): void {
     const earlier = listEndOf(target);
     const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
     if (isInvalid || isDrawing || counter <= (series?.guard ?? -1)) continue;
-    if (earlier !== undefined && counter <= earlier.counter) {
-      if (call.level < 12 || [earlier, ...earlier.replaced].some((one) => one.counter === counter)) continue;
+    const isLower = earlier !== undefined && counter <= earlier.counter;
+    if (isLower && call.level < 12) continue;
+    const form = sequence.forms.at(-1) as Form;
+    form.highest = Math.max(form.highest, counter);
+    sequence.highest = Math.max(sequence.highest, counter);
+    if (date > sequence.lastDate) sequence.lastDate = date;
+    if (isLower) {
+      if ([earlier, ...earlier.replaced].some((one) => one.counter === counter)) continue;
       const lower = [...earlier.replaced, { since: earlier.since, counter, notedBy: undefined, replaced: [] }];
       const replaced = lower.sort((a, b) => b.counter - a.counter).slice(0, 9);
       sequence.listEnds.set(`${target.period}/${target.scopeKey}`, { ...earlier, replaced });
@@ -145,10 +151,6 @@ function noteEnds(books: Books, call: Call<Import>): void {
     const end = { since: entryIndex(call), ...earlier, counter, notedBy, replaced };
     if (end.notedBy) noted.push(numberFormat(prefix, settings, date, scope)(counter));
     sequence.listEnds.set(`${target.period}/${target.scopeKey}`, end);
-    const form = sequence.forms.at(-1) as Form;
-    form.highest = Math.max(form.highest, counter);
-    sequence.highest = Math.max(sequence.highest, counter);
-    if (date > sequence.lastDate) sequence.lastDate = date;
   }
   expectSame(call, "noted ends", Object(call.result).notedEnds ?? [], noted);
 }
