@@ -44,7 +44,7 @@ function applyGiveUp(state: SequenceState, command: GiveUpImport, context: Comma
   // The previous system has still issued the numbers of an earlier, shorter list.
   const listEnd = openEnds(end.replaced, series);
   putEnd(state, command, series, listEnd);
-  state.indexUnfinished(command, listEnd?.note !== undefined);
+  state.indexUnfinished(command, listEnd !== undefined);
   indexInAudit(state, sequence, context.index);
   return { kind: "importGivenUp", messageId: messageIdOf(context) };
 }

@@ -159,7 +159,7 @@ export function advanceToEnd(state: SequenceState, series: Series, imported: Num
 
 /** The caller puts the series. */
 export function forgetEnd(state: SequenceState, series: Series): void {
-  if (series.listEnd?.note !== undefined) state.indexUnfinished(series, false);
+  if (series.listEnd !== undefined) state.indexUnfinished(series, false);
   series.listEnd = undefined;
 }
 

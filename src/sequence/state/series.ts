@@ -74,7 +74,7 @@ export interface ListEnd {
   readonly counter: number;
   /** The entry in which the import began. */
   readonly since: number;
-  /** undefined if it was noted before `recordsListEnds`. */
+  /** undefined if it was noted before `recordsListEnds`, or after a higher end. */
   readonly note: EndNote | undefined;
   /** The lower end that this one replaced. It applies again if this one is given up. */
   readonly replaced: ListEnd | undefined;

@@ -1,4 +1,5 @@
 import t, { type Test } from "tap";
+import { STATUS_SERIES_MAX } from "../../../src/api/import/unfinished.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { reset } from "../../sequence/world.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
@@ -157,6 +158,17 @@ t.test("an end that is sent after a higher one counts as issued when the reset r
   t.match(await giveUp("2026/01-9999"), { status: 200 });
   world.configured("INV", { resetRule: "monthly" });
   t.equal(world.number("INV"), "2026/11-10000", "the previous system has issued numbers in November");
+});
+
+t.test("a status finds the end that applies again, however many counters follow it", async (t) => {
+  const { send, world, asked, giveUp } = await desk(t, { template: "{SITE}/{YYYY}-{SEQ}", scope: "site" });
+  for (const end of ["A/2026-9999", "A/2026-500"]) await send(["A/2026-1"], { last_numbers: [end] });
+  await send(Array.from({ length: STATUS_SERIES_MAX }, (_, site) => `B${site}/2026-1`));
+  await giveUp("A/2026-9999");
+  const { body } = await asked("GET", "/status/INV?site=A");
+  t.match(body["unfinished_imports"], [{ last_full_number: "A/2026-500" }]);
+  await send(["A/2026-500"]);
+  t.same(await world.scan("m1/unfinished/", "m1/unfinished0"), []);
 });
 
 t.test("a series remembers ten ends, and none that an import has reached", async (t) => {
