@@ -7,3 +7,9 @@ export interface Finding {
   /** The alert of docs/operations/alerts.md that explains more. */
   readonly alert?: string;
 }
+
+/** A check that failed is a finding too, so that its silence isn't read as an all-clear. */
+export function unchecked(what: string, error: unknown): Finding {
+  const problem = `couldn't check ${what}: ${(error as Error).message}`;
+  return { about: "the cluster", problem, remedy: "run folio doctor again" };
+}

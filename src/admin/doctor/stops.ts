@@ -1,5 +1,6 @@
 import { type Api, isUnsupported } from "../calls.js";
 import { type Finding, parseSamples } from "./diagnose.js";
+import { unchecked } from "./finding.js";
 import type { NodeReport } from "./node-report.js";
 
 const SHOWN_MAX = 20;
@@ -29,8 +30,7 @@ export async function readStops(
     return [...findings, { about: "the cluster", problem, remedy: "list them with GET /api/v1/warnings" }];
   } catch (error) {
     if (isUnsupported(error)) return fromMetrics(reports);
-    const problem = `couldn't check what will stop soon: ${(error as Error).message}`;
-    return [{ about: "the cluster", problem, remedy: "run folio doctor again" }];
+    return [unchecked("what will stop soon", error)];
   }
 }
 

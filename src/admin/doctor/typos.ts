@@ -1,8 +1,9 @@
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../../sequence/prefix-typos.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
-import type { Api } from "../calls.js";
+import { type Api, isUnsupported } from "../calls.js";
+import { errorCode } from "../errors.js";
 import { items } from "../pages.js";
-import type { Finding } from "./diagnose.js";
+import { type Finding, unchecked } from "./finding.js";
 
 /** @param planned a prefix to check as if a draw had just created it */
 export async function readTypos(reader: Api, planned?: string): Promise<readonly Typo[]> {
@@ -16,8 +17,17 @@ export async function readTypos(reader: Api, planned?: string): Promise<readonly
   return typosAmong([{ prefix: planned, explicit: false, createdAt: Number.POSITIVE_INFINITY }], inUse);
 }
 
-/** Finds the sequences that could issue each other's numbers, unless that was allowed. */
-export async function readOverlaps(reader: Api): Promise<readonly Finding[]> {
+/**
+ * Finds the sequences that could issue each other's numbers, unless that was allowed.
+ * @param reported the error codes that the caller reports itself
+ */
+export function readOverlaps(reader: Api, reported: readonly string[] = []): Promise<readonly Finding[]> {
+  return findOverlaps(reader).catch((error: unknown) =>
+    isUnsupported(error) || reported.includes(errorCode(error)) ? [] : [unchecked("for overlaps", error)],
+  );
+}
+
+async function findOverlaps(reader: Api): Promise<readonly Finding[]> {
   const { overlaps, complete } = await reader.call("listOverlaps", {});
   const findings = overlaps.map(({ prefixes: [first, second], full_number: fullNumber }) => ({
     about: `sequences ${first} and ${second}`,

@@ -2,12 +2,13 @@ import { stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
 import { type Api, isUnsupported } from "../../admin/calls.js";
 import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
+import { unchecked } from "../../admin/doctor/finding.js";
 import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { readOpenEnds } from "../../admin/doctor/unfinished-imports.js";
-import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../admin/errors.js";
+import { CommandFailure, FORBIDDEN, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { collect, first, items, pages } from "../../admin/pages.js";
 import type { AuditEntry } from "../../admin/responses.js";
@@ -61,9 +62,10 @@ export function doctorCommand(): Command {
         ? [
             ...(await numbersIssuedTwice(options, notes)),
             ...(await readStops(connect(options), reports, notes)),
-            ...(await overlaps(options)),
-            ...(await mistypedPrefixes(options)),
-            ...(await openEnds(options)),
+            // The check for numbers issued twice already reports a key that can't read all sequences.
+            ...(await readOverlaps(connect(options), FORBIDDEN)),
+            ...(await mistypedPrefixes(options, notes)),
+            ...(await readOpenEnds(connect(options), FORBIDDEN)),
           ]
         : [];
       const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
@@ -82,32 +84,13 @@ export function doctorCommand(): Command {
     });
 }
 
-function overlaps(options: ProbeOptions): Promise<readonly Finding[]> {
-  return readOverlaps(connect(options)).catch((error: Error) => {
-    // The check for numbers issued twice already reports a key that can't read all sequences.
-    if (isUnsupported(error) || FORBIDDEN.includes(errorCode(error))) return [];
-    return [
-      {
-        about: "the cluster",
-        problem: `couldn't check for overlaps: ${error.message}`,
-        remedy: "run folio doctor again",
-      },
-    ];
+/** @param notes gets a line if the check fails */
+async function mistypedPrefixes(options: ProbeOptions, notes: string[]): Promise<readonly Finding[]> {
+  const typos = await unless(FORBIDDEN, readTypos(connect(options))).catch((error: unknown) => {
+    notes.push(unchecked("for mistyped prefixes", error).problem);
+    return [];
   });
-}
-
-function openEnds(options: ProbeOptions): Promise<readonly Finding[]> {
-  return readOpenEnds(connect(options)).catch((error: Error) => {
-    if (FORBIDDEN.includes(errorCode(error))) return [];
-    const problem = `couldn't check for unfinished imports: ${error.message}`;
-    return [{ about: "the cluster", problem, remedy: "run folio doctor again" }];
-  });
-}
-
-async function mistypedPrefixes(options: ProbeOptions): Promise<readonly Finding[]> {
-  // The check for numbers issued twice already reports sequences that can't be read.
-  const typos = await readTypos(connect(options)).catch(() => []);
-  return typos.map((typo) => ({
+  return (typos ?? []).map((typo) => ({
     about: `sequence ${typo.prefix}`,
     problem: `was created by a draw and looks like a typo for ${typo.meant}`,
     remedy: typoRemedy(typo),

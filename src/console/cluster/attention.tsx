@@ -13,17 +13,22 @@ export function NeedsAttention() {
   const { connection } = useShared();
   const { value, error } = useLoaded(async () => (await loadDoctor()).loadFindings(connection), "findings", EVERY_MS);
   const typos = useTypos();
+  const isClear = value?.findings.length === 0 && typos.value?.length === 0 && !error && !typos.error;
   return (
     <section class="card">
       <h2>Needs attention</h2>
       <Failure error={error} />
-      {value?.findings.length === 0 && !typos.value?.length && <p class="good-text">No problems found.</p>}
+      {isClear && <p class="good-text">No problems found.</p>}
       <ul class="notes">
         {value?.findings.map((finding) => (
           <Note key={`${finding.about} ${finding.problem}`} note={finding} />
         ))}
       </ul>
       <Typos {...typos} />
+      {typos.error && <p class="failure">Couldn't check for mistyped prefixes: {typos.error.message}</p>}
+      {value?.isRestricted && (
+        <p class="hint">Overlaps and unfinished imports aren't checked, because your key can't read all sequences.</p>
+      )}
       {value !== undefined && !value.hasMetrics && (
         <p class="hint">
           Disk space and certificates aren't checked here, because the metrics require a monitoring key.

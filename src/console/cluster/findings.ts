@@ -16,6 +16,8 @@ export interface Findings {
   readonly safety: readonly Attention[];
   /** false if MONITORING_KEYS hide the metrics about disks and certificates. */
   readonly hasMetrics: boolean;
+  /** The key can't read all sequences, so overlaps and unfinished imports weren't checked. */
+  readonly isRestricted: boolean;
 }
 
 export interface Attention {
@@ -30,10 +32,12 @@ export interface Attention {
 
 export async function loadFindings(connection: Connection): Promise<Findings> {
   const reports = await Promise.all(connection.bases.map((base) => probe(connection, base)));
+  const isRestricted = reports.some(({ cluster }) => cluster?.permissions?.prefixes.length);
   // Without a majority, or with a restricted key, the nodes' own findings are still shown.
-  const ofSequences = reports.some(({ cluster }) => cluster?.healthy && !cluster.permissions?.prefixes.length)
-    ? (await Promise.all([readOverlaps, readOpenEnds].map((read) => read(connection).catch(() => [])))).flat()
-    : [];
+  const ofSequences =
+    !isRestricted && reports.some(({ cluster }) => cluster?.healthy)
+      ? (await Promise.all([readOverlaps(connection), readOpenEnds(connection)])).flat()
+      : [];
   const stops = issuesNumbers(reports) ? await readStops(connection, reports) : [];
   const findings = [...diagnose(reports, Date.now()), ...stops, ...ofSequences].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
@@ -44,6 +48,7 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
   return {
     findings,
     safety,
+    isRestricted,
     hasMetrics: reports.every(({ cluster, metrics }) => cluster === undefined || metrics !== ""),
   };
 }

@@ -1,0 +1,33 @@
+import t from "tap";
+import { folio } from "../../cli/harness/command-line.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { noBrowser, openBrowser } from "../../console/browser.js";
+
+t.test("the Cluster page says what it couldn't check", { skip: noBrowser }, async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const browser = await openBrowser(t);
+  const attention = async (key: string, failing = "") => {
+    const page = await browser.newPage();
+    page.setDefaultTimeout(20_000);
+    await page.route(
+      ({ pathname }) => pathname === `/api/v1/${failing}`,
+      (route) => route.fulfill({ status: 503, json: { code: "NOT_EXECUTED", detail: "timed out" } }),
+    );
+    await page.goto(`${cluster.rest(1)}/console/#/cluster?key=${key}`);
+    return page.locator("section", { hasText: "Needs attention" });
+  };
+
+  for (const [path, what] of [
+    ["overlaps", "overlaps"],
+    ["imports", "unfinished imports"],
+    ["sequences", "mistyped prefixes"],
+  ] as const) {
+    const card = await attention(ADMIN_KEY, path);
+    await t.resolves(card.getByText(`couldn't check for ${what}: timed out`).waitFor(), path);
+    t.equal(await card.getByText("No problems found").count(), 0);
+  }
+
+  const env = { FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: ADMIN_KEY };
+  const { key } = JSON.parse((await folio("keys create till --role reader --prefixes INV --yes -o json", env)).stdout);
+  await t.resolves((await attention(key)).getByText("Overlaps and unfinished imports aren't checked").waitFor());
+});
