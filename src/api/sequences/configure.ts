@@ -4,7 +4,7 @@ import type { Configure } from "../../sequence/command.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { definitionWarning } from "../../sequence/definition/warnings.js";
+import { definitionWarning, expiredRangeWarning } from "../../sequence/definition/warnings.js";
 import { rulesAt } from "../../sequence/levels.js";
 import type { Configured } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
@@ -97,8 +97,8 @@ const write = {
     const expectedVersion = await resolveExpectedVersion(condition, currentVersion);
     const command = configureCommand({ prefix, change: toSettingChange(request), expectedVersion }, shared(ZoneCache));
     const fieldName = (field: string) => (field === "expectedVersion" ? condition.header : restName(field));
-    const { definition, message } = await configure(command, context, { allowsOverlap, fieldName });
-    return { ...withEtag(definition, reply), message };
+    const { definition, message, warning } = await configure(command, context, { allowsOverlap, fieldName });
+    return { ...withEtag(definition, reply, warning), message };
   },
 } as const;
 
@@ -183,25 +183,32 @@ async function configure(
   { allowsOverlap, fieldName }: { readonly allowsOverlap: boolean; readonly fieldName: (field: string) => string },
 ) {
   const change = changeForOlderMembers(command.change, rulesAt(context.backend.cluster().level));
+  const hasEnds = change.ranges?.some(({ validUntil }) => validUntil !== "") === true;
+  const before = hasEnds ? await findDefinition(context.backend, command.prefix, context.writeOptions) : undefined;
   const configured = await proposeUnlessOverlap(
     { ...command, change, ...(allowsOverlap && { allowsOverlap }) },
     context,
     fieldName,
   );
   const hint = await startHint(context.backend, command, configured, context.writeOptions);
-  return { definition: configured.definition, message: describeConfigured(configured) + hint };
+  const warning = hasEnds ? expiredRangeWarning(configured.definition, before) : "";
+  return { definition: configured.definition, message: describeConfigured(configured, warning) + hint, warning };
 }
 
-export function describeConfigured({ definition, created }: Configured): string {
+export function describeConfigured({ definition, created }: Configured, changeWarning = ""): string {
   const done = created
     ? `${definition.prefix} was created`
     : `${definition.prefix} is now at version ${definition.version}`;
-  const warning = definitionWarning(definition, definition.updatedAt);
+  const warning = definitionWarning(definition, definition.updatedAt, changeWarning);
   return warning === "" ? done : `${done}; ${warning}`;
 }
 
-export async function findDefinition(backend: Backend, prefix: string): Promise<Definition | undefined> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
+export async function findDefinition(
+  backend: Backend,
+  prefix: string,
+  options?: ProposeOptions,
+): Promise<Definition | undefined> {
+  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", options);
   return answer.kind === "absent" ? undefined : answer.definition;
 }
 
@@ -211,9 +218,9 @@ export function notCreated(prefix: string): Problem {
   return new Problem("NOT_FOUND", message, { errors });
 }
 
-function withEtag(definition: Definition, reply: FastifyReply) {
+function withEtag(definition: Definition, reply: FastifyReply, changeWarning = "") {
   reply.header("etag", versionTag(definition.version)).header("cache-control", "no-cache");
-  return definitionJson(definition);
+  return definitionJson(definition, changeWarning);
 }
 
 /** Translates a field of the command to its path in UpdateConfigRequest. */

@@ -69,8 +69,8 @@ export const definitionResponse = Type.Object({
   warning: Type.Optional(Type.String({ description: "A problem that needs an administrator's attention" })),
 });
 
-export function definitionJson(definition: Definition): Static<typeof definitionResponse> {
-  const warning = definitionWarning(definition, Date.now());
+export function definitionJson(definition: Definition, changeWarning = ""): Static<typeof definitionResponse> {
+  const warning = definitionWarning(definition, Date.now(), changeWarning);
   return {
     prefix: definition.prefix,
     ...byRestName<SettingsJson>((name) => publicValue(name, definition[name])),

@@ -52,7 +52,7 @@ export const LIST_SEQUENCES = defineEndpoint({
       { after, limit, start, pattern },
       "linearizable",
     );
-    const sequences = definitions.map(definitionJson);
+    const sequences = definitions.map((definition) => definitionJson(definition));
     if (with_status !== true) return { sequences, next: next ?? null };
     const statuses = await Promise.all(definitions.map(({ prefix }) => shortStatus(backend, prefix)));
     return { sequences: sequences.map((one, index) => ({ ...one, ...statuses[index] })), next: next ?? null };

@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import { addRange, removeRange } from "../../admin/ranges.js";
 import type { Definition } from "../../admin/responses.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { counter } from "../base/option-values.js";
 import { type Listing, writeListing } from "../output/output.js";
@@ -53,8 +54,9 @@ export function removeRangeCommand(): Command {
   );
 }
 
-function writeRanges({ output }: RangeOptions, { prefix, version, ranges }: Definition): void {
-  writeListing(output, { prefix, version, ranges }, RANGES);
+function writeRanges({ output }: RangeOptions, { prefix, version, ranges, warning }: Definition): void {
+  writeListing(output, { prefix, version, ranges, warning }, RANGES);
+  if (warning) process.stderr.write(`Warning: ${escapeInvisible(warning)}\n`);
 }
 
 /** Parses the value of --ranges. The node checks each entry. */

@@ -56,8 +56,11 @@ export function AddRange({ definition, onDone }: Omit<RangesProps, "counter">) {
   const { connection, may, showToast } = useShared();
   const { prefix, reset_rule: resetRule, scope, step } = definition;
   const add = async ({ start, maximum, valid_from = "", valid_until = "" }: Readonly<Record<string, string>>) => {
-    await addRange(connection, prefix, { start: Number(start), maximum: Number(maximum), valid_from, valid_until });
-    showToast(`The range ${start} to ${maximum} was added`);
+    const range = { start: Number(start), maximum: Number(maximum), valid_from, valid_until };
+    const { warning } = await addRange(connection, prefix, range);
+    const done = `The range ${start} to ${maximum} was added`;
+    if (warning) showToast(`${done}. Warning: ${warning}`, "bad");
+    else showToast(done);
     onDone();
   };
   return (

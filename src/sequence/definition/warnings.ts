@@ -2,6 +2,7 @@ import { type CivilDate, daysFromCivil, formatCivilDate, parseCivilDate } from "
 import type { Definition } from "./definition.js";
 import { templateOf } from "./definition-template.js";
 import { fiscalYear, periodEndDays } from "./period.js";
+import { type GrantedRanges, hasExpired } from "./ranges.js";
 import { checksOf } from "./template/template.js";
 import { localDate } from "./time-zone.js";
 
@@ -26,6 +27,24 @@ export function expiryWarning(definition: Definition, time: number): string {
   const verb = days < 0 ? "was" : "is";
   const remedy = ranges.length > 0 ? "add its next range" : "set up its next number range, or change valid_until";
   return `${prefix} ${verb} only valid until ${formatCivilDate(last)}: ${remedy}`;
+}
+
+/**
+ * Warns if a change added a range that had already expired; otherwise "". Imports need such ranges, so only the response
+ * to that change has this warning.
+ * @param before the definition before the change, if there was one
+ */
+export function expiredRangeWarning(definition: Definition, before: Definition | undefined): string {
+  const { prefix, ranges, timeZone, updatedAt, zoneTransitions } = definition;
+  const today = formatCivilDate(localDate(updatedAt, zoneTransitions));
+  // Without a list, the definition's own settings were its only range.
+  const known: GrantedRanges = before === undefined ? [] : before.ranges.length > 0 ? before.ranges : [before];
+  const knownEnds = new Map(known.map(({ start, validUntil }) => [start, validUntil]));
+  const expired = ranges.filter((range) => hasExpired(range, today) && knownEnds.get(range.start) !== range.validUntil);
+  const [first] = expired;
+  if (first === undefined) return "";
+  const others = expired.length > 1 ? `. In all, ${expired.length} of the new ranges have expired` : "";
+  return `the range ${first.start} to ${first.maximum} of ${prefix} has already expired: its last valid day was ${first.validUntil} (${timeZone})${others}`;
 }
 
 /**
@@ -55,9 +74,12 @@ function checkWarning(definition: Definition): string {
   return `${token} in the format of ${definition.prefix} only covers the text before it, and not the counter: move it after the counter, or use RF{CHECK:rf} for an ISO 11649 reference`;
 }
 
-/** A warning about the definition for administrators, or "". */
-export function definitionWarning(definition: Definition, time: number): string {
-  return [zoneWarning(definition, time), expiryWarning(definition, time), checkWarning(definition)]
+/**
+ * A warning about the definition for administrators, or "".
+ * @param ofChange a warning about the change that led to it
+ */
+export function definitionWarning(definition: Definition, time: number, ofChange = ""): string {
+  return [ofChange, zoneWarning(definition, time), expiryWarning(definition, time), checkWarning(definition)]
     .filter((text) => text !== "")
     .join("; ");
 }

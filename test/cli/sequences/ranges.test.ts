@@ -28,3 +28,32 @@ t.test("a range can be added to a tenant's copy before its first draw", async (t
   t.match(await script("config add-range acme:FE 501 600"), { code: 0 });
   t.same([world.number("acme:FE"), world.number("globex:FE")], ["FE501", "FE1"]);
 });
+
+t.test("a range that has expired in the sequence's time zone is added with a warning", async (t) => {
+  const { script, world } = await person(t);
+  // It is still 20 November in UTC, and already the 21st in Auckland.
+  world.time = Date.UTC(2026, 10, 20, 18);
+  for (const [prefix, zone] of [
+    ["NZ", "Pacific/Auckland"],
+    ["UK", "UTC"],
+  ]) {
+    await script(`config set ${prefix} --template ${prefix}{SEQ} --start 501 --maximum 600 --time-zone ${zone}`);
+  }
+  const warning = "the range 1 to 100 of NZ has already expired: its last valid day was 2026-11-20 (Pacific/Auckland)";
+  const added = await script("config add-range NZ 1 100 --valid-until 2026-11-20");
+  t.match(added, { code: 0, stderr: `Warning: ${warning}\n` });
+  t.match(JSON.parse(added.stdout), { warning, ranges: [{ start: 1 }, { start: 501 }] });
+  t.has(await script("config add-range UK 1 100 --valid-until 2026-11-20"), { code: 0, stderr: "" });
+  t.has(await script("config add-range NZ 701 800 --valid-until 2099-12-31"), { code: 0, stderr: "" }, "it warns once");
+
+  const ranges = [101, 201].map((start) => ({ start, maximum: start + 99, valid_until: "2020-12-31" }));
+  const { stdout } = await script(["config", "set", "NEW", "--ranges", JSON.stringify(ranges)]);
+  const both = /range 101 to 200 of NEW has already expired.*2 of the new ranges/;
+  t.match(JSON.parse(stdout), { warning: both, message: both });
+});
+
+t.test("the range that a sequence had before its list isn't reported as new", async (t) => {
+  const { script, world } = await person(t);
+  world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 200, validUntil: "2020-12-31" });
+  t.has(await script("config add-range FE 501 600 --valid-until 2099-12-31"), { code: 0, stderr: "" });
+});

@@ -35,5 +35,14 @@ t.test(
     await button("Save").click();
     await page.getByText("FE was changed").waitFor();
     t.same(await starts(), [101, 501], "the settings form keeps the list");
+
+    await button("Add a range").click();
+    await page.getByLabel("First number").fill("1");
+    await page.getByLabel("Last number").fill("100");
+    await page.getByLabel("Valid until").fill("2020-12-31");
+    await button("Add the range").click();
+    const toast = page.locator(".toast:visible", { hasText: "The range 1 to 100 was added" });
+    t.match(await toast.textContent(), /has already expired: its last valid day was 2020-12-31/);
+    t.same(await starts(), [1, 101, 501]);
   },
 );
