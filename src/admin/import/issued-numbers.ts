@@ -3,7 +3,7 @@ import { compareMessageIds } from "../../sequence/report/records.js";
 import { readGaps, trailOf } from "../audit-reader.js";
 import { type Api, isUnsupported } from "../calls.js";
 import { FORBIDDEN, unless } from "../errors.js";
-import { localDayReader } from "../number-lists/date-column.js";
+import { localDayReader } from "../number-lists/local-day.js";
 import { first, items, PAGE, pages } from "../pages.js";
 import type { AuditEntry, Gap } from "../responses.js";
 import type { ImportPlan } from "./plan.js";

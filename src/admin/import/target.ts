@@ -4,7 +4,7 @@ import type { Api } from "../calls.js";
 import { CommandFailure } from "../errors.js";
 import { exitCode } from "../exit-code.js";
 import { parseDefinition, readConfig } from "../format-history.js";
-import { localDayReader } from "../number-lists/date-column.js";
+import { localDayReader } from "../number-lists/local-day.js";
 import { collect, items } from "../pages.js";
 import type { Body } from "../responses.js";
 import { deletedWarning } from "./deleted.js";

@@ -1,6 +1,7 @@
 import { type CivilDate, daysFromCivil, formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
+import { localDayReader } from "./local-day.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate, readWrittenTime, type WrittenDate } from "./parse-date.js";
 import { ListQuestion } from "./question.js";
 
@@ -139,15 +140,4 @@ function notADate(text: string): string {
 
 function quoted(text: string): string {
   return JSON.stringify(text.slice(0, 40));
-}
-
-/** Creating a formatter takes longer than planning a tenant's import. */
-const dayFormats = new Map<string, Intl.DateTimeFormat>();
-
-/** Returns a function from epoch milliseconds to the day in that time zone, as YYYY-MM-DD. */
-export function localDayReader(timeZone: string): (time: number) => string {
-  const fields = { timeZone, year: "numeric", month: "2-digit", day: "2-digit" } as const;
-  const format = dayFormats.get(timeZone) ?? new Intl.DateTimeFormat("en-CA", fields);
-  dayFormats.set(timeZone, format);
-  return (time) => format.format(time);
 }

@@ -1,6 +1,8 @@
 import { useState } from "preact/hooks";
 import type { Api } from "../../admin/calls.js";
+import { closingOf } from "../../admin/closings.js";
 import { unless } from "../../admin/errors.js";
+import { localDayReader } from "../../admin/number-lists/local-day.js";
 import { first, pages } from "../../admin/pages.js";
 import type { FoundNumbers } from "../../admin/responses.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
@@ -22,9 +24,13 @@ const COUNTER = /^\d{1,15}$/;
 
 const ACTIONS = ["confirm", "release", "void"] as const;
 
-/** A confirmed number can only be voided. An imported one needs no confirmation. */
-function isAllowed({ state, imported }: FoundNumbers["numbers"][number], kind: (typeof ACTIONS)[number]): boolean {
+/** `closed` is the mode in which the day of the number's document is closed. */
+type Found = FoundNumbers["numbers"][number] & { readonly closed?: string | undefined };
+
+/** A confirmed number can only be voided. An imported one needs no confirmation. A hard close only spares reserved ones. */
+function isAllowed({ state, imported, closed }: Found, kind: (typeof ACTIONS)[number]): boolean {
   if (kind === "confirm") return state === "issued" && !imported;
+  if (closed === "hard" && state !== "reserved") return false;
   return kind === "void" ? state !== "void" : state === "issued" || state === "reserved";
 }
 
@@ -144,9 +150,22 @@ async function find(
   return { numbers: [], truncated: false, skipped };
 }
 
+/** A number that was drawn without a date counts for the day of its draw. */
+async function withClosed(client: Api, found: Found): Promise<Found> {
+  const { prefix, document_date: given, generated_at: time } = found;
+  const { closings } = await client.call("listClosings", { prefix });
+  if (closings.length === 0) return found;
+  const date = given || localDayReader((await client.call("getDefinition", { prefix })).time_zone)(Date.parse(time));
+  return { ...found, closed: closingOf(closings, [date])?.mode };
+}
+
 export async function findNumbers(connection: Connection, { term, patterns }: Search, signal: AbortSignal) {
   const results = await Promise.all(patterns.map((prefix) => find(connection, term, prefix, signal)));
-  const numbers = withoutRepeats(results.flatMap((result) => result.numbers));
+  const found = withoutRepeats(results.flatMap((result) => result.numbers));
+  // If the closings can't be read, the number is still shown, and the node rejects what a close forbids.
+  const numbers = await Promise.all(
+    found.map((one) => withClosed(connection.until(signal), one).catch((): Found => one)),
+  );
   const skipped = results.find((result) => result.skipped)?.skipped;
   return { numbers, skipped, isTruncated: results.some((result) => result.truncated) };
 }
@@ -180,6 +199,7 @@ function NumberHistories({ term, patterns }: Search) {
               {found.imported ? "Imported" : "Drawn"} on {instant(found.generated_at)} by {callerName(found)}
               {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
               {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
+              {found.closed && ` Its period is closed${found.closed === "hard" ? " permanently" : ""}.`}
             </p>
             {/* Nodes of 0.10.0 send no explanations. */}
             <Records
@@ -187,9 +207,11 @@ function NumberHistories({ term, patterns }: Search) {
             />
             <div class="actions">
               <Explain found={found} onDone={reload} />
-              {coversScope(shared, found.scope_key) && ["issued", "confirmed"].includes(found.state) && (
-                <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
-              )}
+              {coversScope(shared, found.scope_key) &&
+                !found.closed &&
+                ["issued", "confirmed"].includes(found.state) && (
+                  <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
+                )}
               {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found, kind)).map((kind) => (
                 <NumberAction
                   key={kind}

@@ -54,7 +54,7 @@ export async function loadReport(connection: Connection, prefix: string, period:
       mode === "soft" && first <= figures.last_day && last >= figures.first_day,
   );
   const unconfirmed = hasUnconfirmed(figures) ? await loadUnconfirmed(connection, figures, signal) : undefined;
-  return { ...review, canReopen, unconfirmed };
+  return { ...review, canReopen, closings, unconfirmed };
 }
 
 /** A failure is returned, so that it can't prevent a close. */
@@ -114,7 +114,8 @@ export async function loadUnsettled(connection: Connection, prefix: string, sign
     if (!hasUnconfirmed(report)) continue;
     const own = all.isComplete ? all : await readUnconfirmedOf(reader, report, selection);
     entries.push(...own.entries.filter((entry) => monthOf(entry) === month));
-    if (entries.length > SHOWN || !own.isComplete) return { entries: entries.slice(0, SHOWN), isComplete: false };
+    if (entries.length > SHOWN || !own.isComplete)
+      return { entries: entries.slice(0, SHOWN), isComplete: false, closings };
   }
-  return { entries, isComplete: true };
+  return { entries, isComplete: true, closings };
 }

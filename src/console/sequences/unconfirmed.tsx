@@ -1,3 +1,4 @@
+import { type Closing, closingOf } from "../../admin/closings.js";
 import type { Unconfirmed } from "../../admin/responses.js";
 import { coversScope } from "../access.js";
 import { Failure } from "../components/feedback.js";
@@ -36,7 +37,7 @@ export function UnconfirmedNumbers({ prefix, onSettled }: SettleProps & { readon
 
 /** All unconfirmed numbers that a report counts, however recent. Shows nothing if there are none. */
 export function PeriodUnconfirmed({
-  report: { figures, unconfirmed },
+  report: { figures, closings, unconfirmed },
   onSettled,
 }: SettleProps & { readonly report: Report }) {
   if (unconfirmed === undefined) return null;
@@ -46,7 +47,7 @@ export function PeriodUnconfirmed({
       <p class="failure">{unconfirmed.warning}</p>
       <p class="hint">{ADVICE}</p>
       {"entries" in unconfirmed ? (
-        <UnconfirmedTable prefix={figures.prefix} {...unconfirmed} onSettled={onSettled} />
+        <UnconfirmedTable prefix={figures.prefix} closings={closings} {...unconfirmed} onSettled={onSettled} />
       ) : (
         <Failure error={unconfirmed.error} />
       )}
@@ -58,9 +59,10 @@ interface TableProps extends SettleProps {
   readonly prefix: string;
   readonly entries: readonly Unconfirmed[];
   readonly isComplete: boolean;
+  readonly closings: readonly Closing[];
 }
 
-function UnconfirmedTable({ prefix, entries, isComplete, onSettled }: TableProps) {
+function UnconfirmedTable({ prefix, entries, isComplete, closings, onSettled }: TableProps) {
   const shared = useShared();
   // Folio also voids a confirmed number, and an application may have confirmed this one since the list was loaded.
   const requireUnconfirmed = async (fullNumber: string, messageId: string): Promise<void> => {
@@ -69,9 +71,12 @@ function UnconfirmedTable({ prefix, entries, isComplete, onSettled }: TableProps
       return;
     throw new Error(`${fullNumber} has been confirmed or voided in the meantime, so nothing was changed.`);
   };
-  const actions = ({ first_full_number: fullNumber, message_id: messageId }: Unconfirmed) => (
+  // Only a part of the period may be closed permanently.
+  const kindsOn = (date: string) =>
+    closingOf(closings, [date])?.mode === "hard" ? (["confirm"] as const) : (["confirm", "void"] as const);
+  const actions = ({ first_full_number: fullNumber, message_id: messageId, document_date: date }: Unconfirmed) => (
     <span class="buttons">
-      {(["confirm", "void"] as const).map((kind) => (
+      {kindsOn(date).map((kind) => (
         <NumberAction
           key={kind}
           {...{ kind, prefix, fullNumber, messageId }}

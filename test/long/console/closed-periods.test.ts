@@ -1,0 +1,50 @@
+import t from "tap";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { closePeriod, confirm, draw } from "../../sequence/world.js";
+
+t.test("the console only offers the changes that a closed period allows", { skip: noBrowser }, async (t) => {
+  const { app, world, asked } = await startServerWithKeys(t);
+  const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
+  const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+
+  await asked("POST", "/sequences/INV", { format_template: "I-{SEQ}", time_zone: "Pacific/Auckland" });
+  // It is already 1 December in Auckland.
+  world.time = Date.UTC(2026, 10, 30, 18);
+  for (const documentDate of ["2026-09-15", "2026-10-15", "2026-11-15", "", "2026-11-16"]) {
+    world.drawn(draw("INV", { documentDate }));
+  }
+  world.apply(confirm({ prefix: "INV", counter: 5, date: "2026-11-16" }));
+  world.time = Date.UTC(2027, 0, 5);
+  for (const [month, mode] of Object.entries({ "2026-09": "hard", "2026-10": "soft", "2026-12": "hard" })) {
+    t.match(world.apply(closePeriod("INV", month, mode)), { kind: /^(?!refused)/ });
+  }
+
+  await page.goto(`${home}#/sequences/INV/2026?key=admin-key`);
+  const table = page.getByRole("table", { name: "Unconfirmed numbers" });
+  await table.waitFor();
+  const inRow = (number: string) => table.getByRole("row", { name: number }).getByRole("button").allTextContents();
+  t.same(await inRow("I-1"), ["Confirm"]);
+  t.same(await inRow("I-2"), ["Confirm", "Void"]);
+
+  for (const [number, ...expected] of [
+    ["I-1", "Confirm"],
+    ["I-2", "Confirm", "Release", "Void"],
+    ["I-3", "Correct the date", "Confirm", "Release", "Void"],
+    ["I-4", "Confirm"],
+  ] as const) {
+    await page.goto(`${home}#/numbers?q=${number}`);
+    const card = page.locator("li.card", { has: page.getByRole("heading", { name: number }) });
+    await card.waitFor();
+    const offered = await card.locator(".actions").getByRole("button").allTextContents();
+    t.same(offered, ["Explain", ...expected], number);
+
+    const request = { full_number: number, reason: "a mistake" };
+    const corrected = await asked("POST", "/dates/INV", { ...request, document_date: "2026-11-20", dry_run: true });
+    t.equal(corrected.status === 200, offered.includes("Correct the date"), "the node agrees about the date");
+    const voided = await asked("POST", "/void", { prefix: "INV", ...request });
+    t.equal(voided.status === 200, offered.includes("Void"), "the node agrees about voiding");
+  }
+});
