@@ -80,9 +80,9 @@ interface Queries {
     Absent
   >;
 
-  /** The next `count` numbers as they would be drawn now. */
+  /** The next `count` numbers as they would be drawn now, for `date` or today. */
   preview: Kind<
-    { prefix: string; scope: ScopeValues; count: number },
+    { prefix: string; scope: ScopeValues; count: number; date?: CivilDate | undefined },
     { fullNumbers: readonly string[]; period: string; refusal: NextRefusal | undefined },
     Absent
   >;

@@ -2,8 +2,12 @@ import { shellWord } from "../../lib/shell-word.js";
 import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { staysInPeriod } from "../../sequence/definition/period.js";
+import { EMPTY_SCOPE, type ScopeValues } from "../../sequence/definition/template/template.js";
+import { placeReader } from "../../sequence/draws/locate-number.js";
 import { farDateRefusal, validityRefusal } from "../../sequence/draws/select-series.js";
-import type { Api } from "../calls.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { type Api, isUnsupported } from "../calls.js";
+import { type Closing, closingOf } from "../closings.js";
 import { FORBIDDEN, unless } from "../errors.js";
 import type { Body } from "../responses.js";
 import type { ListedSequence } from "./read-files.js";
@@ -11,8 +15,6 @@ import type { Finding, Reconciliation } from "./reconcile.js";
 
 /** The most numbers for each kind of advice. */
 const SHOWN_MAX = 10;
-
-type Closing = Body<"listClosings">["closings"][number];
 
 /** Says how to give numbers the dates that the list has. An import also adds the list's unknown numbers, so it is only advised without any. */
 export async function dateAdvice(
@@ -27,7 +29,7 @@ export async function dateAdvice(
   const [{ prefix }] = formats;
   const periods = await unless(FORBIDDEN, client.call("listClosings", { prefix }));
   const corrections: string[][] = [];
-  const redraws: string[][] = [];
+  const moved: Finding[] = [];
   const blocked: string[][] = [];
   for (const finding of wrong) {
     const {
@@ -38,30 +40,74 @@ export async function dateAdvice(
     const closing = closingOf(periods?.closings ?? [], [finding.date, date]);
     const obstacle = closing ? describeClosing(closing) : dateProblem(formats[0], date, isMoved);
     if (obstacle !== undefined) blocked.push([`  ${number}: ${obstacle}`]);
-    else if (isMoved) redraws.push(redrawCommands(prefix, finding, date));
+    else if (isMoved) moved.push(finding);
     else corrections.push([`${command("correct-date", prefix, number, date)} --reason TEXT`]);
   }
+  const { redraws, refusals } = await planRedraws(client, formats, moved);
   const isComplete =
     corrections.length === wrong.length && findings.every(({ kind }) => kind === "date" || kind === "absent");
   return [
-    ...section("If the dates in the list are right, correct them in Folio:", corrections),
-    ...(isImportable && isComplete
-      ? ["To correct them all at once, import the list (`folio import` with --write)."]
-      : []),
+    // These come first, because a corrected date can move a chronological series past theirs.
     ...section(
       "These numbers are from a different series than their dates in the list. If the dates are right, void each number, and give its document a new one:",
       redraws,
     ),
-    ...section("These dates can't be corrected in Folio now:", blocked),
+    ...section("If the dates in the list are right, correct them in Folio:", corrections),
+    ...(isImportable && isComplete
+      ? ["To correct them all at once, import the list (`folio import` with --write)."]
+      : []),
+    ...section("These dates can't be corrected in Folio now:", [...blocked, ...refusals]),
   ];
 }
 
-/** A hard close comes first, because reopening the other period wouldn't help. */
-function closingOf(closings: readonly Closing[], dates: readonly string[]): Closing | undefined {
-  const covering = closings.filter(({ first_day, last_day }) =>
-    dates.some((date) => first_day <= date && date <= last_day),
-  );
-  return covering.find(({ mode }) => mode === "hard") ?? covering[0];
+/** Asks the node about each draw, so that no number is voided in vain. A chronological sequence needs them in date order. */
+async function planRedraws(client: Api, formats: ListedSequence["formats"], moved: readonly Finding[]) {
+  const [definition] = formats;
+  const dateOf = ({ listedDates: [date = ""] }: Finding) => date;
+  const redraws: string[][] = [];
+  const refusals: string[][] = [];
+  const previews = new Map<string, Preview>();
+  const planned = new Map<string, number>();
+  for (const finding of moved.toSorted((a, b) => dateOf(a).localeCompare(dateOf(b)))) {
+    const [date, scope] = [dateOf(finding), scopeOf(formats, finding)];
+    const key = JSON.stringify([date, scope]);
+    const preview = previews.get(key) ?? (await previewDraws(client, definition, date, scope));
+    previews.set(key, preview);
+    const series = `${preview.period}/${scopeKeyOf(definition.scope, scope)}`;
+    const wanted = (planned.get(series) ?? 0) + 1;
+    const isShort = preview.count < Math.min(wanted, SHOWN_MAX);
+    const refusal = preview.refusal ?? (isShort ? `too few numbers are left for ${date}` : undefined);
+    if (refusal === undefined) {
+      planned.set(series, wanted);
+      redraws.push(redrawCommands(definition.prefix, finding, date, scope));
+    } else {
+      const remedy = "Keep the number, and record the right date with `folio explain`";
+      refusals.push([`  ${finding.firstFullNumber}: ${refusal}. ${remedy}`]);
+    }
+  }
+  return { redraws, refusals };
+}
+
+type Preview = Pick<Body<"previewNumbers">, "period" | "count" | "refusal">;
+
+function previewDraws(client: Api, definition: Definition, date: string, scope: ScopeValues): Promise<Preview> {
+  const { prefix, chronological } = definition;
+  const [site, partition, type] = [scope.site, scope.partition, scope.documentType].map((value) => value || undefined);
+  const request = { prefix, count: SHOWN_MAX, document_date: date, site, partition, document_type: type };
+  return client.call("previewNumbers", request).catch((error: Error) => {
+    // Nodes before 0.12.0 only preview today's draws.
+    const isOlder = isUnsupported(error, "document_date");
+    const why = isOlder ? "that needs a node of version 0.12.0 or later" : error.message;
+    const refusal =
+      isOlder && !chronological ? null : `couldn't check whether a number can be drawn for ${date}: ${why}`;
+    return { period: "", count: SHOWN_MAX, refusal };
+  });
+}
+
+/** An import's record has no scope, so it is read from the number. */
+function scopeOf(formats: ListedSequence["formats"], { issue, firstFullNumber }: Finding): ScopeValues {
+  if (!issue?.isImported) return issue?.scope ?? EMPTY_SCOPE;
+  return formats.flatMap((format) => placeReader(format)(firstFullNumber) ?? [])[0]?.place.scope ?? EMPTY_SCOPE;
 }
 
 function describeClosing({ first_day, last_day, mode }: Closing): string {
@@ -88,10 +134,15 @@ function leavesSeries(formats: ListedSequence["formats"], { issue, date }: Findi
 }
 
 /** Only a document with a single number can draw again on its own. */
-function redrawCommands(prefix: string, { firstFullNumber, issue }: Finding, date: string): string[] {
+function redrawCommands(
+  prefix: string,
+  { firstFullNumber, issue }: Finding,
+  date: string,
+  scope: ScopeValues,
+): string[] {
   const voiding = `${command("void", prefix, firstFullNumber)} --reason TEXT`;
   if (issue === undefined || issue.documentRef === "" || issue.count > 1) return [voiding];
-  const { site = "", partition = "", documentType = "" } = issue.scope ?? {};
+  const { site, partition, documentType } = scope;
   const options = {
     "document-ref": issue.documentRef,
     "document-date": date,

@@ -1,12 +1,13 @@
 import { Type } from "typebox";
+import { parseCivilDate } from "../../sequence/definition/civil-date.js";
 import { invalid, refused } from "../../sequence/refusal.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";
-import { prefixField, previewCountField } from "../schema/fields.js";
+import { DAY_EXPECTED, documentDateField, isDay, prefixField, previewCountField } from "../schema/fields.js";
 import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
-import { noSequence, refusalProblem } from "../schema/problem.js";
+import { invalidField, noSequence, refusalProblem } from "../schema/problem.js";
 import { scopeProperties } from "../schema/requests.js";
 
 const COUNT_DEFAULT = 10;
@@ -17,7 +18,12 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "Preview the next numbers without drawing them",
-  request: { prefix: prefixField, count: Type.Optional(previewCountField), ...scopeProperties },
+  request: {
+    prefix: prefixField,
+    count: Type.Optional(previewCountField),
+    document_date: Type.Optional(documentDateField),
+    ...scopeProperties,
+  },
   response: Type.Object({
     prefix: Type.String(),
     period: Type.String(),
@@ -36,8 +42,9 @@ export const PREVIEW_NUMBERS = defineEndpoint({
       ...refusalFields(undefined),
     },
   },
-  handler: async ({ prefix, count = COUNT_DEFAULT, ...scope }, { backend }) => {
-    const query = { kind: "preview", prefix, scope: requestScope(scope), count } as const;
+  handler: async ({ prefix, count = COUNT_DEFAULT, document_date: day = "", ...scope }, { backend }) => {
+    if (day !== "" && !isDay(day)) throw invalidField("document_date", DAY_EXPECTED);
+    const query = { kind: "preview", prefix, scope: requestScope(scope), count, date: parseCivilDate(day) } as const;
     const { answer } = await backend.query(query, "linearizable");
     await checkTenant(backend, prefix);
     if (answer.kind === "absent") throw noSequence(prefix, answer);

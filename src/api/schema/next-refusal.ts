@@ -4,7 +4,7 @@ import type { NextRefusal } from "../../sequence/query.js";
 export const refusalProperties = {
   refusal: Type.Union([Type.String(), Type.Null()], {
     description:
-      "Why a draw for today would be refused, in the words of its error; null if it would succeed. " +
+      "Why a draw for today, or for a preview's document_date, would be refused, in the words of its error; null if it would succeed. " +
       "Soft closes and document_required depend on the request, and don't count",
   }),
   refusal_code: Type.Union([Type.String(), Type.Null()], { description: "The code of that error, such as EXHAUSTED" }),

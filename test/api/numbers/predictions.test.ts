@@ -70,3 +70,14 @@ t.test("released numbers count as remaining, and refusals that depend on the req
   t.match(world.apply(closePeriod("S", "2026-11", "soft")), { kind: /^(?!refused)/ });
   t.has(await get("status/S"), { next_full_number: "S000001", refusal: null });
 });
+
+t.test("a preview with a document date plans the draw for that date", async (t) => {
+  const world = new World();
+  const { get } = await serve(t, world);
+  world.configured("C", { template: "C{YYYY}-{SEQ}", resetRule: "yearly", chronological: true });
+  world.drawn(draw("C", { documentDate: "2025-06-02" }));
+  const preview = (date: string) => get(`preview/C?count=1&document_date=${date}`);
+  t.has(await preview("2025-06-02"), { period: "2025", full_numbers: ["C2025-2"], refusal: null });
+  t.has(await preview("2025-06-01"), { refusal: world.refused(draw("C", { documentDate: "2025-06-01" })).detail });
+  t.has(await preview("2025-02-30"), { code: "VALIDATION_ERROR", errors: [{ field: "document_date" }] });
+});

@@ -1,5 +1,5 @@
-import t from "tap";
-import { listDesk } from "../harness/import-fixture.js";
+import t, { type Test } from "tap";
+import { listDesk, WRITE } from "../harness/import-fixture.js";
 
 const REASON = ["--reason", "redated"];
 
@@ -25,10 +25,10 @@ t.test("every command that reconcile prints for redated documents works", async 
   const { stdout } = await run("reconcile", "A", list(rows));
   const commands = [...stdout.matchAll(/^ {2}folio (.*)$/gm)].map(([, line = ""]) => line);
   t.strictSame(commands, [
-    "correct-date A A2026-HQ-1 2026-11-03 --reason TEXT",
     "void A A2026-HQ-2 --reason TEXT",
     "next A --document-ref moved --document-date 2027-01-02 --site HQ",
     "void A A2026-HQ-3 --reason TEXT",
+    "correct-date A A2026-HQ-1 2026-11-03 --reason TEXT",
   ]);
   t.match(stdout, /A2026-HQ-4: 2026-09-01 to 2026-09-30 is closed permanently/);
   t.match(stdout, /A2026-HQ-5: 2026-10-01 to 2026-10-31 is closed until/);
@@ -44,4 +44,49 @@ t.test("every command that reconcile prints for redated documents works", async 
     /^ {2}folio (correct-date A A2026-HQ-5 .*)$/m.exec((await run("reconcile", "A", books)).stdout) ?? [];
   t.match(await run(...last.split(" ")), { code: 0 });
   t.match(JSON.parse((await runPlain("reconcile", "A", books, "-o", "json")).stdout), { findings: [] });
+});
+
+/** A yearly sequence whose documents d1, d2, … were drawn for these dates. */
+async function drawnFor(t: Test, settings: object, dates: readonly string[]) {
+  const { file, run, define } = await listDesk(t);
+  await define("C", "{PREFIX}{YYYY}-{SEQ}", { reset_rule: "yearly", ...settings });
+  for (const [index, date] of dates.entries()) {
+    t.match(await run("next", "C", "--document-date", date, "--document-ref", `d${index + 1}`), { code: 0 });
+  }
+  /** Runs every command that reconcile prints for the rows. */
+  return async (...rows: string[]) => {
+    const { stdout } = await run("reconcile", "C", file(["full_number,document_date", ...rows].join("\n")));
+    const commands = [...stdout.matchAll(/^ {2}folio (.*)$/gm)].map(([, line = ""]) => line);
+    for (const line of commands) t.match(await run(...line.split(" ")), { code: 0 }, line);
+    return { stdout, commands };
+  };
+}
+
+t.test("reconcile voids no number for a date that a chronological series has passed", async (t) => {
+  const follow = await drawnFor(t, { chronological: true }, ["2025-12-30", "2025-12-31", "2026-01-05"]);
+  const { stdout, commands } = await follow("C2025-1,2026-01-04", "C2025-2,2026-01-05");
+  t.strictSame(commands, ["void C C2025-2 --reason TEXT", "next C --document-ref d2 --document-date 2026-01-05"]);
+  t.match(stdout, /C2025-1: C is chronological: 2026-01-04 is earlier than 2026-01-05.*Keep the number.*folio explain/);
+});
+
+t.test("reconcile prints its commands in an order that a chronological sequence accepts", async (t) => {
+  const follow = await drawnFor(t, { chronological: true }, ["2025-12-30", "2025-12-31", "2026-01-02"]);
+  const { commands } = await follow("C2025-1,2026-01-07", "C2025-2,2026-01-06", "C2026-1,2026-01-09");
+  t.equal(commands.length, 5);
+});
+
+t.test("reconcile prints no more draws than the series has numbers left", async (t) => {
+  const follow = await drawnFor(t, { maximum: 2 }, ["2025-12-30", "2025-12-31", "2026-01-02"]);
+  const { stdout, commands } = await follow("C2025-1,2026-01-06", "C2025-2,2026-01-07");
+  t.equal(commands.length, 2);
+  t.match(stdout, /C2025-2: too few numbers are left for 2026-01-07/);
+});
+
+t.test("the draw that replaces an imported number names its site", async (t) => {
+  const { file, run, define } = await listDesk(t);
+  await define("S", "{PREFIX}{YYYY}-{SITE}-{SEQ}", { reset_rule: "yearly", scope: "site" });
+  const list = (date: string) => file(`full_number,document_date,document_ref\nS2025-HQ-1,${date},order-1`);
+  t.match(await run("import", "S", list("2025-12-31"), ...WRITE), { code: 0 });
+  const { stdout } = await run("reconcile", "S", list("2026-01-02"));
+  t.match(stdout, "folio next S --document-ref order-1 --document-date 2026-01-02 --site HQ");
 });

@@ -123,9 +123,9 @@ export class SequenceQueries {
       const { imports } = await listUnfinishedImports(this.#state, this.#tables, query, reading.pause);
       return { ...status, unfinishedImports: imports };
     }),
-    preview: this.#ofSequence((sequence, { kind, scope, count }, reading) => {
-      const upcoming = upcomingNumbers(this.#tables, { sequence, scope }, { count }, this.#entry(reading));
-      const period = periodOf(localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
+    preview: this.#ofSequence((sequence, { kind, scope, count, date }, reading) => {
+      const upcoming = upcomingNumbers(this.#tables, { sequence, scope, date }, { count }, this.#entry(reading));
+      const period = periodOf(date ?? localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
       return { kind, ...upcoming, period };
     }),
     stops: (_query, reading) => this.#stops.read({ ...this.#entry(reading), index: this.#node.appliedIndex() }),
