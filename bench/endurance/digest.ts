@@ -17,20 +17,26 @@ export async function movableClocks(folder: string) {
     writeFileAtomic(file, JSON.stringify({ proxies: {}, diskDelayMs: 0, clockOffsetMs } satisfies NodeControl));
   await move(0);
   const preload = import.meta.resolve("../chaos/systems/preload.js");
-  return { env: { NODE_OPTIONS: `--import=${preload}`, CHAOS_CONTROL_FILE: file }, startNextDay: () => move(DAY_MS) };
+  return { env: { NODE_OPTIONS: `--import=${preload}`, CHAOS_CONTROL_FILE: file }, moveClocks: move };
 }
 
 /** Measures draws for the same time before and after a digest begins. A digest of three million documents outlasts that. */
 export async function measureDigest(
   { parameters }: ScenarioContext,
   cluster: LocalCluster,
-  startNextDay: () => Promise<void>,
+  moveClocks: (offsetMs: number) => Promise<void>,
 ): Promise<Findings> {
-  const [host = "", port] = cluster.grpc(await agreedLeader(cluster)).split(":");
-  const plan = { host, port: Number(port), prefix: "DIGEST", inFlight: IN_FLIGHT, seconds: parameters.seconds };
-  const before = await streamLoad.run(plan);
-  await startNextDay();
-  const outcomes = [before, await streamLoad.run(plan)];
+  const drawFor = async (seconds: number) => {
+    const [host = "", port] = cluster.grpc(await agreedLeader(cluster)).split(":");
+    return streamLoad.run({ host, port: Number(port), prefix: "DIGEST", inFlight: IN_FLIGHT, seconds });
+  };
+  const measuredSeconds = 3 * parameters.seconds;
+  const midnight = Date.now() + (parameters.seconds + measuredSeconds) * 1000;
+  await moveClocks(DAY_MS - (midnight % DAY_MS));
+  // A leader whose clock jumps hands over, so these draws aren't counted.
+  await drawFor(parameters.seconds);
+  const secondsLeft = (midnight - Date.now()) / 1000;
+  const outcomes = [await drawFor(Math.max(0, secondsLeft)), await drawFor(measuredSeconds)];
   const rows = outcomes.map((outcome, place) => [
     place === 0 ? "without a digest" : "once a digest has begun",
     rate(outcome).toFixed(0),
@@ -42,6 +48,6 @@ export async function measureDigest(
       { title: `${IN_FLIGHT} callers beside the digest of all rows`, head: ["", "draws/s", "p50 ms", "p99 ms"], rows },
     ],
     faults: outcomes.flatMap(({ failed }) => (failed > 0 ? [`${failed} draws failed around a digest`] : [])),
-    misses: [],
+    misses: secondsLeft > 0 ? [] : ["the digest began before the draws without one were measured"],
   };
 }

@@ -153,11 +153,11 @@ async function memoryHeldByReaders(cluster: LocalCluster, dataDir: string, prefi
 }
 
 async function manyDocuments(context: ScenarioContext): Promise<Findings> {
-  const { env, startNextDay } = await movableClocks(context.folder);
+  const { env, moveClocks } = await movableClocks(context.folder);
   const cluster = await context.cluster({ nodes: 3, env });
   const filled = await fillWithDocuments(cluster, context.parameters.draws, context.say);
   context.say("a digest of all rows ...");
-  const digest = await measureDigest(context, cluster, startNextDay);
+  const digest = await measureDigest(context, cluster, moveClocks);
   await cluster.stop();
   return {
     tables: [...filled.tables, ...digest.tables],

@@ -5,7 +5,6 @@ import { measureDigest, movableClocks } from "../../../bench/endurance/digest.js
 import type { Scenario } from "../../../bench/endurance/scenario.js";
 import { sequences } from "../../../bench/endurance/sequences.js";
 import { getJson } from "../../../bench/measured-cluster.js";
-import { DAY_MS } from "../../../src/lib/time.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
@@ -21,14 +20,14 @@ t.test("each of many sequences counts without a gap while their cost is measured
   endures(t, sequences, { count: 50, draws: 200, rounds: 1 }, { run: InProcessNode.start }),
 );
 
-t.test("a digest is measured by starting the next day on a running cluster", (t) => {
+t.test("a digest is measured by moving a running cluster's clocks to midnight", (t) => {
   const run: Scenario["run"] = async (context) => {
-    const { env, startNextDay } = await movableClocks(context.folder);
+    const { env, moveClocks } = await movableClocks(context.folder);
     const cluster = await context.cluster({ nodes: 1, env });
-    const findings = await measureDigest(context, cluster, startNextDay);
+    const findings = await measureDigest(context, cluster, moveClocks);
     const status = await getJson(`${cluster.rest(1)}/api/v1/status/DIGEST`);
-    t.ok(Date.parse(String(status["last_generated"])) > Date.now() + DAY_MS / 2, "the last draw was a day later");
+    t.match(status["last_generated"], /T00:0/, "the last draw was just after midnight");
     return findings;
   };
-  return endures(t, { name: "digest", about: "", defaults: {}, run }, { seconds: 2 });
+  return endures(t, { name: "digest", about: "", defaults: {}, run }, { seconds: 1 });
 });
