@@ -5,6 +5,7 @@ import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { isUuid } from "../../sequence/state/normalize.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { day } from "../base/dates.js";
 import { count } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { type Listing, writeJson, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
@@ -12,17 +13,19 @@ import { writeProperties, writeRows } from "../output/tables.js";
 
 interface PreviewOptions extends ConnectionOptions, ScopeOptions {
   readonly count: number;
+  readonly documentDate?: string;
 }
 
 export function previewCommand(): Command {
   const command = new Command("preview")
     .description("show the next numbers without drawing them")
     .argument("<prefix>", "the sequence")
-    .option("--count <count>", "how many numbers to show", count, 10);
+    .option("--count <count>", "how many numbers to show", count, 10)
+    .option("--document-date <date>", "show the numbers for a document of this date; default: today", day);
   addScopeOptions(command);
   return addServerOptions(command, ["folio preview INV", "folio preview INV --count 3"]).action(
     async (prefix: string, options: PreviewOptions) => {
-      const request = { prefix, count: options.count, ...scopeFields(options) };
+      const request = { prefix, count: options.count, document_date: options.documentDate, ...scopeFields(options) };
       const body = await connect(options).call("previewNumbers", request);
       const numbers = body.full_numbers;
       if (body.refusal) process.stderr.write(`A draw would be refused: ${escapeInvisible(body.refusal)}\n`);

@@ -3,6 +3,15 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { folio } from "../harness/command-line.js";
+import { person } from "../harness/terminal-user.js";
+
+t.test("preview shows the numbers for a document's date", async (t) => {
+  const { script, world } = await person(t);
+  world.configured("CN", { template: "CN{YYYY}-{SEQ}", resetRule: "yearly" });
+  world.number("CN");
+  t.equal((await script("preview CN --count 1 -o table")).stdout, "CN2026-2\n");
+  t.equal((await script("preview CN --count 1 --document-date 31.12.2025 -o table")).stdout, "CN2025-1\n");
+});
 
 t.test("preview and find show numbers without drawing any", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
