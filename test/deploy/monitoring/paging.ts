@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { stringify } from "yaml";
 import { parseSamples } from "../../../src/admin/doctor/diagnose.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { MONITORING, promtool } from "./prometheus.js";
 
@@ -36,6 +36,16 @@ export async function scrape(origins: readonly string[], cluster = ""): Promise<
       }
     }
   }
+  return series;
+}
+
+/** Waits for a scrape in which every node that responds can draw. A replay would stretch a brief election to minutes. */
+export async function scrapeSettled(origins: readonly string[], cluster = ""): Promise<Scrape> {
+  let series: Scrape = new Map();
+  await until(async () => {
+    series = await scrape(origins, cluster);
+    return [...series].every(([name, value]) => value === 1 || !/^(raft_node_ready|draws_possible)\{/.test(name));
+  });
   return series;
 }
 

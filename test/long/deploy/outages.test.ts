@@ -13,7 +13,7 @@ import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { ADMIN_KEY, agreedLeader, HOST, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
-import { type Phase, pages, pagesNobody, type Scrape, scrape } from "../../deploy/monitoring/paging.js";
+import { type Phase, pages, pagesNobody, type Scrape, scrape, scrapeSettled } from "../../deploy/monitoring/paging.js";
 import { noPrometheus } from "../../deploy/monitoring/prometheus.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -71,12 +71,12 @@ async function archivedCluster(t: Test) {
     for (const id of ALL) await nodes.start(id);
     for (const id of ALL) await nodes.until(id, (view) => reason.test(view.reason));
   };
-  return { nodes, origins, startAll, before: await scrape(origins) };
+  return { nodes, origins, startAll, before: await scrapeSettled(origins) };
 }
 
 t.test("a lost majority pages, and so does a cluster that is down, also beside a healthy one", { skip }, async (t) => {
   const { nodes, origins, before } = await archivedCluster(t);
-  const [healthy, named] = [await scrape(origins, "test"), await scrape(origins, "production")];
+  const [healthy, named] = [await scrapeSettled(origins, "test"), await scrapeSettled(origins, "production")];
   await nodes.stop(2, 3);
   await nodes.until(1, ({ ready }) => !ready);
   await checkOutage(t, origins, before, [/^a majority of nodes is unreachable/]);
@@ -139,7 +139,7 @@ t.test("a cluster that meets an older one at its addresses pages", { skip }, asy
   await nodes.until(1, (view) => view.nodes.filter(({ kind }) => kind === "voter").length === 2);
   await nodes.until(4, (view) => view.nodes.filter(({ kind }) => kind === "voter").length === 2);
   const origins = [1, 4].map(nodes.origin);
-  const before = await scrape(origins);
+  const before = await scrapeSettled(origins);
   const { address } = (await nodes.view(1)).nodes[0] ?? {};
   await nodes.stop(1, 4);
   await nodes.wipe(1);
@@ -183,7 +183,7 @@ t.test("a disk that fills up pages, before and after the node exits", { skip: sk
   const fill = (name: string, megabytes: number) =>
     writeFile(`/proc/${node.pid}/root${dataDir}/${name}`, Buffer.alloc(megabytes * 1024 ** 2));
   await until(() => draws(origin));
-  const before = await scrape(origins);
+  const before = await scrapeSettled(origins);
 
   await fill("first", 12);
   await until(async () => !(await fetch(`${origin}/ready`)).ok);
@@ -213,7 +213,7 @@ t.test(
       run: (options) => (isUpgraded ? InProcessNode : NodeProcess).start(options),
     });
     const origins = cluster.ids.map((id) => cluster.rest(id));
-    const phases: Phase[] = [[await scrape(origins), 180]];
+    const phases: Phase[] = [[await scrapeSettled(origins), 180]];
     const restart = async (id: number, signal: NodeJS.Signals) => {
       await cluster.kill(id, signal);
       // One scrape may fall into the election.
@@ -221,10 +221,10 @@ t.test(
       const others = cluster.ids.filter((other) => other !== id);
       await agreedLeader(cluster, others);
       for (const other of others) await until(() => draws(cluster.rest(other)));
-      phases.push([await scrape(origins), 180]);
+      phases.push([await scrapeSettled(origins), 180]);
       t.notMatch((await ask("doctor", origins)).stdout, /Draws have stopped|No node is ready/);
       await cluster.restart(id);
-      phases.push([await scrape(origins), 180]);
+      phases.push([await scrapeSettled(origins), 180]);
     };
     await restart(await agreedLeader(cluster), "SIGKILL");
     t.notMatch([...(phases[0]?.[0].keys() ?? [])].join(), "draws_possible", "0.11.0 lacks the metric");
