@@ -123,6 +123,90 @@ const RESTART_TENANT = [
   build.draw("acme:A"),
 ].map(propose);
 
+const PLAIN = { template: "{PREFIX}-{SEQ}", resetRule: "never", scope: "global" };
+const giveUp = (counter: number) => {
+  const series = { prefix: "A", period: "", scopeKey: "" };
+  return {
+    kind: "giveUpImport",
+    provenance: build.NOBODY,
+    ...series,
+    counter,
+    fullNumber: "",
+    reason: "a typo",
+  } as const;
+};
+const restore = (since: number) =>
+  ({
+    kind: "noteRestore",
+    provenance: build.NOBODY,
+    predecessors: ["old"],
+    skip: { since, distance: 5, lost: [] },
+    reason: "",
+  }) as const;
+
+/** A mistyped end that is given up, so that a lower one applies. That one can't be given up after a restore or a skip. */
+const GIVE_UP_IMPORT = [
+  build.configure("A", PLAIN),
+  build.importing("A", 1, { ends: [endAt(999)] }),
+  build.importing("A", 2, { ends: [endAt(9)] }),
+  giveUp(9),
+  giveUp(999),
+  restore(7),
+  giveUp(9),
+  build.draw("A", { documentRef: "x" }),
+  giveUp(9),
+  build.importing("A", 10, { documentRef: "x" }),
+].map(propose);
+
+const UUID = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
+const CHECKED_TEMPLATES = ["59{SEQ:5}{CHECK:gs1}", "0{SEQ:9}{CHECK:qr}", "+{SEQ:3}{CHECK:ogm}+", "RF{CHECK:rf}{SEQ:8}"];
+
+/** One document in both letter cases, and formats with each reference check or an unknown one. */
+const UUIDS_AND_CHECKS = [
+  build.reserve("A", 1000),
+  ...[UUID, UUID.toUpperCase()].flatMap((documentRef) => [
+    // The log's first two entries register its session and raise its level.
+    build.confirm({ prefix: "A", reservation: "3-0", documentRef }),
+    build.draw("B", { documentRef, idempotencyKey: "k" }),
+    build.draw("B", { documentRef }),
+    build.importing("B", 1, { documentRef }),
+  ]),
+  ...[...CHECKED_TEMPLATES, "{SEQ}{CHECK:nope}"].flatMap((template, at) => [
+    build.configure(`C${at}`, { template }),
+    build.draw(`C${at}`),
+  ]),
+].map(propose);
+
+const range = (start: number, maximum: number, validUntil = "", validFrom = "") => ({
+  start,
+  maximum,
+  validFrom,
+  validUntil,
+});
+const [FIRST, EXPIRED, SHORT, LAST] = [range(1, 3), range(11, 15, "2020-12-01"), range(21, 23), range(41, 90)];
+
+/** Draws that pass an expired range, a range below the counter, and a restore whose distance crosses ranges. */
+const USE_RANGES = [
+  build.configure("A", { ...PLAIN, ranges: [FIRST, EXPIRED, SHORT, LAST] }),
+  build.batch("A", 4),
+  build.batch("A", 3),
+  build.draw("A"),
+  build.configure("A", { ranges: [FIRST, range(5, 7), EXPIRED, SHORT, LAST] }),
+  ...[4, 5, 11].map((first) => build.importing("A", first, { expectedVersion: 2 })),
+  build.configure("A", { ranges: [FIRST, LAST] }),
+  build.configure("B", { ...PLAIN, start: 11, maximum: 15, validUntil: "2020-12-01" }),
+  build.draw("B", { documentDate: "2020-11-30" }),
+  restore(13),
+  build.draw("A"),
+  build.draw("B", { documentDate: "2020-11-30" }),
+  build.configure("B", { ranges: [EXPIRED, LAST] }),
+  build.draw("B"),
+  build.configure("C", { ...PLAIN, ranges: [FIRST, EXPIRED, SHORT, LAST] }),
+  build.draw("C"),
+  build.configure("C", { ranges: [FIRST, EXPIRED, range(21, 23, "2020-12-01"), LAST] }),
+  build.draw("C"),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -137,13 +221,18 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[10, INTERRUPT_IMPORT], [11, DRAWS]],
   [[11, RESTART_TENANT]],
   [[10, RESTART_TENANT], [11, RESTART_TENANT]],
+  [[12, GIVE_UP_IMPORT]],
+  [[11, GIVE_UP_IMPORT.slice(0, 5)], [12, GIVE_UP_IMPORT.slice(3)]],
+  [[12, UUIDS_AND_CHECKS]],
+  [[11, UUIDS_AND_CHECKS], [12, UUIDS_AND_CHECKS]],
+  [[12, USE_RANGES]],
 ];
 
 const DAY_MS = 86_400_000;
 const DATES = ["2020-12-31", "2021-01-01", "2020-12-31", "2021-01-01", "2020-11-30", "2021-04-06", "2020-01-05"];
 const ODD_DATES = ["2021-02-30", "2023-01-01", "0221-01-01"];
 const SITES = ["HQ", "HQ", "HQ", "HQ", "B", "HQ ", "K\u00f6ln", "Ko\u0308ln", ""];
-const DOCUMENTS = ["", "", "", "", "x", "x", "y", "y", "z", "w", "x ", "\u00e9", "e\u0301"];
+const DOCUMENTS = ["", "", "", "", "x", "x", "y", "y", "z", "w", "x ", "\u00e9", "e\u0301", UUID, UUID.toUpperCase()];
 const lane = (turn: number, nonce = "nonce-one") => `~client-0123456789.0~${turn}~${nonce}`;
 const KEYS = [
   "",
@@ -183,6 +272,8 @@ const FORMATS: readonly DefinitionChange[] = [
   { template: "{PREFIX}:{PARTITION}:{SEQ}", resetRule: "never", scope: "partition" },
   { template: "{PREFIX}~{TYPE}~{SEQ}", resetRule: "never", scope: "document_type" },
   { template: "", separator: "#", resetRule: "never", scope: "global" },
+  { ...PLAIN, ranges: [FIRST, EXPIRED, SHORT, LAST] },
+  { ...PLAIN, ranges: [range(1, 30, "2020-12-31"), range(41, 900, "", "2021-01-01")] },
 ];
 
 const each = <Name extends keyof DefinitionChange>(name: Name, ...values: DefinitionChange[Name][]) =>
@@ -214,6 +305,8 @@ const CHANGES = [
   ...each("template", "{PREFIX}{NOPE}{SEQ}", "{PREFIX}"),
   ...each("perTenant", true, true, false),
   ...each("tenantRequired", true, false),
+  ...each("template", ...CHECKED_TEMPLATES),
+  ...each("ranges", [], [range(1, 30), LAST], [FIRST, SHORT, range(41, 900)], [LAST, FIRST]),
   { profile: "gapless", chronological: true },
   { description: "Invoices", seriesCode: "CSDF7T5H", suppressedSeconds: 60 },
   { timeZone: "UTC" },
@@ -257,6 +350,7 @@ export class NumberingCalls {
       [4, () => this.#close()],
       [2, () => ({ kind: "delete", ...this.#about(), force: random.chance(0.7), reason: "a mistake" })],
       [2, () => this.#explain()],
+      [2, () => this.#giveUp()],
       [2, () => this.#administer()],
       [1, () => this.#changeKey()],
     ];
@@ -387,6 +481,13 @@ export class NumberingCalls {
       ...(random.chance(0.15) && { behind: counter }),
       ...(random.chance(0.3) && { ends: [{ ...end, documentDate: random.pick([date, ...DATES]) }] }),
     });
+  }
+
+  #giveUp(): Command | undefined {
+    const issued = this.#recent(this.#issued.filter(({ command }) => "ends" in command));
+    if (issued?.command.kind !== "takeOver") return undefined;
+    const { prefix, period, scopeKey, command } = issued;
+    return { ...giveUp(command.ends?.[0]?.counter ?? 0), prefix, period, scopeKey };
   }
 
   #explain(): Command {
