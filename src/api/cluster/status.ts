@@ -148,7 +148,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.12.0",
+          version: "0.13.0",
           newest_level: 10,
         },
       ],

@@ -9,7 +9,7 @@ export const FIRST_LEVEL = 1;
  * The highest level that this version supports; docs/upgrades.md lists what came with each. A released level never
  * changes, so the first change to apply after a release raises this number.
  */
-export const NEWEST_LEVEL = 12;
+export const NEWEST_LEVEL = 13;
 
 /** What came with which level, for the replicated log itself. Each state machine has its own table. */
 export const LOG_LEVELS = {

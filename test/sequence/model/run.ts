@@ -6,8 +6,8 @@ import { LifeRun } from "./life.js";
 import { rangeLives } from "./range-lives.js";
 import { RestDriver } from "./rest.js";
 
-/** Two in three lives start at an older level, which rises in the middle. */
-const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 11, 10, 9, 8, 7, 6, 5, 3];
+/** About two in three lives start at an older level, which rises in the middle. */
+const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 12, 11, 10, 9, 8, 7, 6, 5, 3];
 
 /** It listens on no port and has no timers, so it needs no closing. */
 const REST = new RestDriver();
