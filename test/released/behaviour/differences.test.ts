@@ -31,6 +31,12 @@ t.test("numbers, codes, states, dates and echoed input must not differ between r
   }
 });
 
+t.test("in the reason of a skip, only the message id may differ between releases", async (t) => {
+  const skip = (end: string, id: string) => ({ reason: `skipped for an import up to ${end}, noted by erp in ${id}` });
+  t.same(bodies(skip("2026-5", "23-0"), skip("2026-5", "24-0")), []);
+  t.equal(bodies(skip("2026-5", "23-0"), skip("2026-6", "23-0")).length, 1);
+});
+
 t.test("an ignored field must stay, with its type and format, and a list must keep its length", async (t) => {
   for (const after of [undefined, null, "", 5]) t.equal(bodies({ detail: "Why" }, { detail: after }).length, 1);
   t.equal(bodies({ time: "2026-01-01T00:00:00Z" }, { time: "2026-01-01 00:00:00" }).length, 1);
@@ -63,12 +69,13 @@ t.test("statuses and the metrics' names and types are compared, but not the metr
 });
 
 t.test("every difference must be listed and explained, and every listed difference must occur", async (t) => {
-  const intended = [{ differences: [/^a: exit/], explanation: "exits with 4" }];
+  const intended = [{ calls: ["a"], difference: /^exit/, explanation: "exits with 4" }];
   const upgrades = { before: "", after: "It exits with 4." };
   const unexplained = ["not new in docs/upgrades.md: exits with 4"];
   t.same(objections(["a: exit"], intended, upgrades), []);
   t.same(objections(["a: exit", "b: exit"], intended, upgrades), ["b: exit"]);
-  t.same(objections([], intended, upgrades), ["listed, but didn't occur: /^a: exit/"]);
+  t.same(objections(["a: exit", "a -o json: exit", "a: body"], intended, upgrades), ["a -o json: exit", "a: body"]);
+  t.same(objections([], intended, upgrades), ["listed, but didn't occur: a: /^exit/"]);
   t.same(objections(["a: exit"], intended, { ...upgrades, after: "" }), unexplained);
   t.same(objections(["a: exit"], intended, { ...upgrades, before: upgrades.after }), unexplained);
 });

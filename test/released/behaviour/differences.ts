@@ -26,6 +26,8 @@ const IGNORED = [...WORDING, ...IDS, ...CIRCUMSTANCES];
 const RETRY_DELAY = /\.(?:retry_delay\.seconds|retry_after_seconds)$/;
 
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
+/** The reason of a skip names the import's record by its message id, which is a position in the log. */
+const ID_IN_REASON = /(?<=^skipped for an import up to .+ in )\d+-\d+/;
 /** The command line makes up a key if it gets none. */
 const GENERATED_KEY = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 
@@ -63,6 +65,7 @@ function mayDiffer(place: string, before: unknown, after: unknown): boolean {
   }
   if (typeof before !== "string" || typeof after !== "string" || before === "" || after === "") return false;
   if (TIME.test(before)) return before.replace(/\d/g, "0") === after.replace(/\d/g, "0");
+  if (before.replace(ID_IN_REASON, "0-0") === after.replace(ID_IN_REASON, "0-0")) return true;
   return isIgnored || (place.endsWith(".idempotency_key") && GENERATED_KEY.test(before));
 }
 
@@ -78,14 +81,23 @@ function show(value: unknown): string {
 
 /** A deliberate change of behaviour. */
 export interface Intended {
-  /** Each must match at least one difference. */
-  readonly differences: readonly RegExp[];
+  /** The whole titles of the calls that differ, such as `GET status/GST`. Each must have the difference. */
+  readonly calls: readonly string[];
+  /** Matches what follows the title, such as `body.remaining: null -> 9999`. */
+  readonly difference: RegExp;
   /** Words of docs/upgrades.md that explain the change. */
   readonly explanation: string;
 }
 
+function excuses(call: string, difference: RegExp, found: string): boolean {
+  const start = `${call}: `;
+  return found.startsWith(start) && difference.test(found.slice(start.length));
+}
+
 export function unlisted(found: readonly string[], intended: readonly Intended[]): string[] {
-  return found.filter((one) => !intended.some(({ differences }) => differences.some((pattern) => pattern.test(one))));
+  return found.filter(
+    (one) => !intended.some(({ calls, difference }) => calls.some((call) => excuses(call, difference, one))),
+  );
 }
 
 /** What is wrong with these differences. @param upgrades the text of docs/upgrades.md in each build */
@@ -94,14 +106,15 @@ export function objections(
   intended: readonly Intended[],
   upgrades: { readonly before: string; readonly after: string },
 ): string[] {
-  const patterns = intended.flatMap(({ differences }) => differences);
   const isExplained = ({ explanation }: Intended) =>
     upgrades.after.includes(explanation) && !upgrades.before.includes(explanation);
   return [
     ...unlisted(found, intended),
-    ...patterns
-      .filter((pattern) => !found.some((difference) => pattern.test(difference)))
-      .map((pattern) => `listed, but didn't occur: ${pattern}`),
+    ...intended.flatMap(({ calls, difference }) =>
+      calls
+        .filter((call) => !found.some((one) => excuses(call, difference, one)))
+        .map((call) => `listed, but didn't occur: ${call}: ${difference}`),
+    ),
     ...intended.filter((one) => !isExplained(one)).map((one) => `not new in docs/upgrades.md: ${one.explanation}`),
   ];
 }

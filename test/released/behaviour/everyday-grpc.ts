@@ -34,6 +34,14 @@ UpdateConfig {"config":{"prefix":"GI","format":"{PREFIX}-{SEQ}"}}
 ImportNumbers {"prefix":"GI","numbers":[{"full_number":"GI-1"}],"last_numbers":["GI-3"],"reason":"old"}
 GetNext {"prefix":"GI","document_ref":"old-2"}
 ImportNumbers {"prefix":"GI","numbers":[{"full_number":"GI-2","document_ref":"old-2"},{"full_number":"GI-3"}],"reason":"old"}
+UpdateConfig {"config":{"prefix":"GR","format":"{PREFIX}-{SEQ}","ranges":{"items":[{"start":1,"maximum":1},{"start":11,"maximum":99,"valid_until":"2026-12-31"}]}}}
+! UpdateConfig {"config":{"prefix":"GR","ranges":{"items":[{"start":9,"maximum":1}]}}}
+ImportNumbers {"prefix":"GR","numbers":[{"full_number":"GR-1"}],"last_numbers":["GR-50"],"reason":"old"}
+GetStatus {"prefix":"GR"}
+! GiveUpImport {"prefix":"GR","last_full_number":"GR-49","reason":"typo"}
+GiveUpImport {"prefix":"GR","last_full_number":"GR-50","reason":"typo",${WHO}}
+GetNext {"prefix":"GR"}
+Audit {"prefix":"GR"}
 `;
 
 const DRAWS = `

@@ -83,6 +83,63 @@ GET gaps/OLD
 GET numbers?prefix=OLD&full_number=OLD000002
 `;
 
+const GIVEN_UP_IMPORT = `
+POST sequences/TYPO {}
+POST import/TYPO {"numbers":[{"full_number":"TYPO000001"}],"last_numbers":["TYPO000005"],"reason":"old"}
+POST import/TYPO {"numbers":[{"full_number":"TYPO000002"}],"last_numbers":["TYPO999999"],"reason":"old"}
+GET imports
+GET imports?prefix=TYPO
+! GET imports?period=never
+! folio give-up-import TYPO TYPO000005 --reason typo
+! folio give-up-import TYPO TYPO999999 --reason typo --api-key ${keyOf("erp")}
+folio give-up-import TYPO TYPO999999 --reason typo -o json
+folio status TYPO -o *
+! POST import/TYPO/give-up {"last_full_number":"TYPO000005"}
+POST import/TYPO/give-up {"last_full_number":"TYPO000005","reason":"not-needed"}
+folio next TYPO -o json
+folio audit TYPO --kind importGivenUp -o *
+`;
+
+const RANGES = `
+folio config set FE --template FE{SEQ} --start 101 --maximum 102 -o json
+folio config add-range FE 301 310 --valid-until 2025-12-31 -o json
+folio config add-range FE 501 600 --valid-from 2026-01-01 --valid-until 2026-03-20 -o csv
+! folio config add-range FE 550 650
+! folio config set FE --maximum 700
+folio preview FE --count 4 -o json
+! folio batch FE 3
+folio batch FE 2 -o json
+folio next FE -o json
+! folio next FE --document-date 2026-04-01
+GET preview/FE?document_date=2026-04-01
+folio preview FE --document-date 2026-03-01 -o json
+folio config add-range FE 201 205 -o json
+! POST import/FE {"numbers":[{"full_number":"FE150"}],"reason":"old"}
+! folio config remove-range FE 501
+folio config remove-range FE 101 -o json
+folio config set FF --ranges [{"start":1,"maximum":9}] -o json
+POST sequences/FF {"ranges":[]}
+folio status FE -o *
+folio gaps FE -o json
+folio audit FE -o *
+folio report FE 2026-03 -o json
+GET warnings
+`;
+
+const CHECK_DIGITS = `
+folio config set GTIN --template 5901234{SEQ:5}{CHECK:gs1} --maximum 99999 -o json
+folio config set QR --template 0000000000{SEQ:16}{CHECK:qr} -o json
+folio config set OGM --template +++010/{YYYY}/{SEQ:3}{CHECK:ogm}+++ --maximum 999 -o json
+folio config set RF --template RF{CHECK:rf}{SEQ:8} -o json
+folio batch GTIN 3 -o json
+folio batch QR 3 -o json
+folio batch OGM 3 -o json
+folio batch RF 3 -o json
+folio find RF7400000001 -o json
+! folio find RF7500000001
+! folio void RF RF7500000001 --reason spoilt
+`;
+
 const NUMBERS = `
 folio next INV -o *
 folio next INV --plain
@@ -214,6 +271,7 @@ folio export INV --format csv
 folio verify inv.ndjson -o json
 ! folio verify orders.ndjson -o json
 folio checkpoints INV -o *
+folio checkpoints --keys -o json
 GET status/INV
 folio config set GST --profile india --template {PREFIX}/{SEQ:4} -o json
 GET status/GST
@@ -308,6 +366,8 @@ GET numbers?prefix=*:SALE&document_ref=sale-1
 GET audit?prefix=globex:*
 GET audit?kind=tenantChanged
 folio next acme:SALE --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10 -o json
+folio next acme:SALE --document-ref 0B9C6F1E-7A52-4D3B-9E41-5C8F2A7D6B10 -o json
+folio find 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10 -o json
 GET audit?document_ref=0B9C6F1E-7A52-4D3B-9E41-5C8F2A7D6B10
 `;
 
@@ -337,7 +397,21 @@ GET /ready
 GET /metrics
 `;
 
-const LINES = [LISTS, UNFINISHED_IMPORT, NUMBERS, DEFINITIONS, PERIODS, READS, TENANTS, MULTI_SITE, RPC_LINES, CLUSTER]
+const LINES = [
+  LISTS,
+  UNFINISHED_IMPORT,
+  GIVEN_UP_IMPORT,
+  NUMBERS,
+  DEFINITIONS,
+  RANGES,
+  CHECK_DIGITS,
+  PERIODS,
+  READS,
+  TENANTS,
+  MULTI_SITE,
+  RPC_LINES,
+  CLUSTER,
+]
   .flatMap((block) => block.trim().split("\n"))
   .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));
 
