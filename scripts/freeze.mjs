@@ -16,19 +16,35 @@ async function step(args, advice, env = {}) {
   if ((await run(process.execPath, args, { env: { ...process.env, ...env } })) !== 0) fail(advice);
 }
 
-if (process.argv.length > 2) fail('this command takes no arguments. See "Releasing" in CONTRIBUTING.md.');
-if (git("status", "--porcelain", "src", "proto", "package.json") !== "") {
-  fail("commit your changes to src, proto and package.json first: the logs are recorded from the last commit.");
-}
-await step([".ci/check.mjs", "version"], "fix the version first.");
-await step(["dist/test/main.js", "test/released"], "this version breaks an earlier release.", { FOLIO_RELEASE: "1" });
-
 const { version, level, releases } = readVersions();
-if (releases.at(-1).level < level) {
-  writeReleases([...releases, { level, version, commit: git("rev-parse", "--short=8", "HEAD") }]);
+const isLevelOpen = releases.at(-1).level < level;
+const checkVersion = () => step([".ci/check.mjs", "version"], "fix the version first.");
+const testRelease = (mode, advice) => step(["dist/test/main.js", "test/released"], advice, { FOLIO_RELEASE: mode });
+
+async function freeze() {
+  if (git("status", "--porcelain", "src", "proto", "package.json") !== "") {
+    fail("commit your changes to src, proto and package.json first: the logs are recorded from the last commit.");
+  }
+  await checkVersion();
+  await testRelease("1", "this version breaks an earlier release.");
+  if (isLevelOpen) writeReleases([...releases, { level, version, commit: git("rev-parse", "--short=8", "HEAD") }]);
+  await step(
+    ["dist/test/released/logs/record.js", String(level)],
+    `the logs of level ${level} are incomplete. See "Coverage" in test/released/logs/README.md, then run this again.`,
+  );
+  process.stdout.write(`Version ${version} and level ${level} are frozen. Commit test/released.\n`);
 }
-await step(
-  ["dist/test/released/logs/record.js", String(level)],
-  `the logs of level ${level} are incomplete. See "Coverage" in test/released/logs/README.md, then run this again.`,
-);
-process.stdout.write(`Version ${version} and level ${level} are frozen. Commit test/released.\n`);
+
+/** A version without a new level has no entry in releases.json, so only its APIs can show that it wasn't frozen. */
+async function check() {
+  const notFrozen = (reason) => `version ${version} is not frozen: ${reason}. See "Releasing" in CONTRIBUTING.md.`;
+  if (isLevelOpen) fail(notFrozen(`level ${level} is still open`));
+  await checkVersion();
+  await testRelease("check", notFrozen("it differs from test/released"));
+  process.stdout.write(`Version ${version} and level ${level} are frozen.\n`);
+}
+
+const option = process.argv.slice(2).join(" ");
+if (option === "") await freeze();
+else if (option === "--check") await check();
+else fail('the only option is --check. See "Releasing" in CONTRIBUTING.md.');

@@ -113,6 +113,8 @@ jobs:
           registry-url: https://registry.npmjs.org
       - name: The tag names the version of package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - name: The version is frozen
+        run: npm run freeze -- --check
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm publish --provenance --access public
         env:
