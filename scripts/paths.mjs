@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -36,6 +36,15 @@ export function hashFiles(paths) {
     );
   }
   return hash.digest("hex");
+}
+
+/** Where each part of the build records what it was built from. */
+export const stamps = join(root, "dist/.built");
+
+/** The files that can change the output of any source. */
+export function buildSettings() {
+  const workspaces = ["test/package.json", "bench/package.json"].filter((path) => existsSync(join(root, path)));
+  return [...filesUnder(join(root, "scripts")), "tsconfig.json", "package.json", "package-lock.json", ...workspaces];
 }
 
 /** Where TypeScript sources live: what tsconfig.json includes. */

@@ -3,9 +3,10 @@
 // npm also runs it as the `prepare` script: after `npm ci`, before `npm pack`, and when Folio is installed from git.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { compile } from "./compile.mjs";
 import { generate } from "./generate.mjs";
 import { install } from "./install.mjs";
-import { compiler, filesUnder, hashFiles, root } from "./paths.mjs";
+import { buildSettings, compiler, filesUnder, hashFiles, root, stamps } from "./paths.mjs";
 import { PrepareError, run, say } from "./step.mjs";
 
 /** Each part is built by the script of its name. */
@@ -13,20 +14,21 @@ const parts = {
   bundle: { what: "folio", folders: ["src", "cluster"], result: "dist/bin/folio/main.js" },
   console: { what: "the console", folders: ["src", "docs/operations"], result: "dist/bin/console/console.js" },
   client: { what: "the client", folders: ["src"], result: "dist/package/client/index.js" },
-  compile: { what: "tests and benchmarks", folders: ["src", "cluster", "bench", "test"], result: "dist/test/main.js" },
 };
 
 const targets = {
   "--folio": { workspaces: [], parts: ["bundle", "console"] },
   "--package": { workspaces: [], parts: ["bundle", "console", "client"], listsLibraries: true },
-  "--tests": { workspaces: ["test", "bench"], parts: Object.keys(parts) },
+  "--tests": { workspaces: ["test", "bench"], parts: Object.keys(parts), compiles: true },
+  // `npm test` starts with the modules. Its runner then asks for the bundles that the chosen tests need.
+  "--modules": { workspaces: ["test", "bench"], parts: [], compiles: true },
+  "--console": { workspaces: [], parts: ["console"] },
   "--dependencies": { workspaces: ["test", "bench", ".ci"], parts: [] },
   // Generated code is committed, so no other target needs the generators.
-  "--all": { workspaces: ["test", "bench", ".ci"], parts: Object.keys(parts), generates: true },
+  "--all": { workspaces: ["test", "bench", ".ci"], parts: Object.keys(parts), compiles: true, generates: true },
 };
 
 const minNodeVersion = [20, 19];
-const stamps = join(root, "dist/.built");
 
 function checkNode() {
   const [major, minor] = process.versions.node.split(".").map(Number);
@@ -41,13 +43,15 @@ function shouldSkip() {
   return isPreparing === "1" || (["ci", "install"].includes(command) && !existsSync(compiler));
 }
 
+function hashSources(folders) {
+  const files = folders.flatMap((folder) => filesUnder(join(root, folder)));
+  const sources = files.filter((path) => !/README\.md$|\/node_modules\/|^cluster\/.*(?<!\.ts)$/.test(path));
+  return hashFiles([...sources, ...buildSettings()]);
+}
+
 async function build(name) {
   const { what, folders, result } = parts[name];
-  const files = [...folders, "scripts"].flatMap((folder) => filesUnder(join(root, folder)));
-  const sources = files.filter(
-    (path) => !/README\.md$|\/node_modules\/|^(cluster|bench|test)\/.*(?<!\.ts)$/.test(path),
-  );
-  const hash = hashFiles([...sources, "tsconfig.json", "package.json", "package-lock.json"]);
+  const hash = hashSources(folders);
   const stamp = join(stamps, name);
   if (existsSync(join(root, result)) && existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return;
   say(`building ${what}`);
@@ -55,7 +59,8 @@ async function build(name) {
   const outcome = await run(process.execPath, [join(root, `scripts/${name}.mjs`)]);
   if (outcome !== 0) throw new PrepareError(`could not build ${what}; the reason is above.`);
   mkdirSync(stamps, { recursive: true });
-  writeFileSync(stamp, hash);
+  // The build may have read either version of a file that was saved meanwhile.
+  if (hashSources(folders) === hash) writeFileSync(stamp, hash);
 }
 
 async function prepare(option = "--all") {
@@ -68,7 +73,7 @@ async function prepare(option = "--all") {
   await install(target.workspaces);
   const changed = target.generates ? generate() : [];
   if (changed.length > 0) say(`generated ${changed.join(", ")}`);
-  await Promise.all(target.parts.map(build));
+  await Promise.all([...target.parts.map(build), target.compiles && compile()]);
   if (!target.listsLibraries) return;
   const { billOfMaterials } = await import("./sbom.mjs");
   writeFileSync(join(root, "dist/package/sbom.cdx.json"), `${JSON.stringify(billOfMaterials(), undefined, 2)}\n`);

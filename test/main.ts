@@ -1,6 +1,8 @@
+import { spawnSync } from "node:child_process";
 import { availableParallelism, constants } from "node:os";
-import { Command, InvalidArgumentError } from "commander";
-import { compiledOf, testsAt } from "./runner/files.js";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { bundlesNeededBy } from "./runner/bundles.js";
+import { compiledOf, ROOT, testsAt } from "./runner/files.js";
 import { runFiles } from "./runner/pool.js";
 import { describeFile, describeRun } from "./runner/report.js";
 import { readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
@@ -14,6 +16,7 @@ interface Options {
   readonly grep?: string;
   readonly verbose?: true;
   readonly record?: true;
+  readonly build?: true;
 }
 
 /** More workers than cores, because many tests wait for nodes, disks and timers. */
@@ -33,6 +36,7 @@ const command = new Command("npm test --")
   .option("--grep <pattern>", "run only the top-level tests whose name matches")
   .option("--verbose", "print every assertion")
   .option("--record", "update test/runner/slow-files.json with the times of this run")
+  .addOption(new Option("--build", "first build the bundles that the chosen tests need").hideHelp())
   .parse();
 const options = command.opts<Options>();
 
@@ -47,6 +51,13 @@ const slow = readSlowFiles();
 const chosen = chosenFiles(command.args);
 const files = options.quick ? chosen.filter((file) => !(file in slow)) : slowestFirst(chosen, slow);
 if (files.length === 0) command.error("error: --quick leaves out all of these files");
+
+const bundles = options.build ? bundlesNeededBy(files.map(compiledOf)) : "none";
+if (bundles !== "none") {
+  const target = bundles === "all" ? "--tests" : "--console";
+  const { status } = spawnSync(process.execPath, ["scripts/prepare.mjs", target], { cwd: ROOT, stdio: "inherit" });
+  if (status !== 0) process.exit(1);
+}
 
 // Workers have their own process groups, so Ctrl-C doesn't reach them. The pool kills them on exit.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

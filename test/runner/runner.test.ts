@@ -159,7 +159,11 @@ t.test("a passing test leaves no logs behind", async (t) => {
 });
 
 t.test("test files can be selected by source path, compiled path or folder, and slow files run first", async (t) => {
-  t.same(testsAt("./test/runner/"), ["test/runner/exact-lengths.test.ts", "test/runner/runner.test.ts"]);
+  t.same(testsAt("./test/runner/"), [
+    "test/runner/bundles.test.ts",
+    "test/runner/exact-lengths.test.ts",
+    "test/runner/runner.test.ts",
+  ]);
   for (const path of ["test/runner/runner.test.ts", "dist/test/runner/runner.test.js"]) {
     t.same(testsAt(path), ["test/runner/runner.test.ts"], path);
   }

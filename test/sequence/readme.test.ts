@@ -1,5 +1,4 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import t from "tap";
 import * as stored from "../../src/generated/folio/sequence/v1/sequence.js";
 import type { OfflineNode } from "../../src/node/recovery/rebuild/offline-node.js";
@@ -8,7 +7,6 @@ import type { Command, CommandResult } from "../../src/sequence/command.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { decodeMarks } from "../../src/sequence/machine/codec/rows.js";
 import type { NumberRange } from "../../src/sequence/state/series.js";
-import { ROOT } from "../runner/files.js";
 import { batch, configure, draw, fullNumbers, importing, NOBODY, release, reset, voided, World } from "./world.js";
 
 const LANE = "0123456789abcdef.1";
@@ -181,7 +179,7 @@ await t.test("the example in src/sequence/README.md shows what the rules return 
   example.apply("draw", draw("INV"));
   await example.endBlock();
 
-  const readme = readFileSync(join(ROOT, "src/sequence/README.md"), "utf8");
+  const readme = readFileSync(new URL("../../../src/sequence/README.md", import.meta.url), "utf8");
   const shown = [...readme.matchAll(/^```text\n(.*?)^```$/gms)].map(([, block]) => block);
   t.same(shown, example.blocks);
 });

@@ -1,10 +1,9 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import t from "tap";
 import { SLOT_STATES } from "../../../src/sequence/state/slot-states.js";
 
 t.test("the state transition table in docs/documents.md matches the code", (t) => {
-  const page = readFileSync(join(import.meta.dirname, "../../../../docs/documents.md"), "utf8");
+  const page = readFileSync(new URL("../../../../docs/documents.md", import.meta.url), "utf8");
   const section = page.split("## The states of a number")[1]?.split("\n## ")[0] ?? "";
   const rows = [...section.matchAll(/^\| `(\w+)` \| [^|]+ \| ([^|]*)\|$/gm)];
   const documented = Object.fromEntries(

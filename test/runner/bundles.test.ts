@@ -1,0 +1,45 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { bundlesNeededBy } from "./bundles.js";
+import { compiledOf } from "./files.js";
+
+t.test("tests of the rules need no bundle, those of REST the console, and those of processes all", async (t) => {
+  const neededBy = (...names: string[]) => bundlesNeededBy(names.map((name) => compiledOf(`test/${name}.test.ts`)));
+  t.equal(neededBy("sequence/draws/draws", "sequence/readme", "raft/core/random-run"), "none");
+  t.equal(neededBy("sequence/draws/draws", "api/sequences/ranges"), "console");
+  for (const name of ["cluster/draws", "cli/startup", "client/exported-types"]) {
+    t.equal(neededBy("sequence/draws/draws", name), "all", name);
+  }
+});
+
+t.test("all bundles are built if any imported module could reach one", async (t) => {
+  const folder = t.testdir({
+    "test.js": 'import "./first.js";',
+    "first.js": 'export * from "./second.js";',
+    "second.js": 'await import("./last.js");',
+    "bundle.js": "",
+    ...Object.fromEntries(["first", "second", "last"].map((name) => [`${name}.js.map`, ""])),
+  });
+  const neededWith = (code: string) => {
+    writeFileSync(join(folder, "last.js"), code);
+    return bundlesNeededBy([join(folder, "test.js")]);
+  };
+  t.equal(neededWith('import t from "tap"; import "./first.js";'), "none");
+  for (const code of [
+    'import { spawn } from "node:child_process";',
+    "import { Worker } from 'worker_threads';",
+    'import { createRequire } from "node:module";',
+    'import { FolioClient } from "folio-numbers/fetch";',
+    'import "./bundle.js";',
+    'import "./missing.js";',
+    'await import("#folio");',
+    "await import(name);",
+    'await import("folio-" + name);',
+    'new URL("../bin/folio/main.js", import.meta.url);',
+    'readFileSync(join("dist", "package"));',
+    't.spawn("npx", ["folio"]);',
+  ]) {
+    t.equal(neededWith(code), "all", code);
+  }
+});
