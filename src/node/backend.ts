@@ -4,17 +4,15 @@ import type { Consistency } from "../lib/administration.js";
 import { adviceHere } from "../lib/advice.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { WireWriter } from "../lib/protobuf-writer.js";
-import { caughtUp, type MemberReport, type Replica, STOPPING } from "../raft/host.js";
-import { type Command, levelOf, type SeedSettings } from "../sequence/command.js";
-import { drawForOlderMembers } from "../sequence/compat/keys.js";
-import { rulesAt } from "../sequence/levels.js";
+import { caughtUp, type MemberReport, propose, type Replica, STOPPING } from "../raft/host.js";
+import type { Command, SeedSettings } from "../sequence/command.js";
 import { encodeCommand } from "../sequence/machine/codec/commands.js";
 import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
 import type { Query, QueryKind } from "../sequence/query.js";
 import type { CommandResult } from "../sequence/result.js";
 import { isOneSequence } from "../sequence/tenants.js";
-import { proposeAtLevel } from "./replica-calls.js";
+import { commandAtLevel } from "./replica-calls.js";
 
 /** A node reads its journal for one caller at a time. Any more waiting than this would time out anyway. */
 const LONG_READS_MAX = 64;
@@ -158,13 +156,9 @@ export class NodeBackend implements Backend {
 
   #submit(command: Command, deadlineMs: number): Promise<CommandResult> {
     try {
-      const payload = encodeCommand(
-        command.kind === "draw" ? drawForOlderMembers(command, rulesAt(this.#replica.level)) : command,
-        this.#writer,
-      );
-      const limits = { level: levelOf(command), deadlineMs };
+      const payload = encodeCommand(commandAtLevel(this.#replica, command), this.#writer);
       // The replica passes on the sequence machine's result unread.
-      return proposeAtLevel(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, limits) as Promise<CommandResult>;
+      return propose(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, deadlineMs) as Promise<CommandResult>;
     } catch (error) {
       // A writer that was left in the middle of a command would prepend it to the next one.
       this.#writer = new WireWriter();

@@ -1,5 +1,8 @@
 import { OperatingFailure } from "../lib/errors.js";
 import { type ProposedCommand, propose, type Replica } from "../raft/host.js";
+import { type Command, levelOf } from "../sequence/command.js";
+import { drawForOlderMembers } from "../sequence/compat/keys.js";
+import { rulesAt } from "../sequence/levels.js";
 import { MESSAGES } from "../sequence/messages.js";
 
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
@@ -11,7 +14,16 @@ function levelFailure({ isStarting }: Levelled): OperatingFailure {
     : new OperatingFailure("NOT_EXECUTED", MESSAGES.upgradeNeeded, 10_000);
 }
 
-/** Proposes a command, unless some members might not know it yet. Rejects with OperatingFailure only. */
+/**
+ * A numbering command in the form that every member can apply.
+ * @throws OperatingFailure if some members might not know it yet
+ */
+export function commandAtLevel(replica: Levelled, command: Command): Command {
+  if (replica.level < levelOf(command)) throw levelFailure(replica);
+  return command.kind === "draw" ? drawForOlderMembers(command, rulesAt(replica.level)) : command;
+}
+
+/** Proposes a plugin's command, unless some members might not know it yet. Rejects with OperatingFailure only. */
 export function proposeAtLevel(
   replica: Pick<Replica, "propose"> & Levelled,
   command: ProposedCommand,

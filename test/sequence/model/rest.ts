@@ -7,6 +7,7 @@ import { type Api, callWith } from "../../../src/admin/calls.js";
 import type { Backend } from "../../../src/api/backend.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { buildRestApp } from "../../../src/api/rest-app.js";
+import { commandAtLevel } from "../../../src/node/replica-calls.js";
 import type { Command, CommandResult, ScopeValues, Void } from "../../../src/sequence/command.js";
 import { publicRange } from "../../../src/sequence/definition/ranges.js";
 import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
@@ -232,7 +233,7 @@ export class RestDriver {
     const cluster = new ScriptedBackend().cluster();
     const backend: Backend = {
       propose: async (command) => {
-        const result = world().apply(command);
+        const result = world().apply(commandAtLevel(world(), command));
         this.#proposals.push({ command, result, numbers: numbersIn(result), id: `${world().index}-0` });
         return result;
       },
