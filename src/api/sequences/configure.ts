@@ -182,7 +182,8 @@ async function configure(
   context: EndpointContext,
   { allowsOverlap, fieldName }: { readonly allowsOverlap: boolean; readonly fieldName: (field: string) => string },
 ) {
-  const change = changeForOlderMembers(command.change, rulesAt(context.backend.cluster().level));
+  const level = await currentLevel(context.backend, context.writeOptions);
+  const change = changeForOlderMembers(command.change, rulesAt(level));
   const hasEnds = change.ranges?.some(({ validUntil }) => validUntil !== "") === true;
   const before = hasEnds ? await findDefinition(context.backend, command.prefix, context.writeOptions) : undefined;
   const configured = await proposeUnlessOverlap(
@@ -193,6 +194,16 @@ async function configure(
   const hint = await startHint(context.backend, command, configured, context.writeOptions);
   const warning = hasEnds ? expiredRangeWarning(configured.definition, before) : "";
   return { definition: configured.definition, message: describeConfigured(configured, warning) + hint, warning };
+}
+
+/**
+ * A node that is catching up may still be at an older level than the cluster. It would take `chronological: false` for the default of
+ * an unknown setting, leave it out, and report success. Any linearizable read waits until it has caught up.
+ */
+export async function currentLevel(backend: Backend, options?: ProposeOptions): Promise<number> {
+  const hasAllRules = Object.values(rulesAt(backend.cluster().level)).every(Boolean);
+  if (!hasAllRules) await findDefinition(backend, "", options);
+  return backend.cluster().level;
 }
 
 export function describeConfigured({ definition, created }: Configured, changeWarning = ""): string {

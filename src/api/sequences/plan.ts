@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import type { Configure } from "../../sequence/command.js";
+import { type Configure, levelOf } from "../../sequence/command.js";
+import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import {
   type Definition,
   defaultDefinition,
@@ -8,7 +9,9 @@ import {
   SETTING_NAMES,
 } from "../../sequence/definition/definition.js";
 import { publicValue } from "../../sequence/definition/ranges.js";
+import { rulesAt } from "../../sequence/levels.js";
 import type { ConfigureDryRun } from "../../sequence/query.js";
+import { refused } from "../../sequence/refusal.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";
@@ -17,7 +20,7 @@ import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
-import { configureCommand } from "./configure.js";
+import { configureCommand, currentLevel } from "./configure.js";
 import { settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
@@ -84,18 +87,22 @@ export const PLAN_SEQUENCES = defineEndpoint({
   },
   handler: async (request, { backend, caller, shared }) => {
     const provenance = requestProvenance({}, caller);
+    const level = await currentLevel(backend);
     const commands: Configure[] = [];
     for (const { prefix, ...settings } of request.sequences) {
-      commands.push({
-        ...configureCommand({ prefix, change: toSettingChange(settings) }, shared(ZoneCache)),
-        provenance,
-      });
+      const change = changeForOlderMembers(toSettingChange(settings), rulesAt(level));
+      commands.push({ ...configureCommand({ prefix, change }, shared(ZoneCache)), provenance });
       // Expanding a zone takes about 30 ms, so yield to the event loop after each.
       if (settings.time_zone !== undefined) await setImmediate();
     }
-    const { outcomes } = (
-      await backend.query({ kind: "dryRun", commands, level: backend.cluster().level }, "linearizable")
-    ).answer;
+    const { answer } = await backend.query({ kind: "dryRun", commands, level }, "linearizable");
+    // Apply ignores a setting below its level, but a node doesn't propose such a command at all.
+    const isTooNew = commands.map((command) => levelOf(command) > level);
+    const outcomes = answer.outcomes.map((outcome, index) =>
+      isTooNew[index] && outcome.result.kind !== "refused"
+        ? { ...outcome, result: refused("NOT_EXECUTED", "", "upgradeNeeded") }
+        : outcome,
+    );
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
     const sequences = outcomes.map((outcome, index) => {

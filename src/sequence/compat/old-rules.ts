@@ -1,7 +1,13 @@
 import type { Days } from "../definition/closed-periods.js";
 import { dayText } from "../definition/closed-periods.js";
-import type { DefinitionChange } from "../definition/definition.js";
-import type { Rules } from "../levels.js";
+import {
+  DEFINITION_SETTINGS,
+  type DefinitionChange,
+  isSameValue,
+  SETTING_NAMES,
+  settingNeeds,
+} from "../definition/definition.js";
+import { type Rules, supports } from "../levels.js";
 import type { Refused } from "../refusal.js";
 import { refused } from "../refusal.js";
 import { runOf } from "../slots/slots.js";
@@ -9,17 +15,16 @@ import type { NumberRange, Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /**
- * Before their levels, `perTenant` and `tenantRequired` are always false, and `ranges` is empty. A caller that sends back the definition that it
- * has read includes them, and must not have to wait until all members know those settings.
+ * Before its level, a setting always has its default, such as an empty list of `ranges`. A caller that sends back the definition that it
+ * has read includes that value, and must not have to wait until all members know the setting. So it is left out.
  */
 export function changeForOlderMembers(change: DefinitionChange, rules: Rules): DefinitionChange {
-  const { perTenant, tenantRequired, ranges, ...known } = change;
-  return {
-    ...known,
-    ...((rules.tenants ? perTenant !== undefined : perTenant) && { perTenant }),
-    ...((rules.tenantRequired ? tenantRequired !== undefined : tenantRequired) && { tenantRequired }),
-    ...(ranges !== undefined && (rules.ranges || ranges.length > 0) && { ranges }),
-  };
+  const known = { ...change };
+  for (const name of SETTING_NAMES) {
+    const isDefault = isSameValue(change[name], DEFINITION_SETTINGS[name].initial);
+    if (isDefault && !supports(rules, settingNeeds(name))) delete known[name];
+  }
+  return known;
 }
 
 /** Before `fills`, a list could only repeat numbers that one run of earlier imports holds. */

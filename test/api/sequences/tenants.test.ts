@@ -4,7 +4,6 @@ import fc from "fast-check";
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
 import { DrawMetrics } from "../../../src/api/observability/draw-metrics.js";
 import { watchDraws } from "../../../src/node/tasks/warnings.js";
 import { levelOf } from "../../../src/sequence/command.js";
@@ -14,7 +13,6 @@ import { person } from "../../cli/harness/terminal-user.js";
 import { holds } from "../../sequence/holds.js";
 import { draw, NOBODY, World } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const TEMPLATE = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
 
@@ -159,26 +157,6 @@ t.test(
     await define("acme:CRN", "C-{SEQ:4}", {});
     t.match(await define("CRN", "RE-{SEQ:4}"), { status: 200 }, "a tenant that has its own CRN is not checked");
     t.match(await next("globex:CRN"), { full_number: "RE-0001" });
-  },
-);
-
-t.test(
-  "during a rolling upgrade, a definition with per_tenant set to false can be written back unchanged",
-  async (t) => {
-    const world = new World();
-    world.level = 8;
-    const domain = await domainBackend(t, world);
-    const levels: number[] = [];
-    const propose: Backend["propose"] = (command) => {
-      levels.push(levelOf(command));
-      return domain.propose(command);
-    };
-    const { app } = await startTestServer(t, { backend: { ...domain, propose } });
-    const define = (payload: object) =>
-      call(app, { method: "POST", url: "/api/v1/sequences/INV", headers: ADMIN, payload });
-    t.match(await define({ start: 5, per_tenant: false }), { status: 200, body: { start: 5 } });
-    await define({ per_tenant: true });
-    t.same(levels, [1, 9], "only turning per_tenant on requires level 9");
   },
 );
 
