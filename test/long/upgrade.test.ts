@@ -11,6 +11,7 @@ import {
   nodeCommand,
 } from "../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { publicSettingName, SETTING_NAMES } from "../../src/sequence/definition/definition.js";
 import { folio } from "../cli/harness/command-line.js";
 import { startClientLoad } from "../cluster/harness/client-load.js";
 import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
@@ -27,10 +28,26 @@ type Release = (typeof RELEASED_LEVELS)[number];
 const TENANTS_LEVEL = 10;
 /** The first release that notes where an import's list ends, and can explain a single number. */
 const LIST_ENDS_LEVEL = 11;
+/** The first release with granted ranges, reference checks, and imports that can be given up. */
+const RANGES_LEVEL = 12;
 
 /** The last number of the unfinished imports. A restore's safety distance alone doesn't get past it. */
 const LIST_END = 5 * SAFETY_DISTANCE;
 const EXPLANATION = "printed twice";
+
+const RANGES = [
+  { start: 101, maximum: 102 },
+  { start: 301, maximum: 310, valid_until: "2020-12-31" },
+  { start: 501, maximum: 502 },
+  { start: 1001, maximum: 999_999 },
+];
+const CHECK_DIGITS = [
+  { prefix: "GTIN", format: "5901234{SEQ:5}{CHECK:gs1}", start: 12_345, first: "5901234123457" },
+  { prefix: "QR", format: "0000000000{SEQ:16}{CHECK:qr}", start: 1, first: "000000000000000000000000011" },
+  { prefix: "OGM", format: "+++010/2026/{SEQ:3}{CHECK:ogm}+++", start: 1, first: "+++010/2026/00143+++" },
+  { prefix: "RF", format: "RF{CHECK:rf}{SEQ:8}", start: 1, first: "RF7400000001" },
+];
+const UUID = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
 
 /** Older releases leave out some fields, even the level. */
 function viewOf(cluster: LocalCluster, id: number): Promise<Partial<Cluster>> {
@@ -78,6 +95,51 @@ async function use(cluster: LocalCluster, level: number): Promise<void> {
   // A listed document draws from EARLY before the upgrade, and from LATE after it.
   await post(cluster, "next", { prefix: "EARLY", document_ref: "listed" });
   await post(cluster, "audit/BILL", { full_number: "BILL000007", reason: EXPLANATION });
+  if (level < RANGES_LEVEL) return;
+  await post(cluster, "sequences/FE", { ranges: RANGES });
+  for (let count = 0; count < 3; count++) await post(cluster, "next", { prefix: "FE" });
+  for (const { prefix, format, start } of CHECK_DIGITS) {
+    await post(cluster, `sequences/${prefix}`, { format_template: format, start });
+    await post(cluster, "next", { prefix, document_ref: UUID.toUpperCase() });
+  }
+  await post(cluster, "sequences/TYPO", { format_template: "{PREFIX}-{SEQ}" });
+  for (const last of ["TYPO-5", "TYPO-999999"]) {
+    await post(cluster, "import/TYPO", { numbers: [{ full_number: "TYPO-1" }], last_numbers: [last], reason: "old" });
+  }
+  await post(cluster, "import/TYPO/give-up", { last_full_number: "TYPO-999999", reason: "a typo" });
+}
+
+/** FE stands at 501, and a restore's distance only counts granted numbers. TYPO continues after the end that wasn't given up. */
+function nextCounters(skipped: number) {
+  return { FE: skipped === 0 ? 502 : 1000 + skipped, TYPO: 6 + skipped };
+}
+
+/** Checks that every node knows the ranges, the check digits and the given-up import of `use`. */
+async function checkRangesAndGivenUpImport(t: Test, cluster: LocalCluster, skipped: number): Promise<void> {
+  const next = nextCounters(skipped);
+  const expected = {
+    "sequences/FE": { ranges: RANGES },
+    "status/FE": { next_counter: next.FE },
+    "gaps/FE?limit=1": { gaps: [{ first_counter: 301, count: 10 }] },
+    "status/TYPO": { next_counter: next.TYPO },
+    "audit/TYPO?kind=importGivenUp": { records: [{ last_numbers: "TYPO-999999", reason: "a typo" }] },
+  };
+  for (const id of cluster.ids) {
+    for (const [path, body] of Object.entries(expected)) {
+      t.has(await getJson(`${cluster.rest(id)}/api/v1/${path}`), body, `node ${id} keeps ${path}`);
+    }
+    for (const { prefix, first } of CHECK_DIGITS) {
+      const retry = await send(cluster.rest(id), "next", { prefix, document_ref: UUID });
+      t.has(await retry.json(), { full_number: first }, `node ${id} finds ${first} by its UUID in lower case`);
+    }
+  }
+}
+
+/** Node 1 reports settings that the older members don't know. */
+async function sendDefinitionBack(t: Test, cluster: LocalCluster): Promise<void> {
+  const read = await getJson<Record<string, unknown>>(`${cluster.rest(1)}/api/v1/sequences/SG`);
+  const settings = Object.fromEntries(SETTING_NAMES.map(publicSettingName).map((name) => [name, read[name]]));
+  t.has(await post(cluster, "sequences/SG", settings), settings, "a definition can be sent back during the upgrade");
 }
 
 /**
@@ -251,6 +313,7 @@ async function upgradeUnderLoad(
     await until(() => load.drawn > drawn + 30);
     if (level >= TENANTS_LEVEL) await checkTenants(t, cluster);
     if (level >= LIST_ENDS_LEVEL) await checkExplanationAndListEnd(t, cluster, skipped);
+    if (level >= RANGES_LEVEL) await checkRangesAndGivenUpImport(t, cluster, skipped);
   };
   const restart = async (id: number, next: readonly string[]) => {
     await restartWith(id, next);
@@ -268,6 +331,7 @@ async function upgradeUnderLoad(
   for (const id of cluster.ids) {
     await restart(id, nodeCommand());
     if (id < 3) t.equal(await levelAt(cluster, id), level, `node ${id} stays at the older nodes' level`);
+    if (id === 1) await sendDefinitionBack(t, cluster);
   }
   await until(async () => (await levelAt(cluster, 1)) === NEWEST_LEVEL);
   await keepsServing();
@@ -281,6 +345,11 @@ async function upgradeUnderLoad(
   await cluster.stop();
   await cluster.start();
   t.has(await storedIn(cluster), before, "the data survives a restart of all nodes");
+  await continueAfterUpgrade(t, cluster, level, skipped);
+}
+
+/** Checks what `use` created at a release's level once more, and draws from it. */
+async function continueAfterUpgrade(t: Test, cluster: LocalCluster, level: number, skipped: number): Promise<void> {
   if (level < TENANTS_LEVEL) return;
   await checkTenants(t, cluster);
   await post(cluster, "tenants/globex/resume", { reason: "paid" });
@@ -288,6 +357,12 @@ async function upgradeUnderLoad(
   if (level < LIST_ENDS_LEVEL) return;
   await checkExplanationAndListEnd(t, cluster, skipped);
   await finishImports(t, cluster);
+  if (level < RANGES_LEVEL) return;
+  await checkRangesAndGivenUpImport(t, cluster, skipped);
+  for (const [prefix, counter] of Object.entries(nextCounters(skipped))) {
+    t.has(await post(cluster, "next", { prefix }), { counter }, `${prefix} continues with ${counter}`);
+  }
+  t.has(await post(cluster, "next", { prefix: "FE" }), { counter: 1001 + skipped }, "FE draws from its last range");
 }
 
 /** Waits until the archive has every draw so far. @returns each node's problem with the archive */
