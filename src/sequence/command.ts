@@ -22,7 +22,7 @@ import { SEED_SETTINGS } from "./commands/seed-settings.js";
 import { SET_CLOCK_BACK } from "./commands/set-clock-back.js";
 import { VOID } from "./commands/void.js";
 import type { Rules } from "./levels.js";
-import { levelFor, supports } from "./levels.js";
+import { levelFor, type Rule, supports } from "./levels.js";
 import { type Refused, refused } from "./refusal.js";
 import { keylessRefusal, keyRefusal } from "./state/api-keys.js";
 import { normalizedScope } from "./state/normalize.js";
@@ -92,11 +92,16 @@ export function kindOfResult(result: Exclude<CommandResult, Refused>["kind"]): A
   return kind;
 }
 
-/** The lowest cluster level that supports this command. */
-export function levelOf(command: Command): number {
+/** The rules that introduced this command and its fields. */
+export function commandNeeds(command: Command): readonly (Rule | undefined)[] {
   const kind = kindNamed(command.kind);
   const hasTenant = "prefix" in command && command.prefix.includes(":");
-  return levelFor([kind.needs, hasTenant ? "tenants" : undefined, ...(kind.fieldsNeed?.(command) ?? [])]);
+  return [kind.needs, hasTenant ? "tenants" : undefined, ...(kind.fieldsNeed?.(command) ?? [])];
+}
+
+/** The lowest cluster level that supports this command. */
+export function levelOf(command: Command): number {
+  return levelFor(commandNeeds(command));
 }
 
 /**

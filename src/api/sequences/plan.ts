@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import { type Configure, levelOf } from "../../sequence/command.js";
+import { type Configure, commandNeeds } from "../../sequence/command.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import {
   type Definition,
@@ -9,7 +9,7 @@ import {
   SETTING_NAMES,
 } from "../../sequence/definition/definition.js";
 import { publicValue } from "../../sequence/definition/ranges.js";
-import { rulesAt } from "../../sequence/levels.js";
+import { rulesAt, supports } from "../../sequence/levels.js";
 import type { ConfigureDryRun } from "../../sequence/query.js";
 import { refused } from "../../sequence/refusal.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -88,16 +88,17 @@ export const PLAN_SEQUENCES = defineEndpoint({
   handler: async (request, { backend, caller, shared }) => {
     const provenance = requestProvenance({}, caller);
     const level = await currentLevel(backend);
+    const rules = rulesAt(level);
     const commands: Configure[] = [];
     for (const { prefix, ...settings } of request.sequences) {
-      const change = changeForOlderMembers(toSettingChange(settings), rulesAt(level));
+      const change = changeForOlderMembers(toSettingChange(settings), rules);
       commands.push({ ...configureCommand({ prefix, change }, shared(ZoneCache)), provenance });
       // Expanding a zone takes about 30 ms, so yield to the event loop after each.
       if (settings.time_zone !== undefined) await setImmediate();
     }
     const { answer } = await backend.query({ kind: "dryRun", commands, level }, "linearizable");
     // Apply ignores a setting below its level, but a node doesn't propose such a command at all.
-    const isTooNew = commands.map((command) => levelOf(command) > level);
+    const isTooNew = commands.map((command) => !commandNeeds(command).every((rule) => supports(rules, rule)));
     const outcomes = answer.outcomes.map((outcome, index) =>
       isTooNew[index] && outcome.result.kind !== "refused"
         ? { ...outcome, result: refused("NOT_EXECUTED", "", "upgradeNeeded") }
