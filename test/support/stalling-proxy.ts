@@ -38,8 +38,9 @@ export class StallingProxy {
     }
   }
 
-  /** Blocks everything that this side sends from now on. */
+  /** Blocks everything that this side sends from now on, on the connections that are open. New ones still work. */
   stall(side: "dialler" | "acceptor"): void {
+    if (this.#pairs.every(({ dialler }) => dialler.destroyed)) throw new Error("no connection goes through the proxy");
     for (const pair of this.#pairs) {
       pair[side].unpipe();
       pair[side].pause();

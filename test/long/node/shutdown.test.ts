@@ -5,11 +5,12 @@ import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { FolioError } from "../../../src/client/error.js";
 import { loadConfig } from "../../../src/node/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
+import { GrpcTransport } from "../../../src/raft/transport/grpc/transport.js";
+import type { PeerMessage } from "../../../src/raft/transport/transport.js";
 import { fetch, until, within } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
 import { fatal, nodeLogger } from "../../support/node-logger.js";
-import { StallingProxy } from "../../support/stalling-proxy.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 // Tests how a node stops with requests in flight. A grace period of an hour means "unlimited": a test that used it up
@@ -23,12 +24,12 @@ interface Life {
   readonly node: RunningNode;
   readonly restUrl: string;
   readonly grpcAddress: string;
+  readonly peerPort: number;
 }
 
-/** Up to three initial members. In each pair the higher id dials the lower one, through its own proxy. */
+/** Up to three initial members. */
 class Trio {
   readonly lives = new Map<number, Life>();
-  readonly #proxies = new Map<string, StallingProxy>();
 
   static async start(t: Test, ids: readonly number[], env: NodeJS.ProcessEnv = {}): Promise<Trio> {
     const trio = new Trio();
@@ -36,18 +37,10 @@ class Trio {
     const portsOf = await freePorts(IDS.length, HOST);
     t.teardown(async () => {
       await Promise.all([...trio.lives.values()].map(({ node }) => node.stop(0)));
-      for (const proxy of trio.#proxies.values()) await proxy.stop();
     });
-    const addressOf = async (dialler: number, id: number) => {
-      const { peer } = portsOf(id);
-      if (id >= dialler) return `${id}=${HOST}:${peer}`;
-      const proxy = await StallingProxy.start(peer);
-      trio.#proxies.set(`${dialler}-${id}`, proxy);
-      return `${id}=${HOST}:${proxy.port}`;
-    };
+    const peers = IDS.map((id) => `${id}=${HOST}:${portsOf(id).peer}`);
     for (const id of ids) {
       const { rest, grpc, peer } = portsOf(id);
-      const peers = await Promise.all(IDS.map((other) => addressOf(id, other)));
       const config = loadConfig({
         NODE_ID: String(id),
         ...portVariables({ rest, grpc, peer }),
@@ -61,7 +54,7 @@ class Trio {
         logger: nodeLogger(id),
         fatal,
       });
-      trio.lives.set(id, { node, restUrl: `http://${HOST}:${rest}`, grpcAddress: `${HOST}:${grpc}` });
+      trio.lives.set(id, { node, restUrl: `http://${HOST}:${rest}`, grpcAddress: `${HOST}:${grpc}`, peerPort: peer });
     }
     return trio;
   }
@@ -88,10 +81,23 @@ class Trio {
     return leader;
   }
 
-  /** Blocks messages from `from` to `to`. The other direction and the stream stay open. */
-  stall(from: number, to: number): void {
-    const proxy = this.#proxies.get(`${Math.max(from, to)}-${Math.min(from, to)}`);
-    proxy?.stall(from > to ? "dialler" : "acceptor");
+  /**
+   * Drops messages from `from` to `to`, until the test ends. The other direction and the stream stay open. A proxy can't
+   * do this reliably, because either node may dial, also at the address that the other one advertises.
+   * @returns the messages that have been dropped so far
+   */
+  block(t: Test, from: number, to: number): readonly PeerMessage[] {
+    const { peerPort } = this.life(from);
+    const { send } = GrpcTransport.prototype;
+    const dropped: PeerMessage[] = [];
+    GrpcTransport.prototype.send = function (this: GrpcTransport, receiver, messages) {
+      if (this.port === peerPort && receiver === to) dropped.push(...messages);
+      else send.call(this, receiver, messages);
+    };
+    t.teardown(() => {
+      GrpcTransport.prototype.send = send;
+    });
+    return dropped;
   }
 }
 
@@ -109,11 +115,15 @@ t.test(
     const leader = await trio.settledLeader();
     const { backend, stop } = trio.life(leader).node;
     // All logs are equal, so the first follower is chosen as the successor. It won't get the request to stand.
-    trio.stall(leader, IDS.find((id) => id !== leader) ?? 0);
+    const dropped = trio.block(t, leader, IDS.find((id) => id !== leader) ?? 0);
     const stopped = stop(HOUR_MS);
     const underWay = backend.propose(drawCommand("SG"));
     t.match(await underWay, { kind: "drawn", ranges: [{ first: 1, last: 1 }] });
     t.equal(backend.cluster().leaderId, leader, "the leader hasn't changed");
+    t.ok(
+      dropped.some(({ type }) => type === "timeoutNow"),
+      "the leader tried to hand over",
+    );
     await stopped;
     t.pass("the node has stopped");
   },

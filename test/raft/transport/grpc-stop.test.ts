@@ -12,8 +12,7 @@ for (const stops of ["acceptor", "dialler"] as const) {
     const [one, two] = [await world.start(1, new Witness()), await world.start(2, new Witness())];
     const proxy = await StallingProxy.start(one.transport.port);
     t.teardown(() => proxy.stop());
-    // The node with the higher id dials.
-    one.transport.setPeers([{ id: 2, address: two.address }]);
+    // Node 1 gets no address. On a busy machine it would dial too, and bypass the proxy.
     two.transport.setPeers([{ id: 1, address: `127.0.0.1:${proxy.port}` }]);
     await Promise.all([one.witness.untilSaw("connected 2"), two.witness.untilSaw("connected 1")]);
     proxy.stall("acceptor");
