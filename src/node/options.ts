@@ -2,6 +2,7 @@ import type { Logger } from "pino";
 import { HOUR_MS } from "../lib/time.js";
 import type { HostOptions } from "../raft/host.js";
 import type { NodeConfig } from "./config/config.js";
+import { idlePeerConnectionsMax } from "./config/connection-limits.js";
 import { addressAt } from "./config/parsers.js";
 import { memberOptions } from "./join/membership.js";
 import { requirePorts } from "./join/port-check.js";
@@ -47,7 +48,11 @@ export function hostOptions(options: SecuredOptions): HostOptions {
     ...member,
     nodeId: config.nodeId,
     store,
-    listen: { host: config.host, port: opens?.peers === false ? undefined : config.peerPort },
+    listen: {
+      host: config.host,
+      port: opens?.peers === false ? undefined : config.peerPort,
+      idleConnectionsMax: idlePeerConnectionsMax(),
+    },
     whileJoining: (wait) => requirePorts(config).then(() => member.whileJoining(wait)),
     restAddress: addressAt(config.advertiseAddress, config.port),
     grpcAddress: addressAt(config.advertiseAddress, config.grpcPort),

@@ -12,9 +12,10 @@ import type { Tracing } from "../api/observability/spans.js";
 import type { RestApp } from "../api/rest/types.js";
 import { buildRestApp } from "../api/rest-app.js";
 import type { Administration } from "../lib/administration.js";
+import { ConnectionBudget, ConnectionLimit, type ConnectionLimitOptions } from "../lib/net/connection-limit.js";
 import { systemClock } from "../lib/system-clock.js";
 import type { NodeConfig } from "./config/config.js";
-import { connectionsMax } from "./config/connection-limits.js";
+import { callerConnectionsMax, connectionsMax } from "./config/connection-limits.js";
 import { monitorsOf } from "./monitoring-keys.js";
 import type { SecuredOptions } from "./options.js";
 import type { MountedPlugin, OpenPlugin, PluginHost, PluginPort } from "./plugins/plugin.js";
@@ -67,13 +68,14 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const edge = { ...measured, backend, signer, access, limiter, proxies, version, tls: security.callers, crash: fatal };
   const safety = () => securityWarnings({ config, access, plugins, lastBackup: backend.cluster().lastBackup });
   registerSafetyGauge(metrics.registry, safety);
+  const budget = new ConnectionBudget(callerConnectionsMax());
   const host: PluginHost = {
     ...parts,
     config,
     logger,
     access,
     metrics: metrics.registry,
-    portOptions: (name) => portOptions(options, access, name),
+    portOptions: (name) => portOptions(options, access, budget, name),
   };
   const opened = await Promise.all(parts.mounted.map((plugin) => plugin.open(host)));
   const limits = connectionsMax();
@@ -91,11 +93,19 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
     allowedOrigins: config.allowedOrigins,
     demo: config.demoEnabled ? { kill: () => process.kill(process.pid, "SIGKILL") } : undefined,
     connectionsMax: limits.rest,
+    budget,
     plugins: opened.flatMap(({ routes }) => routes),
   });
   const tls = isBehindWorkers ? undefined : security.callers;
   const services = opened.flatMap((plugin) => plugin.services);
-  const grpc = buildGrpcServer({ ...edge, tls, isBehindWorkers, plugins: services, connectionsMax: limits.grpc });
+  const grpc = buildGrpcServer({
+    ...edge,
+    tls,
+    isBehindWorkers,
+    plugins: services,
+    connectionsMax: limits.grpc,
+    budget,
+  });
   const { nodeId } = config;
   const { requests: requestMetrics } = metrics;
   const admission = new Admission({ access, backend: withRetryDates(backend), logger, crash: fatal });
@@ -105,8 +115,22 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
     access,
     safety,
     plugins: new OpenPlugins(opened, config),
-    workers: workers?.({ nodeId, logger, admission, requestMetrics }),
+    workers: workers?.({
+      nodeId,
+      logger,
+      admission,
+      requestMetrics,
+      queueLimitAt: queueLimits(config, { budget, logger }),
+    }),
   };
+}
+
+/** As many connections may wait for a worker as their port allows. */
+function queueLimits({ grpcPort }: NodeConfig, shared: Pick<ConnectionLimitOptions, "budget" | "logger">) {
+  const limits = connectionsMax();
+  const rest = new ConnectionLimit({ ...shared, edge: "REST", connectionsMax: limits.rest });
+  const grpc = new ConnectionLimit({ ...shared, edge: "gRPC", connectionsMax: limits.grpc });
+  return (port: number) => (port === grpcPort ? grpc : rest);
 }
 
 async function loadKeyTokens(

@@ -1,11 +1,13 @@
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { createServer, Socket } from "node:net";
+import { connect } from "node:tls";
 import { pino } from "pino";
 import t from "tap";
-import { ConnectionLimit } from "../../src/lib/net/connection-limit.js";
+import { ConnectionBudget, ConnectionLimit } from "../../src/lib/net/connection-limit.js";
 import { startTestServer } from "../api/harness/rest.js";
 import { until } from "../cluster/harness/wait.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
+import { certifyNode, testAuthority, watched } from "./certificates.js";
 
 t.test(
   "at the connection limit, the connection that has been idle longest is closed, and the eviction is logged once",
@@ -75,3 +77,51 @@ t.test("dropped connections that haven't been logged yet are logged on close", a
   cap.close();
   t.strictSame(told, [1, 4]);
 });
+
+/** Offers a connection to a limit. @param idleSince undefined: it is busy */
+function offer(limit: ConnectionLimit, idleSince?: number): Socket {
+  const socket = new Socket();
+  limit.admits(socket, () => idleSince);
+  return socket;
+}
+
+const QUIET = { edge: "REST", connectionsMax: 2, logger: pino({ level: "silent" }) };
+
+t.test("ports with a shared budget evict each other's idle connections, but no busy ones", async (t) => {
+  const shared = { ...QUIET, budget: new ConnectionBudget(3) };
+  const [one, other] = [new ConnectionLimit(shared), new ConnectionLimit(shared)];
+  const busy = offer(other);
+  const sockets = [busy, offer(one, 1), offer(one), offer(other), offer(one)];
+  t.same(
+    sockets.map(({ destroyed }) => destroyed),
+    [false, true, false, false, true],
+  );
+  await once(busy.destroy(), "close");
+  t.notOk(offer(one).destroyed, "a closed connection makes room at any port");
+});
+
+t.test("a limit for idle connections admits new ones however many are busy", async (t) => {
+  const limit = new ConnectionLimit({ ...QUIET, countsOnlyIdle: true });
+  const sockets = [undefined, undefined, undefined, 1, 2, 3].map((idleSince) => offer(limit, idleSince));
+  t.same(
+    sockets.map(({ destroyed }) => destroyed),
+    [false, false, false, true, false, false],
+  );
+});
+
+t.test(
+  "with TLS, a connection counts once, and is evicted during its handshake but not during a request",
+  async (t) => {
+    const { authority, cert } = await testAuthority();
+    const { watch } = await watched(t, "one", await certifyNode(authority, 1), cert);
+    const { app } = await startTestServer(t, { connectionsMax: 3, tls: { certificates: watch, allowsPlain: false } });
+    const port = await app.listenAt("127.0.0.1", 0);
+    const busy = connect({ host: "127.0.0.1", port, ca: cert, servername: "node-1.folio" });
+    t.teardown(() => busy.destroy());
+    busy.write("POST /api/v1/next HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{");
+    await once(app.server, "request");
+    await takesTwoConnections(t, port);
+    busy.write("}");
+    t.match(String(await once(busy, "data")), /^HTTP\/1.1 400/);
+  },
+);

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
 import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import type { IdleConnections } from "../../lib/net/idle-connections.js";
 import { type Lookup, listenAll } from "../../lib/net/listen-all.js";
-import type { IdleConnections } from "./idle-connections.js";
 
 /** A live session answers a ping every 30 seconds (server.ts). */
 const SILENT_MS_MAX = 120_000;

@@ -3,11 +3,11 @@ import type { ServerOptions } from "@grpc/grpc-js";
 import { type Server, ServerCredentials } from "@grpc/grpc-js";
 import type { Logger } from "pino";
 import { listenFailure } from "../../lib/errors.js";
-import { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { type ConnectionBudget, ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { IdleConnections } from "../../lib/net/idle-connections.js";
 import type { Lookup } from "../../lib/net/listen-all.js";
 import { TlsAcceptor } from "../../lib/tls/tls-acceptor.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
-import { IdleConnections } from "./idle-connections.js";
 import { Listener } from "./listener.js";
 
 const MEBIBYTE = 1024 * 1024;
@@ -44,6 +44,8 @@ export interface GrpcPortOptions {
   readonly drainMs?: number;
   /** The connection limit; undefined: none. */
   readonly connectionsMax?: number;
+  /** The limit that this port shares with the node's others. */
+  readonly budget?: ConnectionBudget;
   /** Another process accepts the connections and hands them over. */
   readonly isHandedOver?: boolean;
   /** Undefined: callers connect without TLS. */
@@ -82,9 +84,9 @@ const NEVER_MS = 2 ** 31 - 1;
 
 /** @param server has its services, and isn't listening yet */
 export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServer {
-  const { connectionsMax, logger, isHandedOver, ends } = options;
+  const { connectionsMax, budget, logger, isHandedOver, ends } = options;
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
-  const limits = { edge: "gRPC", logger, isHandedOver };
+  const limits = { edge: "gRPC", budget, logger, isHandedOver };
   const cap = connectionsMax === undefined ? undefined : new ConnectionLimit({ ...limits, connectionsMax });
   const serve = (socket: Socket) => injector.injectConnection(socket);
   const secure = options.tls && new TlsAcceptor({ ...options.tls, protocol: "h2", minVersion: "TLSv1.2" }, serve);

@@ -1,8 +1,8 @@
 import { once } from "node:events";
-import { createServer, Server } from "node:net";
-import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { createServer, Server, type Socket } from "node:net";
+import { type ConnectionLimit, connectionKey } from "../../lib/net/connection-limit.js";
 import { type Lookup, listenAll } from "../../lib/net/listen-all.js";
-import { type CallerSecurity, secureServer } from "../../lib/tls/tls-server.js";
+import { BEFORE_HANDSHAKE, type CallerSecurity, secureServer } from "../../lib/tls/tls-server.js";
 import type { RestApp } from "./types.js";
 
 /**
@@ -15,8 +15,7 @@ import type { RestApp } from "./types.js";
 export function listenEverywhere(app: RestApp, cap: ConnectionLimit | undefined, lookup: Lookup | undefined): void {
   const extraServers: Server[] = [];
   const closed: Promise<unknown>[] = [];
-  cap?.watch(app.server);
-  app.server.on("connection", (socket) => cap?.admits(socket, () => app.idleSince(socket)));
+  if (cap !== undefined) limitConnections(app, cap);
   const bind = async (address: string, port: number): Promise<number> => {
     if (!app.server.listening) {
       await app.listen({ host: address, port });
@@ -46,6 +45,27 @@ export function listenEverywhere(app: RestApp, cap: ConnectionLimit | undefined,
   app.addHook("onClose", async () => {
     await Promise.all(closed);
     cap?.close();
+  });
+}
+
+/** A connection counts from the moment it is accepted, and is idle during its TLS handshake. */
+function limitConnections(app: RestApp, cap: ConnectionLimit): void {
+  const handshakes = new Map<string, { secured?: Socket }>();
+  cap.watch(app.server);
+  app.server.on(BEFORE_HANDSHAKE, (socket: Socket) => {
+    const [key, acceptedAt] = [connectionKey(socket), performance.now()];
+    const handshake: { secured?: Socket } = {};
+    handshakes.set(key, handshake);
+    socket.once("close", () => {
+      if (handshakes.get(key) === handshake) handshakes.delete(key);
+    });
+    cap.admits(socket, () => (handshake.secured === undefined ? acceptedAt : app.idleSince(handshake.secured)));
+  });
+  app.server.on("connection", (socket) => {
+    // Reading a socket's addresses takes system calls, which a port without TLS can skip.
+    const handshake = handshakes.size === 0 ? undefined : handshakes.get(connectionKey(socket));
+    if (handshake === undefined) cap.admits(socket, () => app.idleSince(socket));
+    else handshake.secured = socket;
   });
 }
 

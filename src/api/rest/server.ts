@@ -104,9 +104,9 @@ function checkQueryEncoding({ url }: FastifyRequest): Problem | undefined {
   }
 }
 
-function connectionCap({ connectionsMax, logger, isHandedOver }: ServerOptions): ConnectionLimit | undefined {
+function connectionCap({ connectionsMax, budget, logger, isHandedOver }: ServerOptions): ConnectionLimit | undefined {
   if (connectionsMax === undefined) return undefined;
-  return new ConnectionLimit({ edge: "REST", connectionsMax, logger, isHandedOver });
+  return new ConnectionLimit({ edge: "REST", connectionsMax, budget, logger, isHandedOver });
 }
 
 /** The route label of requests that matched none. */

@@ -11,6 +11,7 @@ import type {
 import type { Registry } from "prom-client";
 import type { Administration } from "../../lib/administration.js";
 import type { InvariantViolation } from "../../lib/assert.js";
+import type { ConnectionBudget } from "../../lib/net/connection-limit.js";
 import type { Lookup } from "../../lib/net/listen-all.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
 import type { ApiKeys, CallerAccess } from "../auth/api-keys.js";
@@ -77,6 +78,8 @@ export interface RestOptions extends RequestLogOptions {
   readonly plugins?: readonly PluginRoutes[];
   /** The connection limit; undefined: none. */
   readonly connectionsMax?: number;
+  /** The limit that this port shares with the node's others. */
+  readonly budget?: ConnectionBudget;
   /** Another process accepts the connections and hands them over. */
   readonly isHandedOver?: boolean;
   /** How long a client may take to read a response once the app closes. Default: 5000. */

@@ -1,16 +1,34 @@
 import type { Server, Socket } from "node:net";
-import type { Logger } from "pino";
 
 /** A flood of connections must not flood the log. */
 const LOG_INTERVAL_MS = 60_000;
-/** Room beyond the limit for new connections that have not replaced an idle one yet, as during a TLS handshake. */
+/** Room beyond the limit for new connections that have not replaced an idle one yet. */
 const NEWCOMERS_SHARE = 1 / 16;
+
+interface Connection {
+  destroy(): void;
+  once(event: "close", listener: () => void): void;
+}
+
+/** A limit for several ports together, on top of each port's own. */
+export class ConnectionBudget {
+  readonly connectionsMax: number;
+  readonly ports: ConnectionLimit[] = [];
+
+  constructor(connectionsMax: number) {
+    this.connectionsMax = connectionsMax;
+  }
+}
 
 export interface ConnectionLimitOptions {
   /** The server's name in the log, such as REST or gRPC. */
   readonly edge: string;
   readonly connectionsMax: number;
-  readonly logger: Logger;
+  /** Shared with the other ports of this process. */
+  readonly budget?: ConnectionBudget | undefined;
+  /** Busy connections don't count, so a new one is never refused. For a server that limits its calls. */
+  readonly countsOnlyIdle?: boolean;
+  readonly logger: { warn(details: Record<string, number>, message: string): void };
   /** Another process accepts the connections. It would keep handing over any that Node's own limit refuses. */
   readonly isHandedOver?: boolean | undefined;
   /** The minimum time between two log lines about dropped connections, ms; default one minute. */
@@ -26,7 +44,7 @@ export type IdleSince = () => number | undefined;
  */
 export class ConnectionLimit {
   readonly #options: ConnectionLimitOptions;
-  readonly #open = new Map<Socket, IdleSince>();
+  readonly #open = new Map<Connection, IdleSince>();
   /** The connections dropped since the last log line. */
   #dropped = 0;
   /** Runs while the next log line is held back. */
@@ -34,6 +52,7 @@ export class ConnectionLimit {
 
   constructor(options: ConnectionLimitOptions) {
     this.#options = options;
+    options.budget?.ports.push(this);
   }
 
   /** Also sets Node's own limit, which drops excess connections at one address before they cost anything. */
@@ -44,30 +63,51 @@ export class ConnectionLimit {
   }
 
   /** Must be called for every connection. @returns false if it exceeded the limit and was closed */
-  admits(socket: Socket, idleSince: IdleSince = () => undefined): boolean {
-    if (this.#open.size >= this.#options.connectionsMax) {
-      const closed = this.#longestIdle() ?? socket;
-      this.#open.delete(closed);
-      closed.destroy();
+  admits(socket: Connection, idleSince: IdleSince = () => undefined): boolean {
+    if (!this.#makeRoom()) {
+      socket.destroy();
       this.#drop();
-      if (closed === socket) return false;
+      return false;
     }
     this.#open.set(socket, idleSince);
     socket.once("close", () => this.#open.delete(socket));
     return true;
   }
 
+  /** @returns whether there is room for one more connection */
+  #makeRoom(): boolean {
+    if (this.#isFull()) return this.#closeLongestIdle([this]);
+    const { budget } = this.#options;
+    if (budget === undefined) return true;
+    const total = budget.ports.reduce((sum, port) => sum + port.#open.size, 0);
+    return total < budget.connectionsMax || this.#closeLongestIdle(budget.ports);
+  }
+
+  #isFull(): boolean {
+    const { connectionsMax, countsOnlyIdle } = this.#options;
+    if (this.#open.size < connectionsMax) return false;
+    if (countsOnlyIdle !== true) return true;
+    return [...this.#open.values()].filter((idleSince) => idleSince() !== undefined).length >= connectionsMax;
+  }
+
   /**
-   * Searches for the longest-idle connection. This only runs at the limit, so requests pay nothing to keep an order.
+   * This search only runs at the limit, so requests pay nothing to keep an order.
+   * @returns false if no connection is idle
    */
-  #longestIdle(): Socket | undefined {
-    let longest: Socket | undefined;
+  #closeLongestIdle(ports: readonly ConnectionLimit[]): boolean {
+    let longest: Connection | undefined;
     let earliest = Number.POSITIVE_INFINITY;
-    for (const [socket, idleSince] of this.#open) {
-      const since = idleSince();
-      if (since !== undefined && since < earliest) [longest, earliest] = [socket, since];
+    for (const port of ports) {
+      for (const [socket, idleSince] of port.#open) {
+        const since = idleSince();
+        if (since !== undefined && since < earliest) [longest, earliest] = [socket, since];
+      }
     }
-    return longest;
+    if (longest === undefined) return false;
+    for (const port of ports) port.#open.delete(longest);
+    longest.destroy();
+    this.#drop();
+    return true;
   }
 
   /** Called when the server stops accepting connections. */
@@ -86,13 +126,22 @@ export class ConnectionLimit {
   #logDropped(): void {
     this.#logTimer = undefined;
     if (this.#dropped === 0) return;
-    const { edge, connectionsMax, logger, logIntervalMs = LOG_INTERVAL_MS } = this.#options;
+    const { edge, connectionsMax, budget, logger, logIntervalMs = LOG_INTERVAL_MS } = this.#options;
     logger.warn(
-      { connections_max: connectionsMax, dropped: this.#dropped },
+      {
+        connections_max: connectionsMax,
+        ...(budget && { all_ports_max: budget.connectionsMax }),
+        dropped: this.#dropped,
+      },
       `the ${edge} port has reached its connection limit: closing idle connections, or new ones if none is idle`,
     );
     this.#dropped = 0;
     this.#logTimer = setTimeout(() => this.#logDropped(), logIntervalMs);
     this.#logTimer.unref();
   }
+}
+
+/** Identifies a TCP connection at one port, before and after its TLS handshake. */
+export function connectionKey({ localAddress, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`;
 }

@@ -4,6 +4,9 @@ import { TlsAcceptor, type TlsAcceptorOptions } from "./tls-acceptor.js";
 /** The TLS settings that all client-facing ports share. */
 export type CallerSecurity = Pick<TlsAcceptorOptions, "certificates" | "allowsPlain">;
 
+/** A secured server emits this event with each accepted socket. Its "connection" event follows the handshake. */
+export const BEFORE_HANDSHAKE = "beforeHandshake";
+
 /** Puts TLS in front of a plain HTTP server. */
 export function secureServer(server: Server, security: CallerSecurity): TlsAcceptor {
   const emit = server.emit.bind(server);
@@ -11,7 +14,9 @@ export function secureServer(server: Server, security: CallerSecurity): TlsAccep
   const port = new TlsAcceptor(options, (socket) => emit("connection", socket));
   server.emit = (event: string, ...values: unknown[]) => {
     if (event !== "connection") return emit(event, ...values);
-    port.take(values[0] as Socket);
+    const socket = values[0] as Socket;
+    emit(BEFORE_HANDSHAKE, socket);
+    if (!socket.destroyed) port.take(socket);
     return true;
   };
   return port;

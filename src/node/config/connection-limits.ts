@@ -5,7 +5,7 @@ const CONNECTIONS_MAX = 10_000;
 /** Used if the system doesn't report its limit. */
 const CONNECTIONS_MAX_FALLBACK = 1000;
 /** Each server's share of the file descriptors. gRPC needs fewer, because one connection carries many calls. */
-const SHARES = { rest: 3 / 8, grpc: 2 / 8 };
+const SHARES = { rest: 3 / 8, grpc: 2 / 8, idlePeers: 1 / 16 };
 
 /** How many connections each of a node's public ports may have at once. */
 export interface ConnectionsMax {
@@ -28,9 +28,22 @@ export function connectionsMax(): ConnectionsMax {
  * @param limit the process's descriptor limit; undefined if unknown
  */
 export function connectionsMaxFor(limit: number | undefined): ConnectionsMax {
-  const most = (share: number): number =>
-    limit === undefined ? CONNECTIONS_MAX_FALLBACK : Math.min(CONNECTIONS_MAX, Math.max(1, Math.floor(limit * share)));
-  return { rest: most(SHARES.rest), grpc: most(SHARES.grpc) };
+  return { rest: shareOf(limit, SHARES.rest), grpc: shareOf(limit, SHARES.grpc) };
+}
+
+/** How many connections all ports for callers may have together, including those of plugins and the workers' queues. */
+export function callerConnectionsMax(): number {
+  return Math.floor((descriptorLimit() ?? Number.POSITIVE_INFINITY) * (SHARES.rest + SHARES.grpc));
+}
+
+/** How many connections without a call the peer port may have. */
+export function idlePeerConnectionsMax(): number {
+  return shareOf(descriptorLimit(), SHARES.idlePeers);
+}
+
+function shareOf(limit: number | undefined, share: number): number {
+  if (limit === undefined) return CONNECTIONS_MAX_FALLBACK;
+  return Math.min(CONNECTIONS_MAX, Math.max(1, Math.floor(limit * share)));
 }
 
 function descriptorLimit(): number | undefined {

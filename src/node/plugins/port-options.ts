@@ -4,7 +4,7 @@ import { TrustedProxies } from "../../api/auth/trusted-proxies.js";
 import { DenialLog } from "../../api/observability/denial-log.js";
 import { RequestLog } from "../../api/observability/request-log.js";
 import { ClusterCallers } from "../../api/rest/hooks/cluster-auth.js";
-import { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { type ConnectionBudget, ConnectionLimit } from "../../lib/net/connection-limit.js";
 import type { Config } from "../config/config.js";
 import { connectionsMax } from "../config/connection-limits.js";
 import type { NodeSecurity } from "../join/tls.js";
@@ -27,11 +27,16 @@ export type PortOptions = ReturnType<typeof portOptions>;
  * The options that a plugin's port shares with the node's own: TLS, limits, logs and keys. @param edge the port's name
  * in the log
  */
-export function portOptions({ config, logger, security, version, fatal }: NodeFacts, access: ApiKeys, edge: string) {
+export function portOptions(
+  { config, logger, security, version, fatal }: NodeFacts,
+  access: ApiKeys,
+  budget: ConnectionBudget,
+  edge: string,
+) {
   const { trustedProxies, logRequests } = config;
   const limit = Math.max(1, Math.floor(connectionsMax().rest * CONNECTIONS_SHARE));
   return {
-    connections: new ConnectionLimit({ edge, connectionsMax: limit, logger }),
+    connections: new ConnectionLimit({ edge, connectionsMax: limit, budget, logger }),
     tls: security.callers,
     proxies: trustedProxies.length === 0 ? undefined : new TrustedProxies(trustedProxies),
     requests: { log: new RequestLog({ logger, logRequests }), edge },

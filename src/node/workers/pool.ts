@@ -6,7 +6,9 @@ import type { Logger } from "pino";
 import type { RequestMetrics } from "../../api/observability/request-metrics.js";
 import { Batcher } from "../../lib/batcher.js";
 import { ListenFailure } from "../../lib/errors.js";
+import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
 import { Interrupted } from "../../raft/host.js";
+import { limitAcceptQueues } from "./accept-queue.js";
 import type { Admission } from "./admission.js";
 import { type DrawResponse, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
 
@@ -23,6 +25,8 @@ export interface WorkerHost {
   readonly logger: Logger;
   readonly admission: Admission;
   readonly requestMetrics: Pick<RequestMetrics, "answered">;
+  /** Returns the limit for the connections that wait for a worker at a port. */
+  readonly queueLimitAt: (port: number) => ConnectionLimit;
 }
 
 interface WorkerPoolOptions extends WorkerHost {
@@ -71,6 +75,7 @@ export class WorkerPool {
   readonly #listening = new Set<Worker>();
   readonly #starting = new Set<Worker>();
   #isClosing = false;
+  #stopLimiting: (() => void) | undefined;
 
   constructor(options: WorkerPoolOptions) {
     this.#options = options;
@@ -91,6 +96,7 @@ export class WorkerPool {
   async start(): Promise<void> {
     // With structured clones, objects that the responses of one message share are sent once.
     cluster.setupPrimary({ serialization: "advanced" });
+    this.#stopLimiting = limitAcceptQueues(this.#options.queueLimitAt);
     await Promise.all(Array.from({ length: this.#options.count }, () => this.#spawn()));
   }
 
@@ -120,6 +126,7 @@ export class WorkerPool {
     }, CLOSE_MS);
     await Promise.all(ended);
     clearTimeout(late);
+    this.#stopLimiting?.();
   }
 
   async #spawn(): Promise<void> {

@@ -44,7 +44,12 @@ export interface HostOptions
     Partial<Pick<ReplicaOptions, "version" | "restAddress" | "grpcAddress">> {
   readonly nodeId: number;
   /** Where the node listens for its peers. Without a port, it runs alone. */
-  readonly listen: { readonly host: string; readonly port: number | undefined };
+  readonly listen: {
+    readonly host: string;
+    readonly port: number | undefined;
+    /** The limit for connections that carry no call. Default: 64. */
+    readonly idleConnectionsMax?: number;
+  };
   /** From `claimIdentity`: the store that the data directory must hold, or is created with; default: any. */
   readonly store?: ClaimedStore | undefined;
   /** The time between two checks of the files for damage; default: 0, never. */

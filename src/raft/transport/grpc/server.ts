@@ -1,6 +1,8 @@
 import { createServer, type Server as TcpServer } from "node:net";
 import { Server, ServerCredentials, type ServerDuplexStream, type ServerWritableStream, status } from "@grpc/grpc-js";
 import { listenFailure } from "../../../lib/errors.js";
+import type { ConnectionLimit } from "../../../lib/net/connection-limit.js";
+import { http2ServersOf, IdleConnections } from "../../../lib/net/idle-connections.js";
 import { belongsToNode } from "../../../lib/tls/node-names.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { decodeFetch } from "../codec/frames.js";
@@ -27,6 +29,7 @@ const CLOSE_LIMIT_MS = 1000;
 export class PeerListener {
   readonly #server = new Server(LISTENER_OPTIONS);
   readonly #security: PeerSecurity;
+  readonly #limit: ConnectionLimit;
   #secured: SecuredPort | undefined;
 
   constructor(options: {
@@ -35,9 +38,11 @@ export class PeerListener {
     readonly security: PeerSecurity;
     readonly events: PeerListenerEvents;
     readonly admin: AdminHandlers;
+    readonly limit: ConnectionLimit;
   }) {
     const { self, security, events, admin } = options;
     this.#security = security;
+    this.#limit = options.limit;
     this.#server.addService(PEER_SERVICE, {
       exchange: (call: InboundCall) => {
         const from = authenticate(self, call);
@@ -73,6 +78,7 @@ export class PeerListener {
     const secure = this.#security.port((socket) => injector.injectConnection(socket));
     if (secure === undefined) return this.#listenPlainly(address);
     const server = createServer((socket) => secure.take(socket));
+    this.#limitConnections([server]);
     this.#secured = { server, end: () => secure.close() };
     return new Promise((resolve, reject) => {
       server.once("error", (error) => reject(listenFailure("the peer port", address, error)));
@@ -86,10 +92,19 @@ export class PeerListener {
   #listenPlainly(address: string): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.bindAsync(address, ServerCredentials.createInsecure(), (error, port) => {
-        if (error === null) resolve(port);
-        else reject(listenFailure("the peer port", address, error));
+        if (error !== null) return reject(listenFailure("the peer port", address, error));
+        this.#limitConnections(http2ServersOf(this.#server));
+        resolve(port);
       });
     });
+  }
+
+  #limitConnections(listeners: Iterable<TcpServer>): void {
+    const idle = new IdleConnections(this.#server);
+    for (const listener of listeners) {
+      // A socket must be tracked before its session starts.
+      listener.prependListener("connection", (socket) => this.#limit.admits(socket, idle.follow(socket)));
+    }
   }
 
   /**
@@ -99,6 +114,7 @@ export class PeerListener {
   close(): Promise<void> {
     this.#secured?.server.close();
     this.#secured?.end();
+    this.#limit.close();
     return new Promise((resolve, reject) => {
       const limit = setTimeout(resolve, CLOSE_LIMIT_MS);
       this.#server.tryShutdown((error) => {

@@ -1,5 +1,6 @@
 import { status } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
+import { ConnectionLimit } from "../../../lib/net/connection-limit.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { SNAPSHOT_IDLE_MS, SNAPSHOT_STALL_MS, snapshotFailure } from "../snapshot-limits.js";
 import {
@@ -24,6 +25,7 @@ import { type PeerSecurity, PLAIN_PEERS } from "./tls.js";
 const TICK_MS = 500;
 /** The limit of streams from nodes that aren't peers, such as one that is joining. */
 const STRANGERS_MAX = 16;
+const IDLE_CONNECTIONS_MAX = 64;
 
 export interface GrpcTransportOptions {
   readonly nodeId: NodeId;
@@ -33,6 +35,8 @@ export interface GrpcTransportOptions {
   readonly host: string;
   /** 0: any free port; undefined: none, since the node is alone. */
   readonly port: number | undefined;
+  /** The limit for connections that carry no call. Default: 64. */
+  readonly idleConnectionsMax?: number;
   /** Milliseconds since the epoch. */
   readonly wall: () => number;
   /** Uniform in [0, 1). */
@@ -77,6 +81,13 @@ export class GrpcTransport implements Transport {
       security: this.#security,
       events,
       admin: this.#admin,
+      limit: new ConnectionLimit({
+        edge: "peer",
+        connectionsMax: options.idleConnectionsMax ?? IDLE_CONNECTIONS_MAX,
+        // Streams, snapshots and changes have their own limits, and a member must always be able to connect.
+        countsOnlyIdle: true,
+        logger: { warn: (details, message) => options.notice("warn", message, details) },
+      }),
     });
     this.#security.onAuthorities(() => this.#redialAll());
   }

@@ -1,7 +1,13 @@
 import type { Http2Server, ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
 import type { Server } from "@grpc/grpc-js";
-import type { IdleSince } from "../../lib/net/connection-limit.js";
+import { connectionKey, type IdleSince } from "./connection-limit.js";
+
+/** grpc-js has no public API for its sockets and sessions. */
+export function http2ServersOf(server: Server): Iterable<Http2Server> {
+  const servers: ReadonlyMap<Http2Server, unknown> = server["http2Servers"];
+  return servers.keys();
+}
 
 interface Activity {
   calls: number;
@@ -16,11 +22,9 @@ export class IdleConnections {
   /** Keyed by both addresses, because with TLS a session's socket isn't the one that was accepted. */
   readonly #activities = new Map<string, Activity>();
 
-  /** @param server must have its connection injector already */
+  /** @param server must be bound, or have its connection injector already */
   constructor(server: Server) {
-    // grpc-js has no public API for its sessions.
-    const servers: ReadonlyMap<Http2Server, unknown> = server["http2Servers"];
-    for (const http2 of servers.keys()) http2.on("session", (session) => this.#countCalls(session));
+    for (const http2 of http2ServersOf(server)) http2.on("session", (session) => this.#countCalls(session));
   }
 
   /** Starts tracking a socket that was just accepted. */
@@ -47,8 +51,4 @@ export class IdleConnections {
       stream.on("close", ended);
     });
   }
-}
-
-function connectionKey({ localAddress, remoteAddress, remotePort }: Socket): string {
-  return `${localAddress} ${remoteAddress} ${remotePort}`;
 }
