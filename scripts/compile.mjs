@@ -5,38 +5,45 @@ import { join } from "node:path";
 import { buildSettings, filesUnder, hashFiles, root, sourceFolders, stamps, typescriptSources } from "./paths.mjs";
 import { emit, PrepareError, say } from "./step.mjs";
 
-/** The hash of the build's settings, and a line for each source whose module is up to date. */
+/** The hash of the build's settings, and a line for each source with its own hash and its module's. */
 const stamp = join(stamps, "compile");
-/** What tsconfig.json gives no module: declarations, libraries, and hidden files such as an editor's. */
+/** Declarations, libraries, and hidden files such as an editor's. */
 const NOT_COMPILED = /\.d\.ts$|\/node_modules\/|\/\./;
 
-const stampLine = (source) => `${hashFiles([source])} ${source}`;
-const outputsOf = (source) => [".js", ".js.map"].map((ending) => `dist/${source.replace(/\.ts$/, ending)}`);
+const moduleOf = (source) => `dist/${source.replace(/\.ts$/, ".js")}`;
+const outputsOf = (source) => [moduleOf(source), `${moduleOf(source)}.map`];
 
 export async function compile() {
   const sources = typescriptSources().filter((path) => !NOT_COMPILED.test(path));
-  const lines = new Map(sources.map((source) => [source, stampLine(source)]));
+  const hashes = new Map(sources.map((source) => [source, hashFiles([source])]));
+  // A failed run, a simultaneous one or a plain `tsc` may have compiled an edit that was undone since. Only the module shows that.
+  const stampLine = (source) => `${hashes.get(source)} ${hashFiles([moduleOf(source)])}`;
   const settings = hashFiles(buildSettings());
   const stamped = new Set(existsSync(stamp) ? readFileSync(stamp, "utf8").split("\n") : []);
   const outputs = new Set(sourceFolders.flatMap((folder) => filesUnder(join(root, "dist", folder))));
-  const isCurrent = (source) =>
-    stamped.has(settings) && stamped.has(lines.get(source)) && outputsOf(source).every((path) => outputs.has(path));
-  const current = sources.filter(isCurrent);
-  const changed = sources.filter((source) => !isCurrent(source));
 
   // A deleted source must not leave a module behind.
-  const kept = new Set(current.flatMap(outputsOf));
-  for (const path of outputs) if (!kept.has(path)) rmSync(join(root, path), { force: true });
+  const wanted = new Set(sources.flatMap(outputsOf));
+  for (const path of outputs) if (!wanted.has(path)) rmSync(join(root, path), { force: true });
+
+  const lines = [settings];
+  const changed = [];
+  for (const source of sources) {
+    const isBuilt = stamped.has(settings) && outputsOf(source).every((path) => outputs.has(path));
+    const line = isBuilt ? stampLine(source) : undefined;
+    if (stamped.has(line)) lines.push(line);
+    else changed.push(source);
+  }
   if (changed.length === 0) return;
 
   say(`compiling ${changed.length === 1 ? changed[0] : `${changed.length} files`}`);
-  const writeStamp = (done) => writeFileSync(stamp, [settings, ...done.map((source) => lines.get(source))].join("\n"));
   mkdirSync(stamps, { recursive: true });
-  // If this run fails and the edit is undone, the source's old line would vouch for the edit's module.
-  writeStamp(current);
+  // The stamp may be an older branch's, whose script would trust it if this run is interrupted.
+  writeFileSync(stamp, lines.join("\n"));
   await emitModules(changed);
   // The compiler may have read either version of a file that was saved meanwhile.
-  writeStamp([...current, ...changed.filter((source) => stampLine(source) === lines.get(source))]);
+  const compiled = changed.filter((source) => hashFiles([source]) === hashes.get(source));
+  writeFileSync(stamp, [...lines, ...compiled.map(stampLine)].join("\n"));
 }
 
 async function emitModules(sources) {

@@ -29,6 +29,10 @@ t.test("only changed sources are compiled, and no stale module is left", async (
   prepare();
   t.match(compiled(), "value = 3", "undoing an edit that didn't compile restores the module");
 
+  write("dist/src/a.js", "export const value = 5;");
+  prepare();
+  t.match(compiled(), "value = 3", "a module that another compiler run wrote is replaced");
+
   const config = JSON.parse(readFileSync(pathOf("tsconfig.json"), "utf8"));
   config.compilerOptions.removeComments = true;
   write("tsconfig.json", JSON.stringify(config));
