@@ -197,8 +197,8 @@ async function configure(
 }
 
 /**
- * A node that is catching up may still be at an older level than the cluster. It would take `chronological: false` for the default of
- * an unknown setting, leave it out, and report success. Any linearizable read waits until it has caught up.
+ * A node that is catching up may still be at an older level than the cluster. It would drop `chronological: false` as unsupported,
+ * and report success. Any linearizable read waits until it has caught up.
  */
 export async function currentLevel(backend: Backend, options?: ProposeOptions): Promise<number> {
   const hasAllRules = Object.values(rulesAt(backend.cluster().level)).every(Boolean);

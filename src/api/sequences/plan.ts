@@ -9,7 +9,7 @@ import {
   SETTING_NAMES,
 } from "../../sequence/definition/definition.js";
 import { publicValue } from "../../sequence/definition/ranges.js";
-import { rulesAt, supports } from "../../sequence/levels.js";
+import { type Rules, rulesAt, supports } from "../../sequence/levels.js";
 import type { ConfigureDryRun } from "../../sequence/query.js";
 import { refused } from "../../sequence/refusal.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -97,13 +97,11 @@ export const PLAN_SEQUENCES = defineEndpoint({
       if (settings.time_zone !== undefined) await setImmediate();
     }
     const { answer } = await backend.query({ kind: "dryRun", commands, level }, "linearizable");
-    // Apply ignores a setting below its level, but a node doesn't propose such a command at all.
-    const isTooNew = commands.map((command) => !commandNeeds(command).every((rule) => supports(rules, rule)));
-    const outcomes = answer.outcomes.map((outcome, index) =>
-      isTooNew[index] && outcome.result.kind !== "refused"
-        ? { ...outcome, result: refused("NOT_EXECUTED", "", "upgradeNeeded") }
-        : outcome,
-    );
+    const outcomes = answer.outcomes.map((outcome, index) => {
+      const command = commands[index];
+      const isRefused = command !== undefined && needsUpgrade(command, outcome, rules);
+      return isRefused ? { ...outcome, result: refused("NOT_EXECUTED", "", "upgradeNeeded") } : outcome;
+    });
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
     const sequences = outcomes.map((outcome, index) => {
@@ -116,6 +114,14 @@ export const PLAN_SEQUENCES = defineEndpoint({
     return { sequences };
   },
 });
+
+/** A dry run ignores or rejects what its level lacks, but a node doesn't propose such a command at all. */
+function needsUpgrade(command: Configure, { before }: ConfigureDryRun, rules: Rules): boolean {
+  if (commandNeeds(command).every((rule) => supports(rules, rule))) return false;
+  // While profiles are free text, a sequence can already have `profile: france`. Then nothing has to be proposed.
+  const { change } = command;
+  return before === undefined || SETTING_NAMES.some((name) => !isSameValue(change[name] ?? before[name], before[name]));
+}
 
 /** The body hasn't been validated yet. */
 function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {

@@ -35,7 +35,7 @@ async function serve(t: Test) {
 function otherValue(name: SettingName): unknown {
   const setting = DEFINITION_SETTINGS[name];
   if (setting.kind === "flag") return !setting.initial;
-  if (setting.kind === "integer") return setting.initial + 1;
+  if (setting.kind === "integer") return setting.initial === setting.most ? setting.least : setting.most;
   if (setting.kind === "word") return setting.words.find((word) => word !== setting.initial);
   return setting.kind === "ranges" ? [{ start: 1, maximum: 9 }] : "2099-12-31";
 }
@@ -77,6 +77,21 @@ t.test("below a setting's level, any value but its default is refused, and a pla
     );
   }
   t.has((await send("INV")).body, { version: 1 });
+});
+
+t.test("a plan asks for an upgrade if a value is too new, unless the sequence already has it", async (t) => {
+  const { world, send } = await serve(t);
+  world.level = 2;
+  // At this level, a profile is free text.
+  world.configured("OLD", { profile: "france" });
+  const sequences = [
+    { prefix: "A", format_template: "{SEQ}{CHECK:gs1}" },
+    { prefix: "B", reset_rule: "weekly" },
+    { prefix: "OLD", profile: "france" },
+  ];
+  t.has((await send("plan", { sequences })).body, {
+    sequences: [{ code: "NOT_EXECUTED" }, { code: "NOT_EXECUTED" }, { outcome: "unchanged" }],
+  });
 });
 
 t.test("a node that hasn't caught up with the cluster's level doesn't ignore a setting", async (t) => {
