@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { shellQuote } from "../../src/cli/base/program-name.js";
+import { shellPath, shellQuote } from "../../src/cli/base/program-name.js";
 import { exitWithSignal } from "../../src/cli/base/signals.js";
 import { send } from "../../src/cli/launcher/node-process.js";
 import { syncDirectory } from "../../src/lib/atomic-file.js";
@@ -103,6 +103,10 @@ t.test("log output still works if the descriptor's type can't be determined", as
 t.test("suggested commands are quoted for the platform's shell", async (t) => {
   t.equal(shellQuote('{"prefix":"INV"}', "win32"), '"{\\"prefix\\":\\"INV\\"}"');
   t.equal(shellQuote('{"prefix":"INV"}', "linux"), `'{"prefix":"INV"}'`);
+  t.equal(shellPath("C:\\Projécts\\data", "win32"), "C:\\Projécts\\data");
+  t.equal(shellPath("C:\\My Projécts\\data", "win32"), '"C:\\My Projécts\\data"');
+  t.equal(shellPath("./data/cluster", "linux"), "./data/cluster");
+  t.equal(shellPath("/My Projécts/data", "linux"), '"/My Projécts/data"');
 });
 
 t.test("start.cmd behaves like npm start, and reports a missing Node.js", async (t) => {

@@ -18,6 +18,7 @@ import { isReport, ReportCheck, type SavedReport } from "../../admin/verify/repo
 import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/offline.js";
 import { asCommandFailure, explainFileError } from "../base/file-errors.js";
+import { shellPath } from "../base/program-name.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
 
@@ -144,7 +145,7 @@ function verifyFile(
   options: VerifyOptions,
 ): Verdict {
   if (!("records" in body)) {
-    const advice = `folio export ${body["prefix"]} | folio verify - --checkpoint ${path}`;
+    const advice = `folio export ${body["prefix"]} | folio verify - --checkpoint ${shellPath(path)}`;
     throw new CommandFailure(
       exitCode.usage,
       `${path} is a report that doesn't include its records. To verify it against an export, run: ${advice}`,

@@ -10,7 +10,7 @@ import { misspeltVariables, nodeEnvironment, variableNames } from "../../node/co
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
 import { nodeId } from "../base/option-values.js";
-import { PROGRAM_NAME, shellQuote } from "../base/program-name.js";
+import { PROGRAM_NAME, shellPath, shellQuote } from "../base/program-name.js";
 import { stopSignals } from "../base/signals.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import {
@@ -83,7 +83,8 @@ function banner(cluster: LocalCluster, { serving, timeZone, certs, services }: B
   const rows = serving.map((id) => row(cluster, id) + services.description(id));
   const [first, second = first] = serving.map((id) => cluster.rest(id));
   const members = cluster.ids.length;
-  const [curl, trust] = certs === undefined ? ["curl", ""] : [`curl --cacert ${certs}/ca.crt`, ` --ca ${certs}/ca.crt`];
+  const ca = certs === undefined ? undefined : shellPath(`${certs}/ca.crt`);
+  const [curl, trust] = ca === undefined ? ["curl", ""] : [`curl --cacert ${ca}`, ` --ca ${ca}`];
   const json = `-H ${shellQuote("Content-Type: application/json")} -d`;
   const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
   const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
@@ -103,7 +104,7 @@ Try:
   ${curl} -X POST ${first}/api/v1/next ${json} ${shellQuote('{"prefix":"INV","document_ref":"0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10"}')}
   ${curl} -X POST ${second}/api/v1/batch ${json} ${shellQuote('{"prefix":"INV","count":3}')}
   ${PROGRAM_NAME} members --server ${first}${trust}
-  ${PROGRAM_NAME} cluster add --data-dir ${dataDir}
+  ${PROGRAM_NAME} cluster add --data-dir ${shellPath(dataDir)}
 ${canFailOver ? demo : ""}`;
 }
 
@@ -459,7 +460,7 @@ class ClusterRun {
   }
 
   #remedy(id: number): string {
-    const flag = `--data-dir ${this.#options.dataDir}`;
+    const flag = `--data-dir ${shellPath(this.#options.dataDir)}`;
     return `
 If its data is damaged or lost, replace the node. Its folder is kept:
   ${PROGRAM_NAME} cluster remove ${id} ${flag}
@@ -505,7 +506,7 @@ If its data is damaged or lost, replace the node. Its folder is kept:
 function formerMemberNotice(id: number, dataDir: string): string {
   return (
     `Node ${id} is no longer a member of the cluster (after folio recover or folio members remove). It won't be started again, and ` +
-    `its folder is kept. To add another node, run: ${PROGRAM_NAME} cluster add --data-dir ${dataDir}`
+    `its folder is kept. To add another node, run: ${PROGRAM_NAME} cluster add --data-dir ${shellPath(dataDir)}`
   );
 }
 

@@ -119,6 +119,8 @@ t.test("a report from an earlier version can still be verified against an export
   const text = readFileSync(String(saved), "utf8");
   t.match(await types(`verify ${exported} --checkpoint ${saved}`), { code: 0, stdout: /match the records/ });
   t.match(await types(`verify ${saved}`), { code: 2, stderr: /doesn't include its records.*folio export INV/ });
+  const copy = join(t.testdir({ "my report.json": text }), "my report.json");
+  t.match((await types(["verify", copy])).stderr, `folio verify - --checkpoint "${copy}"`);
 
   const records = readFileSync(String(exported), "utf8")
     .trim()

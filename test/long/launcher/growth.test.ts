@@ -37,7 +37,7 @@ async function startLearner(dataDir: string, offset: number): Promise<NodeProces
 
 t.test("`folio cluster add` and `remove` resize a running cluster, and the change survives a restart", async (t) => {
   const offset = await freeOffset(5);
-  const dataDir = join(t.testdir(), "cluster");
+  const dataDir = join(t.testdir(), "my cluster");
   const place = ["--data-dir", dataDir];
   const origin = (id: number) => `http://${host}:${localPorts(id, offset).rest}`;
 
@@ -47,7 +47,7 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
 
   const first = folioCluster(t, ...place, "--port-offset", String(offset));
   await first.shows("Try:");
-  t.match(first.output(), `cluster add --data-dir ${dataDir}`);
+  t.match(first.output(), `cluster add --data-dir "${dataDir}"`);
   t.equal(await next(origin(1), "SG"), "SG000001");
   const rival = folioCluster(t, ...place, "--port-offset", String(offset));
   t.equal(await rival.exited, 1, "a second launcher on the same folder fails");
@@ -74,9 +74,11 @@ t.test("`folio cluster add` and `remove` resize a running cluster, and the chang
   damageLog(join(dataDir, "node-2"));
   const second = folioCluster(t, ...place, "--tls", "--port-offset", String(offset));
   const secure = (id: number) => origin(id).replace("http:", "https:");
-  await second.shows(`npx folio-numbers cluster remove 2 --data-dir ${dataDir}\n  npx folio-numbers cluster add`);
+  await second.shows(`npx folio-numbers cluster remove 2 --data-dir "${dataDir}"\n  npx folio-numbers cluster add`);
   t.match(second.output(), "Folio is up: 2 of 3 nodes");
   t.match(second.output(), `node 4   REST ${secure(4)}`);
+  t.match(second.output(), `curl --cacert "${dataDir}/certs/ca.crt" -X POST`);
+  t.match(second.output(), ` --ca "${dataDir}/certs/ca.crt"\n`);
   const ca = readFileSync(join(dataDir, "certs", "ca.crt"), "utf8");
   t.match(
     second.output(),
