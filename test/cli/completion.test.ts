@@ -1,5 +1,4 @@
 import { execFile, spawnSync } from "node:child_process";
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
@@ -20,28 +19,25 @@ function missing(shell: string): string | false {
   return spawnSync(shell, ["-c", ":"]).status === 0 ? false : `${shell} is missing`;
 }
 
-/** Runs a program of the shell that knows the script as `$script`. */
+/** Runs a shell program in a folder that has the completion script as `./script`. */
 async function inShell(t: Test, shell: string, program: string): Promise<string> {
   const { code, stdout, stderr } = await folio(`completion ${shell}`);
   t.equal(code, 0, stderr);
-  const script = join(t.testdir(), "script");
-  await writeFile(script, stdout);
-  const before = shell === "fish" ? `set script ${script}` : `script=${script}`;
-  return (await promisify(execFile)(shell, ["-c", `${before}\n${program}`], { env: { PATH: process.env["PATH"] } }))
-    .stdout;
+  const cwd = join(t.testdir({ "My Projécts": { script: stdout } }), "My Projécts");
+  return (await promisify(execFile)(shell, ["-c", program], { cwd, env: { PATH: process.env["PATH"] } })).stdout;
 }
 
 t.test("bash completes commands, options and choices", { skip: missing("bash") }, async (t) => {
   const tried = TYPED.map(
     ([typed]) => `COMP_WORDS=(${typed}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _folio; echo "\${COMPREPLY[*]}"`,
   );
-  const offered = (await inShell(t, "bash", `source $script\n${tried.join("\n")}`)).split("\n");
+  const offered = (await inShell(t, "bash", `source ./script\n${tried.join("\n")}`)).split("\n");
   for (const [place, [typed, word]] of TYPED.entries()) t.match(offered[place]?.split(" "), [word], typed);
 });
 
 t.test("fish completes commands, options and choices", { skip: missing("fish") }, async (t) => {
   const tried = TYPED.map(([typed]) => `complete -C '${typed}' | tr '\\n' ' '; echo`);
-  const offered = (await inShell(t, "fish", `source $script\n${tried.join("\n")}`)).split("\n");
+  const offered = (await inShell(t, "fish", `source ./script\n${tried.join("\n")}`)).split("\n");
   for (const [place, [typed, word]] of TYPED.entries()) t.match(offered[place], word, typed);
 });
 
@@ -50,7 +46,7 @@ t.test("zsh completes commands, options and choices", { skip: missing("zsh") }, 
   const program = `
 zmodload zsh/zpty
 zpty editor zsh -f -i
-zpty -w editor "autoload -U compinit; compinit -D; source $script; folio() { print -r -- \\"<\\$*>\\" }; echo rea''dy"
+zpty -w editor "autoload -U compinit; compinit -D; source ./script; folio() { print -r -- \\"<\\$*>\\" }; echo rea''dy"
 zpty -r -m editor line '*ready*'
 for typed in ${TYPED.map(([typed]) => `'${typed}'`).join(" ")}; do
   zpty -w -n editor "$typed"$'\\t\\n'

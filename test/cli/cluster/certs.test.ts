@@ -6,7 +6,7 @@ import { folio } from "../harness/command-line.js";
 
 t.test("folio certs reuses its CA across runs and issues new node and host certificates each time", async (t) => {
   const folder = join(t.testdir(), "certs");
-  const line = `certs ${folder} --peers 1=10.0.0.1:7070,7=[::7]:7070 --hosts folio.example --days 30`;
+  const line = ["certs", folder, "--peers", "1=10.0.0.1:7070,7=[::7]:7070", "--hosts", "folio.example", "--days", "30"];
   const first = await folio(line);
   t.match(first, { code: 0, stdout: /new CA issued certificates for 2 nodes/, stderr: "" });
   const certificate = (name: string) => new X509Certificate(readFileSync(join(folder, name)));
@@ -21,7 +21,7 @@ t.test("folio certs reuses its CA across runs and issues new node and host certi
   const renewed = certificate("node-7/tls.crt");
   t.not(renewed.serialNumber, seven.serialNumber);
   t.ok(renewed.verify(authority.publicKey));
-  t.match(await folio(`${line} --joiners`), {
+  t.match(await folio([...line, "--joiners"]), {
     stdout: /certificates for 2 nodes[\s\S]+node-auto +for .* nodes with NODE_ID=auto/,
   });
   const joiners = certificate("node-auto/tls.crt");
@@ -39,6 +39,6 @@ t.test("folio certs reports which value is invalid", async (t) => {
     ["--hosts http://folio.example", /--hosts contains .*without a port/],
     ["--days 0", /integer from 1 to 3650/],
   ] as const) {
-    t.match(await folio(`certs ${folder} ${options}`), { code: 2, stderr });
+    t.match(await folio(["certs", folder, ...options.split(" ")]), { code: 2, stderr });
   }
 });

@@ -12,7 +12,7 @@ async function cluster(t: Test) {
   const file = join(t.testdir(), "sequences.yaml");
   const apply = async (content: string, options = "", key: string = ADMIN["x-api-key"]) => {
     await writeFile(file, content);
-    return folio(`apply ${file} ${options}`.trim(), { FOLIO_SERVER: url, FOLIO_API_KEY: key });
+    return folio(["apply", file, ...options.split(" ").filter(Boolean)], { FOLIO_SERVER: url, FOLIO_API_KEY: key });
   };
   const definition = async (prefix: string) => (await call(app, { url: `/api/v1/config/${prefix}` })).body;
   return { app, file, apply, definition };

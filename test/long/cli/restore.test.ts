@@ -1,6 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
+import { shellWord } from "../../../src/lib/shell-word.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { backUp, draw, leave, soloNode } from "../../cli/harness/single-node.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
@@ -45,7 +46,10 @@ t.test("restore advances every counter by a safety distance, and prints it and t
   const { code, stdout, stderr } = await folio(["restore", file, ...place, "--safety-distance", "100", "-o", "table"]);
   t.equal(code, 0, stderr);
   t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
-  t.match(stdout, `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${dataDir}`);
+  t.match(
+    stdout,
+    `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${shellWord(dataDir)}`,
+  );
   t.match(stdout, "JOIN=127.0.0.1:7070");
   t.match(stdout, /\n\nStop all nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
   t.match(
@@ -137,7 +141,7 @@ t.test("errors for invalid restore options state what is expected", async (t) =>
     t.equal(code, 2, wrong);
     t.match(stderr, complaint);
   }
-  const { code, stderr } = await folio(line.replace("--data-dir d", `--data-dir ${join(t.testdir(), "d")}`));
+  const { code, stderr } = await folio(line.split(" ").map((word) => (word === "d" ? join(t.testdir(), "d") : word)));
   t.equal(code, 2, "a missing backup file is a usage error");
   t.equal(stderr, "folio: file x does not exist\n");
 });

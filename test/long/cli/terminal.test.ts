@@ -21,7 +21,7 @@ interface InTerminal {
 async function nodeInTerminal(t: Test, before = ""): Promise<InTerminal> {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const folder = t.testdir();
-  const command = `echo $$ >${folder}/pid; exec ${before} "${process.execPath}" "${cliEntry}" node`;
+  const command = `echo $$ >pid; exec ${before} "${process.execPath}" "${cliEntry}" node`;
   const terminal = spawn("script", ["--quiet", "--return", "--command", command, "/dev/null"], {
     env: {
       PATH: process.env["PATH"],

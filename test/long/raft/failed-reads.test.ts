@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { constants } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
@@ -37,8 +37,10 @@ function startWith(dataDir: string, store: string, faults: Faults): string {
     const started = openStores({ dataDir: ${JSON.stringify(dataDir)}, nodeId: 1 }).then(closeStores);
     console.log(await started.then(() => "started", (error) => error.code + ": " + error.message));`;
   const settings = Object.fromEntries(Object.entries(faults).map(([name, value]) => [name, String(value)]));
+  // LD_PRELOAD splits its value at spaces, so the library's folder is named separately.
+  const preload = { LD_PRELOAD: basename(library), LD_LIBRARY_PATH: dirname(library) };
   // With io_uring, Node would bypass the C library.
-  const env = { ...settings, LD_PRELOAD: library, STORE: join(dataDir, store), UV_USE_IO_URING: "0" };
+  const env = { ...settings, ...preload, STORE: join(dataDir, store), UV_USE_IO_URING: "0" };
   const options = { env, encoding: "utf8", timeout: WAIT_MS } as const;
   const { signal, stdout, stderr } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], options);
   return signal === "SIGKILL" ? "killed" : (stdout + stderr).trim();

@@ -28,8 +28,8 @@ t.test("the old system's product file round-trips through import and export", as
   t.match(await folio([...read, "admin-demo"]), { code: 0, stdout: "2 of 2 products created\n" });
   t.match(await folio([...read, "admin-demo"]), { code: 0, stdout: /^0 of 2 .*\n.*SKU-1, SKU-2/ });
   t.match(await folio([...read, "demo"]), { code: 5, stderr: /administrator/ });
-  t.match(await folio(`stock export ${path} --server ${server}`), { code: 4, stderr: /--force/ });
-  t.match(await folio(`stock export ${path} --force --server ${server}`), { code: 0, stdout: "" });
+  t.match(await folio(["stock", "export", path, "--server", server]), { code: 4, stderr: /--force/ });
+  t.match(await folio(["stock", "export", path, "--force", "--server", server]), { code: 0, stdout: "" });
   t.match(JSON.parse(await readFile(path, "utf8")), { products, metadata: { lastOffset: 1, totalProducts: 2 } });
   await writeFile(path, JSON.stringify({ products: { X: { ...product("X", 1), available: -1 } } }));
   t.match(await folio([...read, "admin-demo"]), { code: 2, stderr: /product X: available/ });
