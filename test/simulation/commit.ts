@@ -1,9 +1,12 @@
 import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The commit that runs, with a plus if there are changes on top of it; "unknown" outside of a checkout. */
 export function commitName(): string {
+  // Otherwise git would report the commit of any repository that the files were unpacked into.
+  if (!existsSync(new URL("../../../.git", import.meta.url))) return "unknown";
   const directory = dirname(fileURLToPath(import.meta.url));
   const git = (...parameters: string[]) => execFileSync("git", parameters, { cwd: directory, encoding: "utf8" }).trim();
   try {

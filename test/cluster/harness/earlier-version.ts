@@ -21,6 +21,8 @@ function inRoot(command: string, parameters: readonly string[]): void {
 
 /** Whether the checkout has this commit. A shallow clone or an archive doesn't. */
 export function hasCommit(commit: string): boolean {
+  // Otherwise git would look in any repository that the files were unpacked into.
+  if (!existsSync(join(ROOT, ".git"))) return false;
   try {
     inRoot("git", ["cat-file", "-e", `${commit}^{commit}`]);
     return true;
