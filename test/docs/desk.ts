@@ -9,6 +9,7 @@ import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 import { folioCluster, freeOffset } from "../cluster/harness/folio-cluster.js";
 import { once } from "../cluster/harness/wait.js";
+import { World } from "../sequence/world.js";
 import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -31,9 +32,15 @@ export interface Outcome {
   readonly output: string;
 }
 
-/** A single node whose clock is fixed in November 2026, so the pages' dates stay valid. */
+/** The pages' examples are from 2026, but their commands must also work in a later year. */
+export const READING_TIME = "2027-01-04T08:30:00.000Z";
+
+/** A single node whose clock is fixed at READING_TIME. */
 export async function singleNodeEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
-  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
+  const world = new World();
+  const backend = await domainBackend(t, world);
+  world.time = Date.parse(READING_TIME);
+  const { app } = await startTestServer(t, { backend });
   const { sequences } = parse(readFileSync(join(root, SAMPLES), "utf8")) as {
     readonly sequences: Readonly<Record<string, object>>;
   };

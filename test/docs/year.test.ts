@@ -1,11 +1,13 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { singleNodeEnvironment, typed, typist } from "./desk.js";
+import { READING_TIME, singleNodeEnvironment, typed, typist } from "./desk.js";
 import { blocksOf, commandBlocksOf } from "./page.js";
 
 /** Their commands for the sequence SHOP are one story. */
 const PAGES = ["docs/taking-over.md", "docs/audit.md"] as const;
+/** When the commands ran, according to their sample output. */
+const SHOWN_TIME = "2026-11-20T08:30:00.000Z";
 
 t.test("the documented walkthrough of an invoicing year works, from import to export verification", async (t) => {
   const desk = await singleNodeEnvironment(t, await typist(t));
@@ -19,6 +21,6 @@ t.test("the documented walkthrough of an invoicing year works, from import to ex
   for (const [place, { line, shown }] of steps.entries()) {
     const { code, output = "" } = outcomes[place] ?? {};
     t.equal(code, 0, line, { output });
-    if (shown !== "") t.equal(output.trim(), shown, line);
+    if (shown !== "") t.equal(output.trim(), shown.replaceAll(SHOWN_TIME, READING_TIME), line);
   }
 });

@@ -108,7 +108,7 @@ const BEFORE: Readonly<Record<string, string>> = {
     printf '%s\\n' Company,Invoice hooli,SALE-0001 umbrella,SALE-0001 > all.csv`,
   "docs/taking-over.md": `
     FOLIO_API_KEY=admin-demo folio config set BILL --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly
-    curl localhost:8080/api/v1/next/BILL
+    folio next BILL --document-date 2026-11-20
     printf '%s\\n' Invoice BILL2026-0001 > invoices-2026.csv`,
 };
 /** The pages share the cluster's folder, and one shows the response to a retry. */
