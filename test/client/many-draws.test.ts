@@ -6,13 +6,14 @@ import { RequestMetrics } from "../../src/api/observability/request-metrics.js";
 import type { FolioClient } from "../../src/client/folio-client.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
 import { World } from "../sequence/world.js";
 import { openClient } from "../support/client.js";
 import { scriptedNode } from "./scripted-node.js";
 
 function clientOf(t: Test, ...addresses: string[]): FolioClient {
-  const client = openClient(t, { addresses, deadlineMs: 10_000, retry: { backoffFirstMs: 1, backoffMaxMs: 2 } });
-  return client;
+  // These tests count calls, so no attempt may time out and be retried on a busy machine.
+  return openClient(t, { addresses, deadlineMs: WAIT_MS, retry: { backoffFirstMs: 1, backoffMaxMs: 2 } });
 }
 
 /** A gRPC server that counts its draws by RPC. */

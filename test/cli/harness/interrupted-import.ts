@@ -1,6 +1,7 @@
 import type { Test } from "tap";
 import { Problem } from "../../../src/api/schema/problem.js";
 import type { Command } from "../../../src/sequence/command.js";
+import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { Random } from "../../simulation/engine/random.js";
 import { WRITE } from "./import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "./tenant-office.js";
@@ -15,6 +16,8 @@ interface Row {
 
 /** The client doesn't retry this error, so no test waits for a deadline. */
 export const CUT_OFF = new Problem("FORBIDDEN", "cut off");
+/** On a busy machine, a call with 1 000 numbers can time out by default, which would be an unplanned interruption. */
+export const LONG_DEADLINE = ["--deadline", String(WAIT_MS)];
 
 /** Two years of one tenant's invoices, with holes and voids. */
 function rowsOf(random: Random, tenant: string, length: number): Row[] {
@@ -55,7 +58,14 @@ export async function playInterruptedImport(t: Test, seed: number, level?: numbe
   const rows = sizes.flatMap((size, index) => rowsOf(random, `t${index}`, size));
   const cells = (row: Row) => [row.tenant, row.number, row.date, row.document, row.isVoid ? "void" : "paid"];
   const file = list("Company,Invoice no.,Date,Order,Status", ...rows.map((row) => cells(row).join()));
-  const target = [sizes.length === 1 ? "t0:INV" : "*:INV", file, ...BY_COMPANY, "--void", "Status=void"];
+  const target = [
+    sizes.length === 1 ? "t0:INV" : "*:INV",
+    file,
+    ...BY_COMPANY,
+    "--void",
+    "Status=void",
+    ...LONG_DEADLINE,
+  ];
   const faults: string[] = [];
   const drawn = new Set<string>();
   const redrawn = new Set<string>();

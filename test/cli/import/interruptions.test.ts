@@ -3,7 +3,7 @@ import { FolioError } from "../../../src/client/error.js";
 import { withLastNumbers } from "../../../src/client/rest/last-numbers.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { WRITE } from "../harness/import-fixture.js";
-import { CUT_OFF } from "../harness/interrupted-import.js";
+import { CUT_OFF, LONG_DEADLINE } from "../harness/interrupted-import.js";
 import { tenantOffice } from "../harness/tenant-office.js";
 
 const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0")}`;
@@ -11,7 +11,7 @@ const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0"
 t.test("after the first of two calls, a draw skips the list, and a rerun names its document", async (t) => {
   const { script, list, asked, failCommands } = await tenantOffice(t);
   const rows = Array.from({ length: 1500 }, (_, index) => `${numberAt(index + 1)},2026-03-15,order-${index + 1}`);
-  const words = ["import", "acme:INV", list("Invoice no.,Date,Order", ...rows), ...WRITE];
+  const words = ["import", "acme:INV", list("Invoice no.,Date,Order", ...rows), ...WRITE, ...LONG_DEADLINE];
   failCommands((command) => (command.kind === "takeOver" && command.first > 1000 ? CUT_OFF : undefined));
   t.match(await script(words), { stderr: /run the command again to continue/ });
   failCommands();
