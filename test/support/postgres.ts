@@ -11,7 +11,8 @@ export function withoutPostgres(): string | false {
 /** Starts a PostgreSQL server with an empty database, until the test ends. */
 export async function postgres(t: Test): Promise<PostgresqlAddress> {
   const folder = temporaryFolder(t);
-  const server = await startPostgresql(folder, { fsync: "off" });
+  // The nodes use UTC, and the database's `current_date` must be their date too.
+  const server = await startPostgresql(folder, { fsync: "off", timezone: "UTC" });
   t.teardown(() => server.stop());
   return server.address;
 }
