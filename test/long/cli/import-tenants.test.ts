@@ -177,7 +177,9 @@ t.test("nothing is imported if a number has no tenant, or the pattern and the co
 });
 
 t.test("an import that is cut off within a tenant is completed by running it again", async (t) => {
-  const { script, list, backend, nextNumbers, read } = await office(t);
+  const { script, list, backend, world, nextNumbers, read } = await office(t);
+  // --close picks the past years by the command's clock, which must agree with the node's.
+  t.capture(Date, "now", () => world.time);
   const ids = Array.from({ length: 12 }, (_, index) => `t${index + 10}`);
   const rows = ids.flatMap((id) =>
     [1, 2, 3].map((n) => `${id},INV2025-000${n},2025-03-0${n},${n === 3 ? "void" : "paid"}`),
