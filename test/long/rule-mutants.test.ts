@@ -23,7 +23,7 @@ const FROM: Readonly<Record<string, number>> = {
   "archive-ignored": 487,
   "clipped-distance": 150,
   "restored-pool": 6630,
-  "stale-copy": 334,
+  "stale-copy": 607,
   "close-revives": 2154,
   "blocked-rerun": 132,
   "unadded-tenant": 57,
