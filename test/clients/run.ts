@@ -106,7 +106,7 @@ export class Run {
       if (typeof reservation === "string") this.#texts.set("reservation", reservation);
     }
     if (fails !== undefined) this.#t.match(outcome, { error: this.#expand(fails) }, what);
-    else if (gives !== undefined) this.#t.match(outcome, { answer: this.#expand(gives) }, what);
+    else if (gives !== undefined) this.#t.match(outcome, { answer: this.#expand(gives) }, what, { outcome });
     else this.#t.same(outcome, { answer: null }, what);
   }
 
