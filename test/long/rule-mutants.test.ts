@@ -46,6 +46,9 @@ const FROM: Readonly<Record<string, number>> = {
   "no-new-series": 27,
   "forgotten-voids": 12,
   "range-typo": 13,
+  "range-distance": 184,
+  "range-late": 1,
+  "range-merged": 101,
 };
 
 /** The faults that the focused lives are for. */
