@@ -47,7 +47,6 @@ const FROM: Readonly<Record<string, number>> = {
   "forgotten-voids": 12,
   "range-typo": 13,
   "range-distance": 184,
-  "range-late": 1,
   "range-merged": 101,
 };
 
