@@ -6,6 +6,7 @@ import {
   hasKnownWords,
 } from "../sequence/definition/definition.js";
 import { changeDefinition } from "../sequence/definition-checks/validate.js";
+import { isRefused } from "../sequence/refusal.js";
 import { tenantOf } from "../sequence/tenants.js";
 import { orShared } from "./audit-reader.js";
 import type { Api } from "./calls.js";
@@ -81,7 +82,7 @@ async function earlierDefinitions(client: Api, prefix: string): Promise<Definiti
     const base = deletedVersions.has(version - 1) ? undefined : definitions.at(-1);
     const next = changeDefinition(prefix, base, settingsOf(record.change), 0);
     // An older version may have accepted a change that is invalid today.
-    definitions.push({ ...("kind" in next ? (base ?? defaultDefinition(prefix, 0)) : next), version });
+    definitions.push({ ...(isRefused(next) ? (base ?? defaultDefinition(prefix, 0)) : next), version });
   }
   return definitions;
 }

@@ -48,6 +48,10 @@ export function invalid<Id extends MessageId>(field: string, ...said: Said<Id>):
   return refusedWith("VALIDATION_ERROR", field, phrase<Id>(...said));
 }
 
+export function isRefused(outcome: object): outcome is Refused {
+  return "kind" in outcome && outcome.kind === "refused";
+}
+
 const CODES: Readonly<Record<RefusalCode, true>> = {
   VALIDATION_ERROR: true,
   NOT_FOUND: true,

@@ -11,6 +11,7 @@ import {
 } from "../../sequence/draws/locate-number.js";
 import { wrongCheckTest } from "../../sequence/format/parse.js";
 import { numberRenderer } from "../../sequence/format/render.js";
+import { isRefused } from "../../sequence/refusal.js";
 import { withPlainBlanks } from "../../sequence/state/normalize.js";
 import { localName } from "../../sequence/tenants.js";
 import { type ExportedRow, isEnding } from "../number-lists/folio-export.js";
@@ -207,7 +208,7 @@ function counterPlacer(definition: Definition): PlaceOne {
       date,
       scope: scopeOf(site, partition, documentType),
     });
-    return "kind" in place ? place.detail : place;
+    return isRefused(place) ? place.detail : place;
   };
 }
 

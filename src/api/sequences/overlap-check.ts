@@ -4,6 +4,7 @@ import { FORMAT_CHANGES_FIELD } from "../../sequence/commands/configure.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
 import { changeDefinition } from "../../sequence/definition-checks/validate.js";
+import { isRefused } from "../../sequence/refusal.js";
 import type { Configured } from "../../sequence/result.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -36,7 +37,7 @@ export async function proposeUnlessOverlap(
     const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
     const next = changeDefinition(prefix, answer.kind === "absent" ? answer.copy : answer.definition, change, 0);
     // An invalid definition skips the overlap check, because apply rejects it.
-    const { messages, formatChanges } = await sharedNumbers(backend, "kind" in next ? [] : [next], caller);
+    const { messages, formatChanges } = await sharedNumbers(backend, isRefused(next) ? [] : [next], caller);
     const [message] = messages;
     if (message !== undefined) {
       throw new Problem("CONFLICT", message, {

@@ -86,7 +86,7 @@ function nextIndexToProbe({ log }: CoreState, hintIndex: LogIndex, hintTerm: Ter
 
 /**
  * Commits the entries that a majority holds durably. The leader's own copy only counts as far as it is durable, and
- * entries of earlier terms are never committed by counting (§3.6.2, Figure 3.7; classic bugs 1, 10).
+ * entries of earlier terms are never committed by counting (§3.6.2, Figure 3.7).
  */
 export function commitByMajority(state: CoreState, leader: Leader): void {
   const { log, options } = state;

@@ -1,7 +1,7 @@
 import type { LimitChanges as LimitChangesMessage } from "../../generated/folio/sequence/v1/sequence.js";
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import {
   ADMINISTRATOR,
   type HeldKey,
@@ -58,7 +58,7 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
   const changed =
     command.action === "make" ? made(ring, command) : before && changedFrom(ring, before, command, context);
   if (changed === undefined) return refused("NOT_FOUND", "name", "unknownCaller", { name: command.name });
-  if ("kind" in changed) return changed;
+  if (isRefused(changed)) return changed;
   // A client that got such limits from an earlier version can still have its keys rotated or revoked.
   const isLimited = command.role !== undefined || command.limits !== undefined;
   const refusal = context.rules.strictKeyLimits && isLimited ? limitsRefusal(changed.role, changed.limits) : undefined;

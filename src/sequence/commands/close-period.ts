@@ -16,7 +16,7 @@ import { localDate } from "../definition/time-zone.js";
 import { unusedCopy } from "../definition-checks/validate.js";
 import { createSequence, indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
@@ -67,7 +67,7 @@ function applyClosePeriod(
   const asked = (rules.hardCloseFreezes ? command.days : undefined) ?? daysOfPeriod(definition, period);
   if (asked === undefined) return invalid("period", "invalidPeriod", { period });
   const days = mode === "open" ? daysToReopen(sequence, period, asked, rules) : asked;
-  if ("kind" in days) return days;
+  if (isRefused(days)) return days;
   // A mistyped period must not stop invoicing permanently.
   const today = daysFromCivil(localDate(time, definition.zoneTransitions));
   const isEarly = mode === "hard" && rules.hardCloseFreezes && today < days.last;

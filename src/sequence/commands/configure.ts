@@ -25,7 +25,7 @@ import {
 import { renewSkipForFirstList } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
-import { type Refused, refused } from "../refusal.js";
+import { isRefused, type Refused, refused } from "../refusal.js";
 import { listUnused, type UnusedNumbers } from "../slots/added-ranges.js";
 import { prefixRefusal } from "../state/draw-request.js";
 import type { Ledger, Sequence } from "../state/ledger.js";
@@ -81,7 +81,7 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
     context.rules,
     initialDefinition(state, prefix, context.time),
   );
-  if ("kind" in next) return next;
+  if (isRefused(next)) return next;
   const violation = context.rules.profiles ? profileRefusal(next, command.change, context.time) : undefined;
   if (violation !== undefined) return violation;
   return define(state, command, next, context);
@@ -175,12 +175,11 @@ function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rul
   const inUse = rangeInUseRefusal(definition, next, state.series(next.prefix, "", "")?.current ?? NO_FLOOR);
   if (inUse !== undefined) return inUse;
   const form = changeForm(ledger, definition, next, versions);
-  const highest =
-    rules.maximumPerSeries && !("kind" in form) ? highestInUse(state, next, ledger, form) : ledger.highest;
+  const highest = rules.maximumPerSeries && !isRefused(form) ? highestInUse(state, next, ledger, form) : ledger.highest;
   if (next.maximum < highest) {
     return refused("CONFLICT", "maximum", "maximumBelowIssued", { maximum: next.maximum, highest });
   }
-  if ("kind" in form) return form;
+  if (isRefused(form)) return form;
   ledger.form = form.form;
   ledger.pastForms = form.pastForms;
   ledger.floor = form.floor;

@@ -2,7 +2,7 @@ import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { SKIP_FIELDS, skipDetails } from "../draws/skips.js";
-import { invalid, type Refused } from "../refusal.js";
+import { invalid, isRefused, type Refused } from "../refusal.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { documentHolder, type ReservationRef, settleReservation } from "../settlement/reservation.js";
 import {
@@ -39,7 +39,7 @@ function applyConfirm(state: SequenceState, confirm: Confirm, context: CommandCo
     reservation === ""
       ? settleNumber(state, confirm, "confirmed", context)
       : settleReservation(state, confirm, "confirmed", context, documentHolder(state, confirm, context));
-  return "kind" in settlement ? settlement : { kind: "confirmed", ...settlement };
+  return isRefused(settlement) ? settlement : { kind: "confirmed", ...settlement };
 }
 
 const AUDIT_FIELDS = {

@@ -11,7 +11,7 @@ import { indexInAudit } from "../draws/allocate.js";
 import { ownRangeRefusal } from "../draws/ranges.js";
 import { describeLimit, farDateRefusal } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import type { FoundSlot, NumberName } from "../settlement/number.js";
 import { findNumber, type NumberRef } from "../settlement/number.js";
 import { limitLastDay, recountDay } from "../slots/slot-dates.js";
@@ -46,7 +46,7 @@ function applyCorrectDate(
   const date = parseCivilDate(command.documentDate);
   if (date === undefined) return invalid("documentDate", "invalidDate");
   const found = findNumber(state, command, context.rules);
-  if ("kind" in found) return found;
+  if (isRefused(found)) return found;
   const { sequence, series, slot, name, day: oldDay } = found;
   if (oldDay === undefined) return invalid("date", "dateMissing");
   const { mark, ...range } = slot;

@@ -14,7 +14,7 @@ import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
 import { SKIP_FIELDS, skipDetails, skipOf, skippedRange } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused } from "../refusal.js";
+import { invalid, isRefused, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
 import type { LastChange } from "../slots/slots.js";
 import { type Draw, type Drawn, drawRefusal } from "../state/draw-request.js";
@@ -36,7 +36,7 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
   const repeated = replayIfRetry(state, attempt, context);
   if (repeated !== undefined) return repeated;
   const plan = planAllocation(state, draw, given, context);
-  if ("kind" in plan) return plan;
+  if (isRefused(plan)) return plan;
   if (draw.documentRef === "" && plan.sequence.definition.documentRequired) {
     return invalid("documentRef", "documentRequired", { prefix: draw.prefix });
   }

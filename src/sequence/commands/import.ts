@@ -23,7 +23,7 @@ import { ownRangeRefusal } from "../draws/ranges.js";
 import { dateOf, resolveDrawTarget, seriesFloor } from "../draws/select-series.js";
 import { notGrantedIn } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { addFill, type Parts } from "../slots/fills.js";
 import { dateSkipped, frozenGapRefusal, skippedDays } from "../slots/slot-dates.js";
@@ -118,7 +118,7 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   const range = { first, last: first + (count - 1) * step };
   const scope = normalizedScope(given, context.rules);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, context.time);
-  if ("kind" in place) return place;
+  if (isRefused(place)) return place;
   const found = state.series(prefix, place.period, place.scopeKey);
   const documentRef = normalizedDocument(given, context.rules);
   const spellings = documentRef === "" ? [] : [documentRef, ...otherCases(documentRef, context.rules)];
@@ -127,7 +127,7 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   const drawnNumber = drawnMeanwhile(state, listed, context.rules);
   const old = withoutDrawnDocument(listed, drawnNumber);
   const parts = importParts(state, old, context);
-  if ("kind" in parts) return parts;
+  if (isRefused(parts)) return parts;
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
   if (found !== undefined && isRepeat) return repeatOf(old, found, context);
   const floor = seriesFloor(state, sequence, old, given, context.rules);

@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import type { Refused } from "../refusal.js";
+import { isRefused, type Refused } from "../refusal.js";
 import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { type ReservationRef, settleReservation } from "../settlement/reservation.js";
@@ -39,7 +39,7 @@ function applyRelease(state: SequenceState, release: Release, context: CommandCo
     release.reservation === ""
       ? settleNumber(state, release, "released", context)
       : settleReservation(state, release, "released", context);
-  return "kind" in settlement ? settlement : { kind: "released", ...settlement };
+  return isRefused(settlement) ? settlement : { kind: "released", ...settlement };
 }
 
 /** A retry with the same key returns the first result, so it can't release a number that was drawn again meanwhile. */
@@ -61,7 +61,7 @@ function releaseOnce(
   const full = keyLimitRefusal(state, release.idempotencyKey, context);
   if (full !== undefined) return full;
   const settlement = settleNumber(state, release, "released", context);
-  if ("kind" in settlement) return settlement;
+  if (isRefused(settlement)) return settlement;
   const { epoch, ranges } = settlement;
   const place = { index: context.index, ordinal: context.ordinal, time: context.time };
   const record = { fingerprint, expiresAt: undefined, place, definitionVersion: 0, epoch, ranges };

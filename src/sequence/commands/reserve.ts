@@ -14,7 +14,7 @@ import {
 import { dateOf } from "../draws/select-series.js";
 import { SKIP_FIELDS, skipDetails, skipOf, skippedRange } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import type { EarlierDraw } from "../retries/earlier-draw.js";
 import { partlyEndedRefusal, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";
 import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
@@ -68,7 +68,7 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
   const allocation = planAllocation(state, wanted, given, context);
-  if ("kind" in allocation) return allocation;
+  if (isRefused(allocation)) return allocation;
   const violation = late ? undefined : profiledReserveRefusal(allocation.sequence.definition);
   if (violation !== undefined) return violation;
   const full =

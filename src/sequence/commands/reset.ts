@@ -15,7 +15,7 @@ import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
 import { notGrantedIn, waiveSkipIfForced } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
 import type { Ledger, Sequence } from "../state/ledger.js";
@@ -79,10 +79,10 @@ export interface ResetDone {
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue } = reset;
   const sequence = sequenceToReset(state, reset, context);
-  if ("kind" in sequence) return sequence;
+  if (isRefused(sequence)) return sequence;
   const { definition, template, ledger } = sequence;
   const date = dayOf(definition, reset.period, context.time);
-  if ("kind" in date) return date;
+  if (isRefused(date)) return date;
   const scope = normalizedScope(reset, context.rules);
   const refusal =
     dateRefusal(definition, template, date) ?? scopeRefusal(template, scope, seriesFields(definition.scope));
@@ -100,7 +100,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const target = { newValue, force: reset.force, isFormatNew, rules: context.rules };
   const plan =
     frozenResetRefusal(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
-  if ("kind" in plan) return plan;
+  if (isRefused(plan)) return plan;
   const violation =
     profiledResetRefusal(definition, found, { ...reset, ...plan }, context.rules) ??
     repeatRefusal(state, reset, { period, scopeKey, found }, context.rules);

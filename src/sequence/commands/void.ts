@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
-import type { Refused } from "../refusal.js";
+import { isRefused, type Refused } from "../refusal.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import {
   SETTLED_FIELDS,
@@ -25,7 +25,7 @@ export interface Voided extends Settlement {
 
 function applyVoid(state: SequenceState, command: Void, context: CommandContext): Voided | Refused {
   const settlement = settleNumber(state, command, "void", context);
-  return "kind" in settlement ? settlement : { kind: "voided", ...settlement };
+  return isRefused(settlement) ? settlement : { kind: "voided", ...settlement };
 }
 
 const AUDIT_FIELDS = { ...SETTLED_FIELDS, reason: "text" } as const;

@@ -6,7 +6,7 @@ import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import {
   freezePool,
   lowestFree,
@@ -91,7 +91,7 @@ export function planAllocation(
 ): Allocation | Refused {
   const known = state.sequence(wanted.prefix);
   const sequence = sequenceToDrawFrom(state, wanted.prefix, known, context);
-  return "kind" in sequence ? sequence : planInSequence(state, sequence, known === undefined, wanted, given, context);
+  return isRefused(sequence) ? sequence : planInSequence(state, sequence, known === undefined, wanted, given, context);
 }
 
 /** Plans a draw from a sequence that accepts draws. */
@@ -105,7 +105,7 @@ export function planInSequence(
 ): Allocation | Refused {
   const { definition, template } = sequence;
   const place = resolveDrawTarget(definition, template, wanted, context.time);
-  if ("kind" in place) return place;
+  if (isRefused(place)) return place;
   const dateRefusal =
     (context.rules.typoChecks ? farDateRefusal(definition, wanted.documentDate, place.day, context.time) : undefined) ??
     closedRefusal(sequence, place.day, given.provenance) ??
@@ -143,7 +143,7 @@ export function planInSequence(
   if (reuse?.count === count) return allocation;
   const fresh =
     definition.ranges.length === 0 ? freshNumbers(allocation, wanted) : freshInRange(allocation, wanted, context.time);
-  if ("kind" in fresh) return fresh;
+  if (isRefused(fresh)) return fresh;
   const refusal =
     definition.profile === "" ? undefined : profiledDrawRefusal(definition, fresh, { ...place, scope }, context.rules);
   allocation.fresh = fresh;
@@ -176,7 +176,7 @@ function freshInRange(draft: Draft, { prefix, count }: NormalizedRequest, time: 
   // Released numbers tie the whole request to their range.
   const own: GrantedRange | undefined = reuse && found && rangeHolding(definition.ranges, found.current);
   const range = own ?? rangeToDrawFrom(definition, next, place.date, time);
-  if ("kind" in range) return range;
+  if (isRefused(range)) return range;
   const { start, maximum } = range;
   const first = Math.max(next ?? maximum + 1, start);
   const reused = reuse?.count ?? 0;
@@ -366,7 +366,7 @@ function sequenceToDrawFrom(
   const tenant = tenantOf(prefix);
   if (tenant !== "" && state.isSuspended(tenant)) return refused("CONFLICT", "prefix", "tenantSuspended", { tenant });
   const sequence = known ?? newSequence(state, prefix, context);
-  if ("kind" in sequence) return sequence;
+  if (isRefused(sequence)) return sequence;
   const { definition } = sequence;
   if (!definition.isActive) return refused("CONFLICT", "prefix", "inactive", { prefix });
   if (definition.tenantRequired) return invalid("prefix", "tenantMissing", { prefix });

@@ -5,6 +5,7 @@ import { rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { numberRenderer } from "../format/render.js";
+import { isRefused } from "../refusal.js";
 import { keyRefusal } from "../state/api-keys.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
@@ -134,7 +135,7 @@ function placeOf(
   const { counter, documentDate } = end;
   const scope = normalizedScope(end, rules);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, time);
-  if ("kind" in place || counter > definition.maximum) return undefined;
+  if (isRefused(place) || counter > definition.maximum) return undefined;
   if (definition.ranges.length > 0 && rangeHolding(definition.ranges, counter) === undefined) return undefined;
   // The end's date may be assumed, so a closed or invalid day alone doesn't prove that its import will be rejected.
   const days = { first: periodStartDays(place.date, definition), last: periodEndDays(place.date, definition) };

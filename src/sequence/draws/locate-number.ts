@@ -13,7 +13,7 @@ import { type DateValues, yearsShown } from "../definition/template/date-tokens.
 import type { ScopeValues, Template } from "../definition/template/template.js";
 import { numberReader, type ReadNumber } from "../format/parse.js";
 import { numberRenderer } from "../format/render.js";
-import type { Refused } from "../refusal.js";
+import { isRefused, type Refused } from "../refusal.js";
 import { resolveDrawTarget } from "./select-series.js";
 
 /** The series, date and scope that a full number implies. */
@@ -93,7 +93,7 @@ export function placeOfCounter(
   { counter, date, scope }: Pick<NumberPlace, "date" | "scope"> & { readonly counter: number },
 ): (PlacedCounter & { readonly fullNumber: string }) | Refused {
   const found = resolveDrawTarget(definition, template, { documentDate: date, scope }, 0);
-  if ("kind" in found) return found;
+  if (isRefused(found)) return found;
   const { period, scopeKey } = found;
   const fullNumber = numberRenderer(definition, found.date, scope)(counter);
   return { counter, place: { period, scopeKey, date, scope }, fullNumber };

@@ -6,7 +6,7 @@ import type { ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { numberRenderer } from "../format/render.js";
-import type { Refused } from "../refusal.js";
+import { isRefused, type Refused } from "../refusal.js";
 import { countFree, lowestFree, NO_REUSE, reuseLimits } from "../slots/pool.js";
 import type { Sequence } from "../state/ledger.js";
 import { normalForms, normalizedScope } from "../state/normalize.js";
@@ -117,7 +117,7 @@ export function upcomingNumbers(
       ? planInSequence(state, sequence, false, { ...request, count }, given, context)
       : planAllocation(state, { ...request, count }, given, context);
   const first = plan(1);
-  if ("kind" in first) return { fullNumbers: [], refusal: first };
+  if (isRefused(first)) return { fullNumbers: [], refusal: first };
   const { reuse, fresh, place } = longestPlan(first, count, plan);
   const { step } = sequence.definition;
   const counters = rangesOf(reuse, fresh, step).flatMap((range) =>
@@ -141,7 +141,7 @@ function* countersOfLaterRanges(
   const own = rangeHolding(definition.ranges, counter);
   for (let next = (own?.maximum ?? definition.maximum) + 1; next <= definition.maximum; next++) {
     const range = rangeToDrawFrom(definition, next, date, time);
-    if ("kind" in range) return;
+    if (isRefused(range)) return;
     next = Math.max(next, range.start);
     if (profiledDrawRefusal(definition, { first: next, last: next }, { date, scope }, rules) !== undefined) return;
     yield next;
@@ -153,7 +153,7 @@ function longestPlan(single: Allocation, most: number, plan: (count: number) => 
   let [longest, accepted, refused] = [single, 1, most + 1];
   for (let count = most; count > accepted; count = Math.floor((accepted + refused) / 2)) {
     const planned = plan(count);
-    if ("kind" in planned) refused = count;
+    if (isRefused(planned)) refused = count;
     else [longest, accepted] = [planned, count];
   }
   return longest;

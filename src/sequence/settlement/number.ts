@@ -3,7 +3,7 @@ import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { indexInAudit } from "../draws/allocate.js";
 import type { Rules } from "../levels.js";
-import { invalid, phrase, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import {
   FIRST_DRAW,
@@ -83,7 +83,7 @@ export function settleNumber(
   context: CommandContext,
 ): Settlement | Refused {
   const found = findNumber(state, named, context.rules);
-  if ("kind" in found) return found;
+  if (isRefused(found)) return found;
   const { prefix, period, scopeKey } = named;
   const { sequence, series, slot, name, day } = found;
   const { mark, first: counter } = slot;

@@ -7,7 +7,7 @@ import { indexInAudit, planAllocation, takeNumbers } from "../draws/allocate.js"
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
 import { type ChangePosition, isSamePosition, type Stretch, stateOf, stretchesOf } from "../slots/slots.js";
@@ -175,7 +175,7 @@ function confirmLate(
   if (refusal !== undefined) return refusal;
   const wanted = { prefix, count, contiguous: true, scope, documentDate: "" };
   const allocation = planAllocation(state, wanted, { scope, decomposed, provenance }, context);
-  if ("kind" in allocation) return allocation;
+  if (isRefused(allocation)) return allocation;
   const taken = takeNumbers(state, allocation, wanted, context, { state: "confirmed", freeAt: 0 });
   const drawn = reservedNumbers(taken, context);
   const { ranges } = drawn;

@@ -7,8 +7,7 @@ import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/perio
 import { ungrantedParts } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
-import type { Refused } from "../refusal.js";
-import { phrase } from "../refusal.js";
+import { isRefused, phrase, type Refused } from "../refusal.js";
 import { BEFORE_ALL_DAYS, reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_DAYS, type NumberRange, planReset, type Series } from "../state/series.js";
 import type { SkippedDay, SlotMark } from "../state/slot-mark.js";
@@ -124,7 +123,7 @@ export function frozenResetRefusal(
   const { newValue, rules } = reset;
   // Planned as if forced, so that the caller isn't told to try force in vain.
   const plan = planReset(sequence.definition, found, floor, { ...reset, force: true });
-  if (!rules.hardCloseFreezes || "kind" in plan || plan.isNewSeries) return undefined;
+  if (!rules.hardCloseFreezes || isRefused(plan) || plan.isNewSeries) return undefined;
   const { oldValue, newEpoch } = plan;
   const field = "newValue";
   if (!newEpoch) return frozenGapRefusal(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });

@@ -3,6 +3,7 @@ import t from "tap";
 import type { Command, ScopeValues } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { changeDefinition } from "../../../src/sequence/definition-checks/validate.js";
+import { isRefused } from "../../../src/sequence/refusal.js";
 import { holds } from "../holds.js";
 import { batch, configure, DAY_MS, draw, fullNumbers, reset, World } from "../world.js";
 
@@ -201,7 +202,7 @@ const COHERENT = TEMPLATES.flatMap((template) =>
       [1, 4].map((fiscalYearStart): DefinitionChange => ({ template, resetRule, scope, fiscalYearStart })),
     ),
   ),
-).filter((candidate) => !("kind" in changeDefinition("P", undefined, candidate, 0)));
+).filter((candidate) => !isRefused(changeDefinition("P", undefined, candidate, 0)));
 
 const change: fc.Arbitrary<DefinitionChange> = fc.record(
   {

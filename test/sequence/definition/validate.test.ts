@@ -5,17 +5,18 @@ import {
   defaultDefinition,
 } from "../../../src/sequence/definition/definition.js";
 import { changeDefinition } from "../../../src/sequence/definition-checks/validate.js";
+import { isRefused } from "../../../src/sequence/refusal.js";
 import type { Refused } from "../../../src/sequence/result.js";
 
 function changed(change: DefinitionChange, current?: Definition): Definition {
   const definition = changeDefinition("INV", current, change, 1000);
-  if ("kind" in definition) throw new Error(definition.detail);
+  if (isRefused(definition)) throw new Error(definition.detail);
   return definition;
 }
 
 function refusedField(change: DefinitionChange, current?: Definition): string {
   const outcome = changeDefinition("INV", current, change, 1000);
-  if (!("kind" in outcome)) return "accepted";
+  if (!isRefused(outcome)) return "accepted";
   const { code, field }: Refused = outcome;
   return code === "VALIDATION_ERROR" ? field : code;
 }

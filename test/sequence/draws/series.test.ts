@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { NEWEST_RULES } from "../../../src/sequence/levels.js";
+import { isRefused } from "../../../src/sequence/refusal.js";
 import { runOf } from "../../../src/sequence/slots/slots.js";
 import {
   appendRange,
@@ -101,7 +102,7 @@ class StoredSeries {
       force,
       rules: NEWEST_RULES,
     });
-    if ("kind" in plan) return plan;
+    if (isRefused(plan)) return plan;
     moveCounter(this.series, newValue, plan.newEpoch, (run) => this.sealed.push(run));
     if (plan.newEpoch) this.sealed = [];
     this.#exists = true;
@@ -206,7 +207,7 @@ t.test("every counter value in an epoch has exactly one state: issued, skipped o
         if ("step" in operation) run.slots.step = operation.step;
         else if ("to" in operation) {
           const plan = run.reset(operation.to, operation.force);
-          if (!("kind" in plan) && plan.newEpoch) issued = new Set();
+          if (!isRefused(plan) && plan.newEpoch) issued = new Set();
         } else {
           for (const counter of run.draw(operation.draw)) {
             if (issued.has(counter)) throw new Error(`${counter} was issued twice in an epoch`);

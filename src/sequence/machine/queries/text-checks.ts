@@ -6,6 +6,7 @@ import { dateText } from "../../definition/template/date-tokens.js";
 import { resolveDrawTarget } from "../../draws/select-series.js";
 import { NEWEST_RULES } from "../../levels.js";
 import type { Found, FoundNumber, OtherText, Query } from "../../query.js";
+import { isRefused } from "../../refusal.js";
 import { drawnAfter, drawnBefore } from "../../report/between.js";
 import { hasSlot, runFrom } from "../../slots/slots.js";
 import type { Sequence } from "../../state/ledger.js";
@@ -52,7 +53,7 @@ export class TextChecks {
     for (const [command, { first, count, documentDate, scope: given }] of commands.entries()) {
       const scope = normalizedScope({ scope: given }, NEWEST_RULES);
       const place = resolveDrawTarget(definition, template, { documentDate, scope }, now);
-      if ("kind" in place || hasOneText(sequence, place.date)) continue;
+      if (isRefused(place) || hasOneText(sequence, place.date)) continue;
       const { period, scopeKey, date } = place;
       const { step } = definition;
       const listed = { first, last: first + (count - 1) * step, step, definition, date, scope };

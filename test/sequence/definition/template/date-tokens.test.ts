@@ -19,6 +19,7 @@ import { changeDefinition } from "../../../../src/sequence/definition-checks/val
 import { readNumber } from "../../../../src/sequence/format/parse.js";
 import { numberRenderer } from "../../../../src/sequence/format/render.js";
 import { MESSAGES } from "../../../../src/sequence/messages.js";
+import { isRefused } from "../../../../src/sequence/refusal.js";
 import { seriesRefusal } from "../../../../src/sequence/state/series-identity.js";
 import { holds } from "../../holds.js";
 import { NOWHERE } from "../../world.js";
@@ -27,7 +28,7 @@ const APRIL_6 = { fiscalYearStart: 4, fiscalYearStartDay: 6 };
 
 function defined(change: DefinitionChange): Definition {
   const definition = changeDefinition("INV", undefined, change, 0);
-  if ("kind" in definition) throw new Error(definition.detail);
+  if (isRefused(definition)) throw new Error(definition.detail);
   return definition;
 }
 

@@ -7,6 +7,7 @@ import { CHECKS } from "../../../../src/sequence/definition/template/check-digit
 import { changeDefinition } from "../../../../src/sequence/definition-checks/validate.js";
 import { NumberRenderers, numberRenderer } from "../../../../src/sequence/format/render.js";
 import { MESSAGES } from "../../../../src/sequence/messages.js";
+import { isRefused } from "../../../../src/sequence/refusal.js";
 import { holds } from "../../holds.js";
 import { NOWHERE } from "../../world.js";
 
@@ -15,7 +16,7 @@ const SCOPE = { site: "HQ", partition: "EU", documentType: "CN" };
 
 function defined(prefix: string, change: DefinitionChange): Definition {
   const definition = changeDefinition(prefix, undefined, change, 0);
-  if ("kind" in definition) throw new Error(definition.detail);
+  if (isRefused(definition)) throw new Error(definition.detail);
   return definition;
 }
 
