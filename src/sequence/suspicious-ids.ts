@@ -1,0 +1,65 @@
+/** What each kind of id looks like, as the end of "… looks like". Any of them can be a real id, so they only cause warnings. */
+export const SUSPICIOUS_IDS = {
+  expression: "an unevaluated expression",
+  no_value: 'a spelling of "no value"',
+  bare_prefix: "a prefix with nothing after it",
+  rounded: "a number that a spreadsheet has rounded",
+} as const;
+
+export type SuspiciousId = keyof typeof SUSPICIOUS_IDS;
+
+/** The kind of mistake that probably produced this document id, and would give other documents the same one. */
+export function suspiciousId(id: string): SuspiciousId | undefined {
+  if (id === "" || hasUuidShape(id)) return undefined;
+  const text = id.trim();
+  if (NO_VALUE.test(text)) return "no_value";
+  if (EXPRESSION.test(text)) return "expression";
+  if (ROUNDED.test(text)) return "rounded";
+  return isBarePrefix(text) ? "bare_prefix" : undefined;
+}
+
+/** Every draw comes through here, so the usual id meets no pattern. The all-zero UUID has the version 0. */
+function hasUuidShape(id: string): boolean {
+  return id.length === 36 && id[8] === "-" && id[13] === "-" && id[18] === "-" && id[23] === "-" && id[14] !== "0";
+}
+
+function anyOf(...patterns: readonly RegExp[]): RegExp {
+  return new RegExp(patterns.map(({ source }) => source).join("|"));
+}
+
+const NO_VALUE = anyOf(
+  /(undefined|null|None)$/,
+  // Short words need a separator before them, since a random id can end in any three letters.
+  /(^|[\W_])(undefined|UNDEFINED|null|Null|NULL|none|None|NONE|nil|NIL|NaN|nan|N\/A|n\/a)[)>\]}"']?$/,
+  /^(NA|[Ff]alse|FALSE|\\N|""|''|\[\])$|<(NA|no value)>$/,
+  // A spreadsheet's errors, in any language: #REF!, #NAME?, #DIV/0!, #NV, and a column that is too narrow.
+  /#¡?[A-Z/0]{3,12}[!?]$|^#(NV|N\/[BD]|#+)$/,
+  /0{8}(-0000){4}0{8}[)}]?$|(^|[\W_])0{32}$/,
+);
+
+const EXPRESSION = anyOf(
+  // {{ id }}, ${id}, #{id}, @{id}, {!Id}, {% id %}, <%= id %>, $(id)
+  /\{[{%!]|[$#@%]\{|<%|\$\(/,
+  // {}, {0}, {row.id}, <id>. A UUID in braces has dashes or digits, and a mail's <id@host> has an @.
+  /\{(\d?|\$?[A-Za-z_][A-Za-z_.[\]'" ]{0,60})\}|<[A-Za-z_][A-Za-z_. -]{0,60}>/,
+  // $id, $json.id, %ID%, %s, and a formula
+  /(^|[-_:/ ])(\$[A-Za-z_][A-Za-z_.:]{0,60}|%[A-Za-z_]{1,60}%|%[sdv])$|^=[A-Z$]/,
+  // An object that was printed instead of its id, in JavaScript, Python and .NET
+  /\[object \w+\]|<(function|bound method|built-in|coroutine) | object at 0x|System\.(Object|Collections|Threading)\b/,
+);
+
+/** 1.28570E+18, 1,2857E+18 or 1E+18. Without a point or a plus sign, it could be hexadecimal. */
+const ROUNDED = /(^|[-_:/ ])\d([.,]\d+[Ee]\+?|[Ee]\+)\d{2,3}$/;
+
+const SEPARATORS = "-_:/#.|";
+const BETWEEN_WORDS = new RegExp(`[${SEPARATORS} ]+`);
+/** invoice, Invoice, creditNote, INV, INV2026 or 2026. */
+const WORD = /^(\p{Lu}{1,12}|\p{Lu}?\p{Ll}{2,16}(\p{Lu}\p{Ll}{3,12})?|\p{Lo}{1,12})?\d{0,4}$/u;
+const WORDS_MAX = 3;
+
+/** One random base64url id in 32 ends in a separator too, so the text before it must read as a few words. */
+function isBarePrefix(text: string): boolean {
+  if (text === "" || !SEPARATORS.includes(text.slice(-1))) return false;
+  const words = text.split(BETWEEN_WORDS).slice(0, -1);
+  return words.length <= WORDS_MAX && words.every((word) => WORD.test(word));
+}

@@ -1,0 +1,45 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: unevaluated templates are the subject
+import { createHash } from "node:crypto";
+import t from "tap";
+import { type SuspiciousId, suspiciousId } from "../../src/sequence/suspicious-ids.js";
+
+const ZERO = "00000000-0000-0000-0000-000000000000";
+const EXAMPLES: Record<SuspiciousId, readonly string[]> = {
+  expression: [
+    ...["{{ $json.id }}", "${id}", "#{id}", "{row.id}", "{0}", "{}", "<%= id %>", "$(uuidgen)", "$id", "%ID%", "%s"],
+    ...["[object Object]", "<function uuid4 at 0x7f3a>", "System.Object[]", "<invoice id>", "{!Invoice.Id}"],
+  ],
+  no_value: [
+    ...["undefined", "NULL", "None", "NaN", "nan", "#N/A", "#REF!", "#NAME?", "(null)", "<nil>", "<no value>"],
+    ...[ZERO, `{${ZERO}}`, ZERO.replaceAll("-", "")],
+  ],
+  bare_prefix: ["invoice-", "INV_", "creditNote:", "credit-1-", "INV/2026/", "Order # ", "счёт-", "-"],
+  rounded: ["1.28570E+18", "1,2857E+18", "1e+21", "1.2857E18"],
+};
+
+t.test("each kind of suspicious id is recognised, alone and after a prefix", async (t) => {
+  for (const [kind, ids] of Object.entries(EXAMPLES)) {
+    const missed = ids.flatMap((id) => [id, ` invoice-${id} `]).filter((id) => suspiciousId(id) !== kind);
+    t.same(missed, [], kind);
+  }
+});
+
+t.test("ordinary ids are not suspicious", async (t) => {
+  const ids = [
+    ...["", "7", "#1001", "nullable-1", "Hernan", "order-17-NA", "4711-2026-12-18T06:05:24.749Z", "1e18", "a%20b%20c"],
+    ...["gid://shopify/Order/450789469", "https://erp.example/invoices/17/", "<a1@mail.example>", '{"id":17}'],
+    ...["00000001-0000-0000-0000-000000000000", "9007199254740993001"],
+  ];
+  t.same(ids.filter(suspiciousId), []);
+});
+
+t.test("random ids in the usual encodings are not suspicious", async (t) => {
+  const ids = Array.from({ length: 10_000 }, (_, seed) => {
+    const bytes = createHash("sha256").update(String(seed)).digest();
+    const hex = bytes.toString("hex", 0, 16);
+    const uuid = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+    const short = [hex.slice(0, 8), bytes.toString("base64url").slice(0, 21), bytes.toString("base64", 0, 18)];
+    return [hex, `{${hex}}`, uuid, `{${uuid.toUpperCase()}}`, `invoice-${uuid}`, ...short];
+  });
+  t.same(ids.flat().filter(suspiciousId), []);
+});
