@@ -1,9 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
-import { SLOW_LINK_MS } from "./schedule.js";
-
-/** Held data arrives late, as with TCP over a network that comes back. A cut resets old and new connections. */
-export type LinkState = "open" | "held" | "slow" | "cut";
+import { type LinkState, Relay, type Route } from "./relay.js";
+import { type LinkShape, Wire } from "./wire.js";
 
 /** Returns the state of the link that carries data from one node to another. */
 export type Topology = (from: number, to: number) => LinkState;
@@ -13,11 +11,12 @@ export type Identify = (data: Buffer) => number | undefined;
 
 const HOST = "127.0.0.1";
 
-/** TCP proxies between the nodes, with a state for each direction of each link. */
+/** TCP proxies between the nodes, with a state and a shape for each direction of each link. */
 export class Network {
   readonly #servers: Server[] = [];
-  /** For each direction of each connection, the function that forwards what the topology allows. */
-  readonly #pumps = new Set<() => void>();
+  readonly #relays = new Set<Relay>();
+  readonly #wires = new Map<string, Wire>();
+  #shapes: (from: number, to: number) => LinkShape = () => ({});
   #topology: Topology = () => "open";
   /** The nodes that have opened or accepted a connection through a proxy. */
   readonly connectedNodes = new Set<number>();
@@ -32,8 +31,12 @@ export class Network {
         if (from !== undefined) this.connectedNodes.add(from).add(to);
       };
       // Until its caller is known, a connection is treated as the node's link to itself.
-      this.#forward(caller, callee, () => this.#topology(from ?? to, to), inspect);
-      this.#forward(callee, caller, () => this.#topology(to, from ?? to));
+      this.#forward(caller, callee, { ...this.#route(() => [from ?? to, to]), inspect });
+      this.#forward(
+        callee,
+        caller,
+        this.#route(() => [to, from ?? to]),
+      );
     });
     this.#servers.push(server);
     await once(server.listen(0, HOST), "listening");
@@ -43,7 +46,17 @@ export class Network {
   /** Applies to existing connections and to new ones. */
   set(topology: Topology): void {
     this.#topology = topology;
-    for (const pump of this.#pumps) pump();
+    for (const relay of this.#relays) relay.wake();
+  }
+
+  /** Gives the links a round trip and a bandwidth. It applies to all data that isn't on its way yet. */
+  shape(shapes: (from: number, to: number) => LinkShape): void {
+    this.#shapes = shapes;
+  }
+
+  /** How many bytes from one node have arrived at another, over all their connections. */
+  bytes(from: number, to: number): number {
+    return this.#wire(from, to).bytes;
   }
 
   async close(): Promise<void> {
@@ -52,36 +65,20 @@ export class Network {
     await Promise.all(closed);
   }
 
-  #forward(source: Socket, sink: Socket, state: () => LinkState, inspect?: (data: Buffer) => void): void {
-    let waiting: Buffer | null = null;
-    let isDelayed = false;
-    const reset = () => {
-      source.destroy();
-      sink.destroy();
-    };
-    const pump = (isDue = false): void => {
-      waiting ??= source.read() as Buffer | null;
-      if (waiting !== null) inspect?.(waiting);
-      if (state() === "cut") reset();
-      if (sink.destroyed || isDelayed || state() === "held" || sink.writableNeedDrain) return;
-      if (waiting === null) {
-        if (source.readableEnded) sink.end();
-      } else if (state() === "slow" && !isDue) {
-        isDelayed = true;
-        setTimeout(() => {
-          isDelayed = false;
-          pump(true);
-        }, SLOW_LINK_MS);
-      } else {
-        sink.write(waiting);
-        waiting = null;
-        pump(isDue);
-      }
-    };
-    const wake = () => pump();
-    this.#pumps.add(wake);
-    source.on("readable", wake).on("end", wake);
-    source.on("error", reset);
-    sink.on("drain", wake).on("close", () => this.#pumps.delete(wake));
+  #wire(from: number, to: number): Wire {
+    const key = `${from}>${to}`;
+    const wire = this.#wires.get(key) ?? new Wire(() => (from === to ? {} : this.#shapes(from, to)));
+    this.#wires.set(key, wire);
+    return wire;
+  }
+
+  #route(ends: () => [from: number, to: number]): Route {
+    return { state: () => this.#topology(...ends()), wire: () => this.#wire(...ends()) };
+  }
+
+  #forward(source: Socket, sink: Socket, route: Route): void {
+    const relay = new Relay(source, sink, route);
+    this.#relays.add(relay);
+    sink.on("close", () => this.#relays.delete(relay));
   }
 }

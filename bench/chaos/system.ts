@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Request, Result } from "./history.js";
-import type { LinkState, Network } from "./network.js";
+import type { Network } from "./network.js";
+import type { LinkState } from "./relay.js";
 import type { FaultKind, PlannedFault } from "./schedule.js";
 
 /** How long a caller waits for one node, and for a call with all its retries. */

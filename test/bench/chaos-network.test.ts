@@ -24,7 +24,7 @@ async function connectedPair(t: Test) {
   });
   caller.write("from 1");
   await received(callee);
-  return { network, port, caller, callee };
+  return { network, server, port, caller, callee };
 }
 
 async function received(socket: Socket): Promise<string> {
@@ -84,4 +84,62 @@ t.test("a slow link delays data", async (t) => {
   caller.write("late");
   t.equal(await received(callee), "late");
   t.ok(performance.now() - sentAt >= SLOW_LINK_MS / 2);
+});
+
+async function receivedUntilEnd(socket: Socket): Promise<string> {
+  return (await socket.toArray()).join("");
+}
+
+t.test("a reply takes at least the round trip, and a new connection first waits for its handshake", async (t) => {
+  const { network, server, port, caller, callee } = await connectedPair(t);
+  network.shape(() => ({ roundTripMs: 40 }));
+  const echoMs = async (open: () => Socket) => {
+    const sentAt = performance.now();
+    await receivedUntilEnd(open().end("from 1"));
+    return performance.now() - sentAt;
+  };
+  callee.pipe(callee);
+  server.on("connection", (socket) => socket.pipe(socket));
+  t.ok((await echoMs(() => connect(port, HOST))) >= 80);
+  t.ok((await echoMs(() => caller)) >= 40);
+});
+
+t.test("the connections of a link share its bandwidth, and their bytes are counted and arrive in order", async (t) => {
+  const { network, server, port, caller, callee } = await connectedPair(t);
+  const second = connect(port, HOST).resume();
+  const [secondCallee] = (await once(server, "connection")) as [Socket];
+  network.shape(() => ({ bitsPerSecond: 4_000_000, queueMs: 20 }));
+  const text = `from 1 ${Array.from({ length: 10_000 }, (_, index) => index)}`;
+  const before = network.bytes(1, 2);
+  const sentAt = performance.now();
+  for (const socket of [caller, second]) socket.end(text);
+  t.same(await Promise.all([callee, secondCallee].map(receivedUntilEnd)), [text, text]);
+  t.ok(performance.now() - sentAt >= (2 * text.length) / 500);
+  t.same([network.bytes(1, 2) - before, network.bytes(2, 1)], [2 * text.length, 0]);
+});
+
+t.test("a full queue holds the sender back, but neither another connection nor the other direction", async (t) => {
+  const { network, server, port, caller, callee } = await connectedPair(t);
+  network.shape(() => ({ bitsPerSecond: 1_000_000 }));
+  // More than the kernel's buffers hold.
+  caller.write(Buffer.alloc(64_000_000));
+  await received(callee);
+  callee.write("back");
+  t.equal(await received(caller), "back");
+  connect(port, HOST)
+    .on("error", () => {})
+    .end("from 1");
+  const [secondCallee] = (await once(server, "connection")) as [Socket];
+  t.equal(await receivedUntilEnd(secondCallee), "from 1");
+  t.ok(network.bytes(1, 2) < 2_000_000);
+  t.ok(caller.writableNeedDrain);
+});
+
+t.test("a reset reaches the other end of a distant link", async (t) => {
+  const { network, caller, callee } = await connectedPair(t);
+  network.shape(() => ({ roundTripMs: 40 }));
+  const resetAt = performance.now();
+  caller.resetAndDestroy();
+  await closed(callee);
+  t.ok(performance.now() - resetAt >= 20);
 });

@@ -22,7 +22,7 @@ export async function localFolio(
   folder: string,
   nodeCount: number,
   env: (node: number) => NodeJS.ProcessEnv = () => ({}),
-): Promise<System & { readonly cluster: LocalCluster }> {
+): Promise<System & { readonly cluster: LocalCluster; readonly network: Network }> {
   const nodes = initialMemberIds(nodeCount);
   const ports = await freePorts(nodeCount, host);
   const network = new Network();
@@ -53,6 +53,7 @@ export async function localFolio(
     name: "Folio",
     description: `${nodeCount} processes with the default ${describeTimeouts(FOLIO_TIMEOUTS)}, called over REST and through the gRPC client.`,
     cluster,
+    network,
     crashes: async () => crashes,
     injectors: {
       ...localInjectors(cluster, network),
