@@ -1,4 +1,4 @@
-// A supply of numbers for a till that is sometimes offline. docs/documents.md shows how to define the sequence TILL.
+// A supply of numbers for a till that is sometimes offline. docs/recipes.md shows how to define the sequence TILL.
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";

@@ -62,8 +62,7 @@ t.test("every message that the pages on troubleshooting and disasters quote exis
     .join(VALUE);
   const quotes = findQuotes(readFileSync(join(root, "docs/troubleshooting.md"), "utf8"));
   t.ok(quotes.length > 30, `${quotes.length} quotes`);
-  const disasters = readFileSync(join(root, "docs/operations/disasters.md"), "utf8");
-  const reasons = findQuotes(disasters);
+  const reasons = findQuotes(readFileSync(join(root, "docs/reference/recovery.md"), "utf8"));
   t.ok(reasons.length > 5, `${reasons.length} reasons to wait`);
   const outdated = [...quotes, ...reasons].flatMap((quote) =>
     findMissing(quote, strings).map((part) => `"${part}" in: ${quote}`),

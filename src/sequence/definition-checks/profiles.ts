@@ -100,7 +100,7 @@ const consecutive = (look: Look, ...demands: readonly Demand[]): Profile => ({
 });
 const upTo = (last: number, profile: Profile): Profile => ({ ...profile, last });
 
-/** Each rule, and where it was read, is in docs/reference/profile-sources.md. */
+/** Each rule, and where it was read, is in profile-sources.md. */
 const PROFILES: Readonly<Record<ProfileName, Profile>> = {
   free: { demands: [], isConsecutive: false, look: PLAIN },
   mexico: {

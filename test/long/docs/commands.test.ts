@@ -100,6 +100,7 @@ const BEFORE: Readonly<Record<string, string>> = {
   "docs/api.md":
     "for prefix in INV INVV SG SG SG SG SG SG SG SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done",
   "docs/audit.md": "for day in 1 2 3; do curl localhost:8080/api/v1/next/INV; done; folio export INV invoices.ndjson",
+  "docs/recipes.md": "curl localhost:8080/api/v1/next/INV",
   "docs/reference/profiles.md": "curl localhost:8080/api/v1/next/NFE",
   "docs/reference/older-services.md": `echo '{"products":{},"metadata":{}}' > inventory.json`,
   "docs/shop/stock.md": `printf '%s\\n' 'sku,name,stock,price,location,supplier,reorder level' 'LAMP-1,Lamp,10,39.90,Shelf 3,Lux Ltd,5' > products.csv`,

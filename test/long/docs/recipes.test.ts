@@ -14,7 +14,7 @@ import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
-const PAGE = "docs/documents.md";
+const PAGE = "docs/recipes.md";
 
 interface TillNumbers {
   refill(count: number): Promise<void>;
