@@ -10,7 +10,7 @@ export {
   type PlanKeeper,
   type RecoveryPlan,
 } from "./offline/data-folders.js";
-export { commandsOf, decodeEntries, encodeEntries, type JournalMark, markAt, markUpTo } from "./offline/entries.js";
+export { type BlockId, blockIdAt, blockIdUpTo, commandsOf, decodeEntries, encodeEntries } from "./offline/entries.js";
 export { loadBackup } from "./offline/load-backup.js";
 export { MemoryReplica } from "./offline/memory-replica.js";
 export { type OfflineOptions, OfflineReplica } from "./offline/offline-replica.js";

@@ -44,10 +44,10 @@ t.test("bugs injected into a copy of the source are detected", async (t) => {
 });
 
 for (const [bug, kind] of [
-  ["ignored mark", "droppedCommit"],
+  ["ignored flag", "droppedCommit"],
   ["deposed leader", "droppedVote"],
 ] as const) {
-  for (const nodeCount of bug === "ignored mark" ? [3, 5] : [3]) {
+  for (const nodeCount of bug === "ignored flag" ? [3, 5] : [3]) {
     t.test(`the tests detect a lost entry after a log's end is dropped: ${bug}, ${nodeCount} nodes`, async (t) => {
       const settings = { target: "leader", writes: 1, end: "damaged", entries: 1, awayMs: 3000 };
       const faults = [{ atMs: 5000, kind, settings }];

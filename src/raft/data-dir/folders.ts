@@ -9,7 +9,7 @@ import { StorageFailure } from "../storage/log-store.js";
 import { nodeOf } from "../storage/store-identity.js";
 import { isStoreName } from "./identity.js";
 import { BEFORE_RESTORE, ownNames, SET_ASIDE } from "./known-files.js";
-import { MARKS } from "./markers.js";
+import { MARKERS } from "./markers.js";
 
 // Checks and moves the folders of stopped nodes.
 
@@ -71,7 +71,7 @@ export async function requireUnused(dataDir: string): Promise<void> {
  * would start from an incomplete log.
  */
 export function asideOrder(names: readonly string[]): readonly string[] {
-  const rank = (name: string) => (MARKS.includes(name) ? 2 : name === "log" ? 1 : 0);
+  const rank = (name: string) => (MARKERS.includes(name) ? 2 : name === "log" ? 1 : 0);
   return names.toSorted((left, right) => rank(left) - rank(right));
 }
 
@@ -132,11 +132,11 @@ export async function findOwner(dataDir: string, entries: readonly string[]): Pr
   return undefined;
 }
 
-async function ownerOfStore(directory: string, marksDroppedEnd: boolean): Promise<number | undefined> {
+async function ownerOfStore(directory: string, flagsDroppedEnd: boolean): Promise<number | undefined> {
   try {
     // Otherwise LevelDB would create a new store in the folder.
     if (!(await databaseExists(directory))) return undefined;
-    const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20, marksDroppedEnd });
+    const disk = await LevelDisk.open({ directory, writeBufferBytes: 1 << 20, cacheBytes: 1 << 20, flagsDroppedEnd });
     try {
       return nodeOf(disk);
     } finally {

@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { DATA_DIR } from "../offline/data-folders.js";
 import { CLAIM, isStoreName } from "./identity.js";
-import { MARKS } from "./markers.js";
+import { MARKERS } from "./markers.js";
 
 /** The prefix of the folders in which a repair keeps old data. Nodes ignore them. */
 export const SET_ASIDE = "set-aside-";
@@ -32,6 +32,6 @@ export function replacedDataVeto(dataDir: string): string {
  * be unreadable, and is never opened, moved or counted.
  */
 export function ownNames(names: readonly string[]): readonly string[] {
-  const files = [CLAIM, ...MARKS].flatMap((name) => [name, `${name}.partial`]);
+  const files = [CLAIM, ...MARKERS].flatMap((name) => [name, `${name}.partial`]);
   return names.filter((name) => isStoreName(name) || files.includes(name) || name.startsWith(SET_ASIDE));
 }

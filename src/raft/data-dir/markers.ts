@@ -12,10 +12,10 @@ const RESTORING = "restoring";
 const RECOVERING = "recovering";
 
 /** Files that mark the stores as incomplete. They are deleted after the stores. */
-export const MARKS: readonly string[] = [RESTORING, RECOVERING];
+export const MARKERS: readonly string[] = [RESTORING, RECOVERING];
 
 const RECOVERY_TEXT = /^folio recovery format=1 known-until=(0|[1-9]\d{0,15}) safety-distance=(0|[1-9]\d{0,9})\n$/;
-/** Longer than any valid mark. */
+/** Longer than any valid marker. */
 const SHOWN_MAX = 100;
 
 /** Whether a restore into the directory is under way, or was interrupted. */
@@ -32,7 +32,7 @@ export async function markRestoring(dataDir: string): Promise<void> {
 
 /** Removes the restore marker durably. */
 export async function unmarkRestoring(dataDir: string): Promise<void> {
-  await removeMark(dataDir, RESTORING);
+  await removeMarker(dataDir, RESTORING);
 }
 
 /** @throws StorageFailure if the stores are being filled, or recovered, or that was interrupted */
@@ -68,11 +68,11 @@ export async function planKeeperIn(dataDir: string): Promise<PlanKeeper> {
   return {
     interrupted: await readPlan(dataDir),
     keep: (plan) => writePlan(dataDir, plan),
-    drop: () => removeMark(dataDir, RECOVERING),
+    drop: () => removeMarker(dataDir, RECOVERING),
   };
 }
 
-/** @throws StorageFailure DAMAGED if the mark is there and cannot be understood */
+/** @throws StorageFailure DAMAGED if the marker is there and cannot be understood */
 async function readPlan(dataDir: string): Promise<RecoveryPlan | undefined> {
   const path = join(dataDir, RECOVERING);
   let text: string;
@@ -97,7 +97,7 @@ async function writePlan(dataDir: string, { knownUntil, safetyDistance }: Recove
   await writeFileAtomic(join(dataDir, RECOVERING), text);
 }
 
-async function removeMark(dataDir: string, name: string): Promise<void> {
+async function removeMarker(dataDir: string, name: string): Promise<void> {
   await rm(join(dataDir, name), { force: true });
   await syncDirectory(dataDir);
 }

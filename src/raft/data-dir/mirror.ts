@@ -1,10 +1,10 @@
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { MARK_FILE, readMark, writeMark } from "../storage/leveldb/mark.js";
+import { FLAG_FILE, readFlag, writeFlag } from "../storage/leveldb/flag.js";
 import { isClaim } from "../storage/leveldb/process-lock.js";
 import { CLAIM, isStoreName } from "./identity.js";
-import { MARKS } from "./markers.js";
+import { MARKERS } from "./markers.js";
 
 /** LevelDB's tables, which it never modifies: it only creates and unlinks them. */
 const TABLE = /\.(ldb|sst)$/;
@@ -23,7 +23,7 @@ export async function onMirror<Result>(dataDir: string, run: (mirror: string) =>
   try {
     for (const entry of await readdir(dataDir, { withFileTypes: true })) {
       const [from, to] = [join(dataDir, entry.name), join(mirror, entry.name)];
-      if (entry.name === CLAIM || MARKS.includes(entry.name)) await copyFile(from, to);
+      if (entry.name === CLAIM || MARKERS.includes(entry.name)) await copyFile(from, to);
       else if (isStoreName(entry.name)) await mirrorStore(from, to);
     }
     return await run(mirror);
@@ -34,11 +34,11 @@ export async function onMirror<Result>(dataDir: string, run: (mirror: string) =>
 
 async function mirrorStore(from: string, to: string): Promise<void> {
   await mkdir(to);
-  // Read instead of copied, because an unreadable mark counts too.
-  const droppedEnd = await readMark(from);
-  if (droppedEnd !== undefined) await writeMark(to, droppedEnd);
+  // Read instead of copied, because an unreadable flag counts too.
+  const droppedEnd = await readFlag(from);
+  if (droppedEnd !== undefined) await writeFlag(to, droppedEnd);
   for (const entry of await readdir(from, { withFileTypes: true })) {
-    if (!entry.isFile() || UNREAD.test(entry.name) || isClaim(entry.name) || entry.name === MARK_FILE) continue;
+    if (!entry.isFile() || UNREAD.test(entry.name) || isClaim(entry.name) || entry.name === FLAG_FILE) continue;
     const [source, target] = [resolve(from, entry.name), join(to, entry.name)];
     // On Windows, only administrators can create symlinks.
     if (TABLE.test(entry.name)) await symlink(source, target).catch(() => copyFile(source, target));

@@ -9,7 +9,7 @@ import type { StateStore } from "../storage/state-store.js";
 // Encodes entries for an archive, and identifies a history.
 
 /** Identifies a block of the journal, and with it the whole history up to there. */
-export interface JournalMark {
+export interface BlockId {
   readonly index: LogIndex;
   /** The block's time, in ms since the epoch. */
   readonly time: number;
@@ -19,8 +19,8 @@ export interface JournalMark {
   readonly entryHash: string;
 }
 
-/** The mark of the block at exactly this index; undefined if that entry left none. */
-export function markAt(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+/** The id of the block at exactly this index; undefined if that entry left none. */
+export function blockIdAt(state: Pick<StateStore, "get">, index: LogIndex): BlockId | undefined {
   const bytes = state.get(journalKey(index));
   if (bytes === undefined) return undefined;
   const { time, payload } = JournalBlock.decode(bytes);
@@ -28,11 +28,11 @@ export function markAt(state: Pick<StateStore, "get">, index: LogIndex): Journal
   return { index, time, journalHash, entryHash: hash("sha256", payload, "hex").slice(0, 16) };
 }
 
-/** The mark of the newest block up to `index`. Only elections and membership changes leave no block. */
-export function markUpTo(state: Pick<StateStore, "get">, index: LogIndex): JournalMark | undefined {
+/** The id of the newest block up to `index`. Only elections and membership changes leave no block. */
+export function blockIdUpTo(state: Pick<StateStore, "get">, index: LogIndex): BlockId | undefined {
   for (let at = index; at > 0; at--) {
-    const mark = markAt(state, at);
-    if (mark !== undefined) return mark;
+    const block = blockIdAt(state, at);
+    if (block !== undefined) return block;
   }
   return undefined;
 }

@@ -13,7 +13,7 @@ import { NEWEST_LEVEL } from "../state-machine/feature-levels.js";
 import { ReplicatedState } from "../state-machine/replicated-state.js";
 import type { Machine } from "../state-machine/state-machine.js";
 import { LoneSession } from "./lone-session.js";
-import { ENTRIES_PER_READ, endOf, FLUSH_BYTES, flush, type Stores, unmark, writeLog } from "./stores.js";
+import { clearFlag, ENTRIES_PER_READ, endOf, FLUSH_BYTES, flush, type Stores, writeLog } from "./stores.js";
 
 export interface OfflineOptions {
   readonly nodeId: NodeId;
@@ -95,7 +95,7 @@ export class OfflineReplica {
     const more = { hardState: { term, votedFor: this.#nodeId }, ...(cut && { base: cut }) };
     await this.#append({ kind: "configuration", configuration }, term, more);
     // The new cluster is defined by this log, so a dropped end held none of its entries.
-    if (log.recovery.droppedEnd !== undefined) await unmark(log);
+    if (log.recovery.droppedEnd !== undefined) await clearFlag(log);
     return configuration;
   }
 

@@ -17,9 +17,9 @@ export function writeLog(log: LogStore, write: LogWrite): Promise<void> {
 }
 
 /** @throws StorageFailure WRITE_FAILED */
-export function unmark(log: LogStore): Promise<void> {
+export function clearFlag(log: LogStore): Promise<void> {
   return new Promise((resolve, reject) => {
-    log.unmark((failure) => (failure === undefined ? resolve() : reject(failure)));
+    log.clearFlag((failure) => (failure === undefined ? resolve() : reject(failure)));
   });
 }
 

@@ -20,7 +20,7 @@ export interface LogRecovery {
   /** True if nothing was ever written. A store that isn't empty may have voted. */
   readonly empty: boolean;
   /**
-   * The log's mark: this or an earlier open dropped the end of the log, and `unmark` hasn't been called since. The end
+   * The log's flag: this or an earlier open dropped the end of the log, and `clearFlag` hasn't been called since. The end
    * may have held acknowledged entries, a vote or a membership change.
    */
   readonly droppedEnd: DroppedEnd | undefined;
@@ -63,10 +63,10 @@ export interface LogStore {
    */
   read(first: LogIndex, last: LogIndex): Entry[];
   /**
-   * Removes the mark (`LogRecovery.droppedEnd`) durably, if there is one, then calls `done` exactly once, never
+   * Removes the flag (`LogRecovery.droppedEnd`) durably, if there is one, then calls `done` exactly once, never
    * synchronously. It may run beside a write, and its failure doesn't affect writes.
    */
-  unmark(done: (failure: StorageFailure | undefined) => void): void;
-  /** Resolves after every `write` and `unmark` in flight has called back. */
+  clearFlag(done: (failure: StorageFailure | undefined) => void): void;
+  /** Resolves after every `write` and `clearFlag` in flight has called back. */
   close(): Promise<void>;
 }

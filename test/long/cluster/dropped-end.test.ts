@@ -2,7 +2,7 @@ import { cpSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { MARK_FILE } from "../../../src/raft/storage/leveldb/mark.js";
+import { FLAG_FILE } from "../../../src/raft/storage/leveldb/flag.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { type Damage, damageLog } from "../../cluster/harness/corrupt-log.js";
 import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
@@ -16,7 +16,7 @@ const VERSION_0_11 = "825b8bbd";
 
 const numberOf = (counter: number) => `SG${String(counter).padStart(6, "0")}`;
 const folderOf = (dataDir: string, id: number) => join(dataDir, `node-${id}`);
-const isMarked = (dataDir: string, id: number) => existsSync(join(folderOf(dataDir, id), "log", MARK_FILE));
+const isFlagged = (dataDir: string, id: number) => existsSync(join(folderOf(dataDir, id), "log", FLAG_FILE));
 
 async function readiness(cluster: LocalCluster, id: number): Promise<string> {
   return fetch(`${cluster.rest(id)}/ready`).then(
@@ -66,7 +66,7 @@ for (const damage of ["flipEnd", "cutEnd", "zeroEnd"] as const) {
     await started;
     t.equal(await agreedLeader(cluster), holder);
     t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 1));
-    await until(() => !isMarked(dataDir, damaged));
+    await until(() => !isFlagged(dataDir, damaged));
     t.notMatch(await readiness(cluster, damaged), "warning");
   });
 }
@@ -100,7 +100,7 @@ t.test("a cluster's only member continues after a cut write, and doctor shows it
 
 const skip = !hasCommit(VERSION_0_11) && "this checkout lacks the history";
 t.test(
-  "a marked node waits for nodes of 0.11.0, and its mark doesn't keep 0.11.0 from starting",
+  "a flagged node waits for nodes of 0.11.0, and its flag doesn't keep 0.11.0 from starting",
   { skip },
   async (t) => {
     let command: readonly string[] | undefined = commandOfVersion(VERSION_0_11);
@@ -123,7 +123,7 @@ t.test(
     await restart(damaged, true);
     await until(async () => (await readiness(cluster, damaged)).includes("No leader is known"));
     await cluster.kill(damaged);
-    t.ok(isMarked(dataDir, damaged));
+    t.ok(isFlagged(dataDir, damaged));
 
     await restart(damaged, false);
     await restart(lagging, true);
@@ -131,6 +131,6 @@ t.test(
     await restart(holder, true);
     await cluster.ready(damaged);
     t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 1));
-    await until(() => !isMarked(dataDir, damaged));
+    await until(() => !isFlagged(dataDir, damaged));
   },
 );

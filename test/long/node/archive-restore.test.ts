@@ -155,7 +155,7 @@ t.test("a digest mismatch with the archive stops a restore, but not the running 
   const id = (await readCatalog(target)).clusters[0]?.id ?? "";
   const segment = (await listSegments(target, id, 0)).at(-1);
   if (segment === undefined) throw new Error("there is no segment");
-  const { key } = nameSegment(id, { ...segment, mark: { ...segment.mark, journalHash: "0".repeat(32) } });
+  const { key } = nameSegment(id, { ...segment, block: { ...segment.block, journalHash: "0".repeat(32) } });
   await target.write(key, [encodeSegment(key, await readSegment(target, segment))]);
   await rm(join(world.archive, segment.key));
 

@@ -287,7 +287,7 @@ t.test(
         read: (first, last) => log.read(first, last),
         write: (_, done) => setImmediate(done, full),
         bootstrap: (_, done) => setImmediate(done, full),
-        unmark: (done) => setImmediate(done, full),
+        clearFlag: (done) => setImmediate(done, full),
         close: () => log.close(),
       },
       state,

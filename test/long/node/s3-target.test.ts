@@ -14,7 +14,7 @@ import { checkTarget } from "../../node/recovery/archive/target-contract.js";
 /** Longer than any other request may be silent. */
 const ASSEMBLY_MS = 6500;
 const ID = "c".repeat(32);
-const markAt = (index: number) => ({ index, time: index, journalHash: "a".repeat(32), entryHash: "b".repeat(16) });
+const blockIdAt = (index: number) => ({ index, time: index, journalHash: "a".repeat(32), entryHash: "b".repeat(16) });
 
 t.test("a large object uploads successfully even when the S3 server is slow to assemble its parts", async (t) => {
   const { hooks, target } = await mockS3(t);
@@ -83,10 +83,10 @@ t.test("a restore reads a directory bucket that has unfinished uploads", async (
 t.test("pruning leaves locked objects for later, but reports other refusals", async (t) => {
   const { target, hooks } = await mockS3(t);
   for (const index of [10, 1500, 5000]) {
-    await target.write(nameFull(ID, 1, { index, takenAt: index, mark: markAt(index) }).key, []);
+    await target.write(nameFull(ID, 1, { index, takenAt: index, block: blockIdAt(index) }).key, []);
   }
   for (const index of [900, 1600, 2500, 3500, 5100]) {
-    await target.write(nameSegment(ID, { first: index, base: 10, mark: markAt(index) }).key, []);
+    await target.write(nameSegment(ID, { first: index, base: 10, block: blockIdAt(index) }).key, []);
   }
   const cluster = async () => (await readCatalog(target)).clusters[0] ?? Promise.reject(new Error("it is gone"));
   let refusals = 0;

@@ -34,7 +34,7 @@ t.test("a flipped bit in any storage file is detected, has no effect, or loses a
     if (result !== "shortened") continue;
     t.match(file, /\.log$/, "data is only lost from the write-ahead log, where a flip looks like a torn write");
     t.equal(lost, 1);
-    t.equal(droppedEnd !== undefined, store === "log", "a log that lost its last write is marked");
+    t.equal(droppedEnd !== undefined, store === "log", "a log that lost its last write is flagged");
   }
   t.ok(outcomes.some(({ result }) => result === "refused"));
 });

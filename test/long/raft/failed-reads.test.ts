@@ -167,7 +167,7 @@ t.test("a node starts without room for a copy of its log, and without symbolic l
   t.match(startWith(original, "log", { FAIL_SYMLINK: EIO }), /^OPEN_FAILED/, "a failing disk gets no unguarded replay");
   await flipInLastRecord(join(original, "log"));
   t.equal(startWith(original, "log", { FAIL_SYMLINK: EPERM }), "started");
-  t.match(await found(original), '"droppedEnd":"damaged"', "the mark needs no lock");
+  t.match(await found(original), '"droppedEnd":"damaged"', "the flag needs no lock");
 });
 
 const KILLS: readonly (Case & { readonly store: string })[] = [

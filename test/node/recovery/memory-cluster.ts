@@ -12,7 +12,7 @@ import { readLater } from "../../../src/node/recovery/rebuild/later-history.js";
 import { OfflineNode } from "../../../src/node/recovery/rebuild/offline-node.js";
 import { loadState, restoreStores } from "../../../src/node/recovery/rebuild/restore-stores.js";
 import type { Configuration, Position } from "../../../src/raft/core/types.js";
-import { markUpTo } from "../../../src/raft/offline/entries.js";
+import { blockIdUpTo } from "../../../src/raft/offline/entries.js";
 import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { eachRow } from "../../../src/raft/state-machine/row-scan.js";
@@ -118,12 +118,12 @@ export async function archiveOf(ends: readonly Backup[]): Promise<Archive> {
   for (const end of ends) {
     const { state } = await load(end);
     const { cluster, position, time } = end;
-    const mark = markUpTo(state, position.index);
-    if (mark === undefined) throw new Error("an archive needs a journal");
+    const block = blockIdUpTo(state, position.index);
+    if (block === undefined) throw new Error("an archive needs a journal");
     const restore = new SequenceMachine(state).tables.restore();
     const { clusters } = await readCatalog(target);
     await markLineage(target, { clusterId: cluster.id, restore, appliedIndex: position.index, state }, clusters);
-    await target.write(nameFull(cluster.id, 1, { index: position.index, takenAt: time, mark }).key, fileOf(end));
+    await target.write(nameFull(cluster.id, 1, { index: position.index, takenAt: time, block }).key, fileOf(end));
   }
   return { target, catalog: await readCatalog(target) };
 }

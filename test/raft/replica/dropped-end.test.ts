@@ -11,7 +11,7 @@ import {
   MINUTE_MS,
   reasonOf,
   start,
-  untilUnmarked,
+  untilUnflagged,
   warningOf,
 } from "./harness/dropped-end.js";
 import { readyCluster, type VirtualCluster, type VirtualNode } from "./harness/virtual-cluster.js";
@@ -31,63 +31,63 @@ for (const end of ENDS) {
     for (const isLeaderHit of [false, true]) {
       const who = `${isLeaderHit ? "leader" : "follower"} of ${size} nodes`;
       t.test(`a ${who} with a ${end} end elects no lagging node while the others are away`, async (t) => {
-        const { cluster, marked, lagging, holders } = await loseLastDraw(end, { size, isLeaderHit });
-        await start(marked, ...lagging);
+        const { cluster, flagged, lagging, holders } = await loseLastDraw(end, { size, isLeaderHit });
+        await start(flagged, ...lagging);
         cluster.time.advance(MINUTE_MS - 1000);
         t.notOk(hasLeader(cluster));
-        t.match(marked.notices.join("\n"), /dropped .* from the end of its log/);
-        for (const { id } of holders) t.match(reasonOf(marked), new RegExp(`doesn't vote without .*node ${id}`));
+        t.match(flagged.notices.join("\n"), /dropped .* from the end of its log/);
+        for (const { id } of holders) t.match(reasonOf(flagged), new RegExp(`doesn't vote without .*node ${id}`));
         await start(...holders);
         cluster.untilReady();
-        untilUnmarked(cluster);
+        untilUnflagged(cluster);
         t.equal(draw(cluster, "next"), 3);
         t.same(cluster.settledLines(), ["first", "last", "next"]);
-        t.equal(warningOf(marked), "");
+        t.equal(warningOf(flagged), "");
       });
     }
   }
 }
 
 t.test("after a torn write, a node goes on without a missing voter after a minute, and keeps warning", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("torn");
-  await start(marked);
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("torn");
+  await start(flagged);
   cluster.time.advance(3 * MINUTE_MS);
-  t.equal(warningOf(marked), "", "the minute doesn't run while the node is alone");
+  t.equal(warningOf(flagged), "", "the minute doesn't run while the node is alone");
   await start(...lagging);
   const startedAt = cluster.time.nowMs;
   cluster.time.advance(1000);
-  t.match(reasonOf(marked), new RegExp(`without node ${holder.id}.*Start node ${holder.id}.*majority for 60 s`));
+  t.match(reasonOf(flagged), new RegExp(`without node ${holder.id}.*Start node ${holder.id}.*majority for 60 s`));
   cluster.time.until(() => hasLeader(cluster), MINUTE_MS);
   t.ok(cluster.time.nowMs - startedAt >= MINUTE_MS);
   cluster.untilReady();
-  untilUnmarked(cluster);
-  t.match(warningOf(marked), new RegExp(`went on without node ${holder.id}.*can repeat`));
-  await marked.restart();
+  untilUnflagged(cluster);
+  t.match(warningOf(flagged), new RegExp(`went on without node ${holder.id}.*can repeat`));
+  await flagged.restart();
   cluster.untilReady();
-  t.equal(warningOf(marked), "", "a restart clears the warning, as it says");
+  t.equal(warningOf(flagged), "", "a restart clears the warning, as it says");
 });
 
 t.test("after damage, a node keeps waiting across restarts, and names the survivor with the newest log", async (t) => {
   const cluster = await readyCluster(3);
   const { leader } = cluster;
-  const [marked, other] = cluster.followers as [VirtualNode, VirtualNode];
+  const [flagged, other] = cluster.followers as [VirtualNode, VirtualNode];
   await crash(other);
   for (const line of ["first", "second"]) draw(cluster, line);
-  await crash(leader, marked);
-  marked.logDisk.dropEnd(1, "damaged");
-  await start(marked, other);
+  await crash(leader, flagged);
+  flagged.logDisk.dropEnd(1, "damaged");
+  await start(flagged, other);
   cluster.time.advance(1000);
-  await marked.restart();
+  await flagged.restart();
   cluster.time.advance(5 * MINUTE_MS);
   t.notOk(hasLeader(cluster));
-  const advice = `without node ${leader.id}.*folio recover --new-cluster --safety-distance COUNT. on node ${marked.id},`;
-  t.match(reasonOf(marked), new RegExp(advice));
+  const advice = `without node ${leader.id}.*folio recover --new-cluster --safety-distance COUNT. on node ${flagged.id},`;
+  t.match(reasonOf(flagged), new RegExp(advice));
 });
 
 t.test("once the minute is over, a voter that is present still gets its newer log elected", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("torn", { size: 5 });
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("torn", { size: 5 });
   dropMessages(cluster, ({ type }, from) => from === holder.id && type === "voteRequest");
-  await start(marked, holder);
+  await start(flagged, holder);
   // The minute only begins with a majority.
   cluster.time.advance(2.1 * MINUTE_MS);
   await start(...lagging);
@@ -121,8 +121,8 @@ for (const end of ENDS) {
 }
 
 t.test("a voter that has shown a newer log and then fails gets its own minute to return", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("torn");
-  await start(marked, holder);
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("torn");
+  await start(flagged, holder);
   cluster.time.advance(MINUTE_MS - 2000);
   await crash(holder);
   await start(...lagging);
@@ -133,27 +133,27 @@ t.test("a voter that has shown a newer log and then fails gets its own minute to
   t.same(cluster.settledLines(), ["first", "last"]);
 });
 
-t.test("a marked node that can't reach the leader advises no recovery while the others serve", async (t) => {
+t.test("a flagged node that can't reach the leader advises no recovery while the others serve", async (t) => {
   const cluster = await readyCluster(5);
-  const [marked] = cluster.followers as [VirtualNode];
-  await crash(marked);
+  const [flagged] = cluster.followers as [VirtualNode];
+  await crash(flagged);
   draw(cluster, "first");
-  marked.logDisk.dropEnd(0, "damaged");
-  cluster.network.cut(marked.id, cluster.leader.id);
-  await start(marked);
+  flagged.logDisk.dropEnd(0, "damaged");
+  cluster.network.cut(flagged.id, cluster.leader.id);
+  await start(flagged);
   cluster.time.advance(5000);
-  t.equal(reasonOf(marked), "No leader is known.");
+  t.equal(reasonOf(flagged), "No leader is known.");
 });
 
 t.test("a node doesn't go on without a voter that has shown it a committed entry that the rest lack", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("torn");
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("torn");
   await start(holder, ...lagging);
   cluster.time.until(() => holder.isReady);
-  // Only the holder's status reaches the marked node. Then the lagging node is rolled back behind it.
+  // Only the holder's status reaches the flagged node. Then the lagging node is rolled back behind it.
   const [behind] = lagging as [VirtualNode];
-  dropMessages(cluster, ({ type }, _from, to) => to === marked.id && type !== "hello" && type !== "status");
+  dropMessages(cluster, ({ type }, _from, to) => to === flagged.id && type !== "hello" && type !== "status");
   await crash(behind);
-  await start(marked);
+  await start(flagged);
   cluster.time.advance(100);
   // After a restart, it reports a lower commit index.
   await holder.restart();
@@ -164,50 +164,53 @@ t.test("a node doesn't go on without a voter that has shown it a committed entry
   await start(behind);
   cluster.time.advance(3 * MINUTE_MS);
   t.notOk(hasLeader(cluster));
-  t.match(reasonOf(marked), new RegExp(`without node ${holder.id}.*folio recover`));
+  t.match(reasonOf(flagged), new RegExp(`without node ${holder.id}.*folio recover`));
 });
 
-t.test("a marked node follows a leader that has a majority without it, even if a voter is missing", async (t) => {
+t.test("a flagged node follows a leader that has a majority without it, even if a voter is missing", async (t) => {
   const cluster = await readyCluster(5);
-  const [marked, missing] = cluster.followers as [VirtualNode, VirtualNode];
-  await crash(marked, missing);
-  marked.logDisk.dropEnd(0, "damaged");
+  const [flagged, missing] = cluster.followers as [VirtualNode, VirtualNode];
+  await crash(flagged, missing);
+  flagged.logDisk.dropEnd(0, "damaged");
   const { term } = cluster.leader.replica?.view() ?? {};
   draw(cluster, "first");
-  await start(marked);
-  cluster.time.until(() => marked.isReady, 1000);
-  untilUnmarked(cluster);
-  t.equal(draw(cluster, "second", marked), 2);
-  t.match(marked.replica?.view(), { term, warning: "" });
+  await start(flagged);
+  cluster.time.until(() => flagged.isReady, 1000);
+  untilUnflagged(cluster);
+  t.equal(draw(cluster, "second", flagged), 2);
+  t.match(flagged.replica?.view(), { term, warning: "" });
   await crash(cluster.leader);
   cluster.time.until(() => hasLeader(cluster), 2000);
-  t.equal(draw(cluster, "third"), 3, "without the mark, its vote counts as usual");
+  t.equal(draw(cluster, "third"), 3, "without the flag, its vote counts as usual");
 });
 
-/** The marked node follows the holder, but gets none of its entries. */
+/** The flagged node follows the holder, but gets none of its entries. */
 async function followWithoutEntries(end: DroppedEnd) {
   const nodes = await loseLastDraw(end);
-  const { cluster, marked, lagging, holder } = nodes;
+  const { cluster, flagged, lagging, holder } = nodes;
   await start(holder, ...lagging);
   cluster.untilReady();
-  dropMessages(cluster, (message, _from, to) => to === marked.id && "entries" in message && message.entries.length > 0);
-  await start(marked);
+  dropMessages(
+    cluster,
+    (message, _from, to) => to === flagged.id && "entries" in message && message.entries.length > 0,
+  );
+  await start(flagged);
   return nodes;
 }
 
-t.test("the mark stays until the committed entries are on the node's disk", async (t) => {
-  const { cluster, marked } = await followWithoutEntries("damaged");
+t.test("the flag stays until the committed entries are on the node's disk", async (t) => {
+  const { cluster, flagged } = await followWithoutEntries("damaged");
   cluster.time.advance(5000);
-  t.equal(marked.replica?.view().leader, cluster.leader.id);
-  t.equal(marked.logDisk.droppedEnd, "damaged");
+  t.equal(flagged.replica?.view().leader, cluster.leader.id);
+  t.equal(flagged.logDisk.droppedEnd, "damaged");
   dropMessages(cluster, () => false);
-  untilUnmarked(cluster);
-  t.equal(marked.replica?.core?.durableIndex, cluster.leader.replica?.core?.commitIndex);
+  untilUnflagged(cluster);
+  t.equal(flagged.replica?.core?.durableIndex, cluster.leader.replica?.core?.commitIndex);
   t.same(cluster.settledLines(), ["first", "last"]);
 });
 
-t.test("the minute doesn't run while a marked node follows a leader", async (t) => {
-  const { cluster, marked, holder } = await followWithoutEntries("torn");
+t.test("the minute doesn't run while a flagged node follows a leader", async (t) => {
+  const { cluster, flagged, holder } = await followWithoutEntries("torn");
   cluster.time.advance(1.1 * MINUTE_MS);
   // The leader's last entry reaches no other node, but its status does.
   dropMessages(cluster, (message) => "entries" in message && message.entries.length > 0);
@@ -217,9 +220,9 @@ t.test("the minute doesn't run while a marked node follows a leader", async (t) 
   dropMessages(cluster, () => false);
   cluster.time.advance(5000);
   t.notOk(hasLeader(cluster));
-  t.equal(warningOf(marked), "");
+  t.equal(warningOf(flagged), "");
   cluster.time.until(() => hasLeader(cluster), MINUTE_MS);
-  t.match(warningOf(marked), `went on without node ${holder.id}`);
+  t.match(warningOf(flagged), `went on without node ${holder.id}`);
 });
 
 /** Pauses the leader. One follower wins the other's vote, and writes its first entry. The voter then forgets its vote. */
@@ -231,16 +234,16 @@ async function forgetVote() {
   time.until(() => followers.some(({ replica }) => replica?.isLeader === true));
   time.advance(10);
   const winner = followers.find(({ replica }) => replica?.isLeader === true) as VirtualNode;
-  const marked = followers.find((node) => node !== winner) as VirtualNode;
-  await crash(winner, marked);
+  const flagged = followers.find((node) => node !== winner) as VirtualNode;
+  await crash(winner, flagged);
   dropMessages(cluster, () => false);
-  marked.logDisk.dropEnd(1, "damaged");
-  return { cluster, deposed, winner, marked };
+  flagged.logDisk.dropEnd(1, "damaged");
+  return { cluster, deposed, winner, flagged };
 }
 
 t.test("a node that forgot its vote doesn't help the leader that it deposed to commit", async (t) => {
-  const { cluster, deposed, winner, marked } = await forgetVote();
-  await start(marked);
+  const { cluster, deposed, winner, flagged } = await forgetVote();
+  await start(flagged);
   deposed.time.resume();
   t.equal(draw(cluster, "doomed", deposed), undefined);
   await start(winner);
@@ -251,17 +254,17 @@ t.test("a node that forgot its vote doesn't help the leader that it deposed to c
 
 t.test("a node that forgot its vote doesn't vote again in that term", async (t) => {
   const cluster = await readyCluster(3);
-  const [marked, first] = cluster.followers as [VirtualNode, VirtualNode];
+  const [flagged, first] = cluster.followers as [VirtualNode, VirtualNode];
   const second = cluster.leader;
   const term = (second.replica?.view().term ?? 0) + 1;
   await crash(...cluster.nodes);
   // The first candidate gets the vote, and dies before it hears of it.
-  dropMessages(cluster, (message, from) => from === marked.id && (message.type === "voteRequest" || isVote(message)));
-  await start(marked, first);
-  cluster.time.until(() => marked.replica?.core?.state.votedFor === first.id && marked.replica.view().term === term);
+  dropMessages(cluster, (message, from) => from === flagged.id && (message.type === "voteRequest" || isVote(message)));
+  await start(flagged, first);
+  cluster.time.until(() => flagged.replica?.core?.state.votedFor === first.id && flagged.replica.view().term === term);
   cluster.time.advance(10);
-  await crash(marked, first);
-  marked.logDisk.dropEnd(1, "damaged");
+  await crash(flagged, first);
+  flagged.logDisk.dropEnd(1, "damaged");
   cluster.network.cut(first.id, second.id);
   // The second candidate asks for a vote in that term too, as if it had won a PreVote elsewhere.
   cluster.network.filter = (from, _to, messages) =>
@@ -271,8 +274,8 @@ t.test("a node that forgot its vote doesn't vote again in that term", async (t) 
     });
   await start(...cluster.nodes);
   cluster.time.advance(2000);
-  t.equal(marked.replica?.core?.term, term);
-  t.not(marked.replica?.core?.state.votedFor, second.id);
+  t.equal(flagged.replica?.core?.term, term);
+  t.not(flagged.replica?.core?.state.votedFor, second.id);
   dropMessages(cluster, ({ type }, from) => from !== second.id && type === "voteRequest");
   cluster.time.until(() => hasLeader(cluster));
   t.equal(cluster.leader, second);
@@ -283,13 +286,13 @@ function isVote(message: PeerMessage): boolean {
   return message.type === "voteReply" && !message.preVote;
 }
 
-t.test("a request that a marked node held back isn't answered on a new stream", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("damaged");
-  await start(marked, holder);
+t.test("a request that a flagged node held back isn't answered on a new stream", async (t) => {
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("damaged");
+  await start(flagged, holder);
   cluster.time.advance(1000);
   let replies = 0;
   dropMessages(cluster, ({ type }, from) => {
-    if (type === "voteReply" && from === marked.id) replies++;
+    if (type === "voteReply" && from === flagged.id) replies++;
     return type === "voteRequest";
   });
   await holder.restart();
@@ -307,20 +310,20 @@ for (const end of ENDS) {
     node.logDisk.dropEnd(0, end);
     await start(node);
     cluster.time.until(() => node.isReady, 1000);
-    untilUnmarked(cluster);
+    untilUnflagged(cluster);
     t.match(warningOf(node), /has no other voter to compare logs with.*can repeat/);
   });
 }
 
-t.test("a marked node compares logs with older versions, which don't report their last entry's term", async (t) => {
-  const { cluster, marked, lagging, holder } = await loseLastDraw("damaged");
+t.test("a flagged node compares logs with older versions, which don't report their last entry's term", async (t) => {
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("damaged");
   omitLastTerm(cluster);
-  // Only the marked node's vote can elect the holder, and the lagging node's term is above its last entry's.
+  // Only the flagged node's vote can elect the holder, and the lagging node's term is above its last entry's.
   const [behind] = lagging as [VirtualNode];
   cluster.network.cut(holder.id, behind.id);
   await start(behind);
   behind.replica?.core?.learnTerm(9, behind.time.monotonic());
-  await start(marked);
+  await start(flagged);
   cluster.time.advance(5000);
   t.notOk(hasLeader(cluster));
   await start(holder);
@@ -349,7 +352,7 @@ async function medianRestartMs(end: DroppedEnd | undefined, lastStartsAfterMs = 
   return times.sort((one, other) => one - other)[4] as number;
 }
 
-t.test("with all nodes present, marks cost a restart at most one more round trip", async (t) => {
+t.test("with all nodes present, flags cost a restart at most one more round trip", async (t) => {
   const limitMs = (await medianRestartMs(undefined)) + 2 * LATENCY_MS;
   for (const lastStartsAfterMs of [0, 150, 1000]) {
     const tookMs = await medianRestartMs("damaged", lastStartsAfterMs);

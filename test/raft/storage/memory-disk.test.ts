@@ -107,17 +107,17 @@ t.test("dropping the end undoes the last writes, as far as the disk remembers th
   t.same(await recovered(), { entries: 3, term: 1, droppedEnd: "damaged" });
 });
 
-t.test("a disk remembers no writes by default, and a crash during unmark leaves the mark", async (t) => {
+t.test("a disk remembers no writes by default, and a crash during clearFlag leaves the flag", async (t) => {
   const disk = new MemoryDisk();
   const first = openMemoryLogStore({ disk, nodeId: 1, randomId });
   await fillLog(first, 3);
   await first.close();
   t.equal(disk.dropEnd(1, "torn"), 0);
-  openMemoryLogStore({ disk, nodeId: 1, randomId }).unmark(() => t.fail("a crashed store must not call back"));
+  openMemoryLogStore({ disk, nodeId: 1, randomId }).clearFlag(() => t.fail("a crashed store must not call back"));
   disk.crash("lost");
   const second = openMemoryLogStore({ disk, nodeId: 1, randomId });
   t.equal(second.recovery.droppedEnd, "torn");
-  t.equal(await new Promise((resolve) => second.unmark(resolve)), undefined);
+  t.equal(await new Promise((resolve) => second.clearFlag(resolve)), undefined);
   await second.close();
   t.equal(openMemoryLogStore({ disk, nodeId: 1, randomId }).recovery.droppedEnd, undefined);
 });

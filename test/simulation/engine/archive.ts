@@ -12,7 +12,7 @@ import { DigestMismatch } from "../../../src/node/recovery/rebuild/apply-archive
 import { ArchiveBroken, loadArchived } from "../../../src/node/recovery/rebuild/archived-log.js";
 import { WHOLE_HISTORY } from "../../../src/node/recovery/rebuild/cut.js";
 import { loadState } from "../../../src/node/recovery/rebuild/restore-stores.js";
-import { markUpTo } from "../../../src/raft/offline/entries.js";
+import { blockIdUpTo } from "../../../src/raft/offline/entries.js";
 import type { Replica } from "../../../src/raft/replica/replica.js";
 import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
@@ -174,7 +174,7 @@ export class SimulatedArchive {
   hasCaughtUp({ id, appliedIndex }: WorldNode): boolean {
     const process = this.#processes.get(id);
     const { end, lagMs } = process?.archiver.status() ?? {};
-    return process !== undefined && lagMs === 0 && end?.index === markUpTo(process.state, appliedIndex)?.index;
+    return process !== undefined && lagMs === 0 && end?.index === blockIdUpTo(process.state, appliedIndex)?.index;
   }
 
   /** Restores the archive as it was at the disaster and as it is now, and compares both with a sound node's journal. */
@@ -182,7 +182,7 @@ export class SimulatedArchive {
     const state = this.#processes.get(id)?.state;
     if (state === undefined) return;
     await this.#checkRestore(this.#atDisaster, state, undefined);
-    await this.#checkRestore(this.#objects, state, markUpTo(state, appliedIndex)?.index);
+    await this.#checkRestore(this.#objects, state, blockIdUpTo(state, appliedIndex)?.index);
   }
 
   async #checkRestore(objects: Objects, sound: StateStore, last: number | undefined): Promise<void> {

@@ -28,7 +28,7 @@ export function openMemoryLogStore({ disk, nodeId, randomId, defer = setImmediat
   try {
     const scan = new LogScan(attached);
     scan.take(disk.rows(RECORD_RANGE));
-    return new DiskLogStore(attached, storeId, scan.finish(), attached.logMark());
+    return new DiskLogStore(attached, storeId, scan.finish(), attached.logFlag());
   } catch (error) {
     disk.detach();
     throw error;

@@ -104,17 +104,17 @@ function healQuorum(simulation: Simulation): { readonly quorum: SimulatedNode[];
   return { quorum, slowMs };
 }
 
-function isMarked({ logDisk }: SimulatedNode): boolean {
+function isFlagged({ logDisk }: SimulatedNode): boolean {
   return logDisk.droppedEnd !== undefined;
 }
 
 /**
- * A marked node waits for all voters, so they usually return. Sometimes they stay away, and it must go on without them.
+ * A flagged node waits for all voters, so they usually return. Sometimes they stay away, and it must go on without them.
  * That is only safe if no log has lost a synced write.
  */
 function withAwaitedVoters(simulation: Simulation, quorum: SimulatedNode[]): SimulatedNode[] {
   const { nodes, faultRandom, conceivableConfigurations } = simulation;
-  if (!quorum.some(isMarked)) return quorum;
+  if (!quorum.some(isFlagged)) return quorum;
   const hasLoss = nodes.some(({ integrity }) => integrity === "endDropped");
   if (!hasLoss && faultRandom.chance(STAYS_AWAY_CHANCE)) return quorum;
   const hasDroppedEnd = ({ status, integrity }: SimulatedNode) =>
@@ -123,15 +123,15 @@ function withAwaitedVoters(simulation: Simulation, quorum: SimulatedNode[]): Sim
   return nodes.filter((node) => quorum.includes(node) || (isMember(node) && (isSound(node) || hasDroppedEnd(node))));
 }
 
-/** Gives the quorum's marked nodes time to go on without the members outside it. With all members up, they get none. */
+/** Gives the quorum's flagged nodes time to go on without the members outside it. With all members up, they get none. */
 async function waitOutMissingMembers(simulation: Simulation, quorum: readonly SimulatedNode[]): Promise<void> {
   const isComplete = simulation.conceivableConfigurations.every(({ members }) =>
     members.every(({ storeId }) => quorum.some((node) => node.storeId === storeId)),
   );
-  if (isComplete || !quorum.some(isMarked)) return;
+  if (isComplete || !quorum.some(isFlagged)) return;
   // Clocks drift.
   const endMs = simulation.queue.nowMs + 2.1 * LIMITS.missingVoterMs;
-  await simulation.runUntil(endMs, () => !quorum.some(isMarked));
+  await simulation.runUntil(endMs, () => !quorum.some(isFlagged));
 }
 
 /** An operator trusts a sound voter that stays in doubt, but only if the voters can't decide by themselves. */

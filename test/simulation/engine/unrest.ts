@@ -27,7 +27,7 @@ function unrestAt(node: SimulatedNode, leader: RaftCore, entriesMax: number): st
   if (!core.hasQuorum) return "reports that it has no quorum";
   if (core.lastIndex !== leader.lastIndex) return `has ${core.lastIndex} of the leader's ${leader.lastIndex} entries`;
   if (appliedIndex !== core.lastIndex) return `has applied ${appliedIndex} of ${core.lastIndex} entries`;
-  if (node.integrity === "endDropped") return "still has a mark on its log";
+  if (node.integrity === "endDropped") return "still has a flag on its log";
   if (replica?.waitingCount !== 0) return `has ${replica?.waitingCount} pending requests`;
   const spare = flushedIndex - durable.base.index;
   return spare > entriesMax

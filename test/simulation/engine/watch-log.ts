@@ -28,9 +28,9 @@ export function watchLog(world: World, node: WorldNode, log: LogStore): void {
     world.committed.founded(configuration);
     bootstrap(configuration, done);
   };
-  const unmark = log.unmark.bind(log);
-  log.unmark = (done) =>
-    unmark((failure) => {
+  const clearFlag = log.clearFlag.bind(log);
+  log.clearFlag = (done) =>
+    clearFlag((failure) => {
       if (failure === undefined && node.integrity === "endDropped") node.integrity = "sound";
       done(failure);
     });

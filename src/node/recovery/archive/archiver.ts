@@ -3,7 +3,7 @@ import { invariant } from "../../../lib/assert.js";
 import type { Clock, Timer, Timers } from "../../../lib/clock.js";
 import type { Closure, LostMajority, Replica } from "../../../raft/host.js";
 import type { StateStore } from "../../../raft/machine.js";
-import { type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
+import { type BlockId, blockIdAt, blockIdUpTo, type LogIndex } from "../../../raft/offline.js";
 import { lostMajorityAdvice } from "../lost-majority.js";
 import { ARCHIVE } from "../placeholders.js";
 import { AppliedTimes } from "./applied-times.js";
@@ -279,11 +279,11 @@ export class Archiver {
   }
 
   /** The newest entry that a restore could reach. */
-  get #covered(): JournalMark | undefined {
+  get #covered(): BlockId | undefined {
     const [own, writer] = [this.#own, this.#writer];
     const isRestorable = writer?.isRestorable ?? (own === undefined || hasBase(own));
     if (isRestorable) return writer?.end ?? own?.end;
-    return (writer === undefined ? own?.fulls.at(-1) : writer.full)?.mark;
+    return (writer === undefined ? own?.fulls.at(-1) : writer.full)?.block;
   }
 
   /** A follower reports the lag at the time of its last look, since the leader has probably written more since. */
@@ -303,7 +303,7 @@ export class Archiver {
   /** When this process first had a block after that entry, in monotonic ms. */
   #firstAppliedAfter(covered: LogIndex): number | undefined {
     for (let index = covered + 1; index <= (this.#replica?.appliedIndex ?? 0); index++) {
-      if (markAt(this.#options.state, index) !== undefined) return this.#appliedTimes.of(index);
+      if (blockIdAt(this.#options.state, index) !== undefined) return this.#appliedTimes.of(index);
     }
     return undefined;
   }
@@ -414,7 +414,7 @@ export class Archiver {
     // What a follower reports is only as fresh as its last look, so it keeps looking while that is bad news.
     if (this.#problem() !== "" || this.#lagMs() >= followLagMs) return true;
     const end = this.#own?.end.index ?? 0;
-    const newest = markUpTo(this.#options.state, this.#replica?.appliedIndex ?? 0)?.index ?? 0;
+    const newest = blockIdUpTo(this.#options.state, this.#replica?.appliedIndex ?? 0)?.index ?? 0;
     // The leader reports its own lag, unless it has no BACKUP_TO.
     return end <= this.#term.index && newest > end;
   }
@@ -461,7 +461,7 @@ export class Archiver {
     this.#writer = undefined;
     this.#checks.succeed();
     if (term === undefined || !this.#mayWrite) return;
-    await this.#mark();
+    await this.#markLineage();
     const writer = new Writer({
       ...this.#options,
       limits: this.#limits,
@@ -477,7 +477,7 @@ export class Archiver {
   }
 
   /** Writes the markers that the last catalog lacks. */
-  #mark(): Promise<void> {
+  #markLineage(): Promise<void> {
     return markLineage(this.#options.target, this.#history, this.#seen?.catalog.clusters ?? []);
   }
 
@@ -510,7 +510,7 @@ export class Archiver {
     const read = async () => {
       const catalog = await this.#read();
       this.#updateGate();
-      if (this.#mayWrite) await this.#mark();
+      if (this.#mayWrite) await this.#markLineage();
       return catalog;
     };
     await writer.check(read, { revisits: isUpkeep });

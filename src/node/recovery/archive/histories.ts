@@ -1,5 +1,5 @@
 import type { StateStore } from "../../../raft/machine.js";
-import { type JournalMark, type LogIndex, markAt } from "../../../raft/offline.js";
+import { type BlockId, blockIdAt, type LogIndex } from "../../../raft/offline.js";
 import type { HistoryEnd, Restore } from "../../../sequence/state/state.js";
 import {
   type ArchivedCluster,
@@ -29,15 +29,15 @@ export interface History {
   readonly state: Pick<StateStore, "get">;
 }
 
-type Position = Pick<JournalMark, "index" | "entryHash">;
+type Position = Pick<BlockId, "index" | "entryHash">;
 
 /**
- * Whether the node has applied the marked entry. Only the same entry with another journal hash means that the node or
+ * Whether the node has applied the block's entry. Only the same entry with another journal hash means that the node or
  * the archive's writer computed wrong results. The comparison between nodes settles which, and stopping here would
  * let one faulty leader stop a healthy cluster.
  */
-export function hasApplied({ state, appliedIndex }: History, mark: Position): boolean {
-  return mark.index <= appliedIndex && markAt(state, mark.index)?.entryHash === mark.entryHash;
+export function hasApplied({ state, appliedIndex }: History, block: Position): boolean {
+  return block.index <= appliedIndex && blockIdAt(state, block.index)?.entryHash === block.entryHash;
 }
 
 export function endAt(clusterId: string, { index, entryHash }: Position): HistoryEnd {
@@ -62,7 +62,7 @@ export function hasRecorded(history: History, cluster: ArchivedCluster): boolean
 
 /** The time of the oldest state that the archive has of a cluster, in ms since the epoch. */
 export function firstTime({ fulls, end }: ArchivedCluster): number {
-  return fulls[0]?.mark.time ?? end.time;
+  return fulls[0]?.block.time ?? end.time;
 }
 
 /** Whether a cluster came from a restore that kept or skipped numbers of the other one. */
@@ -113,7 +113,7 @@ export async function markLineage(
   const written = new Set(own?.ends.map(endId));
   // Below level 9, only the journal shows a restore.
   const inJournal = clusters.filter(
-    ({ id, end }) => id !== clusterId && markAt(state, end.index)?.journalHash === end.journalHash,
+    ({ id, end }) => id !== clusterId && blockIdAt(state, end.index)?.journalHash === end.journalHash,
   );
   const recorded = restore?.ends ?? [];
   // A survivor or a backup file may have had entries that never reached the archive.

@@ -1,6 +1,6 @@
 import type { Replica } from "../../../raft/host.js";
 import type { StateStore } from "../../../raft/machine.js";
-import { type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
+import { blockIdAt, blockIdUpTo, type LogIndex } from "../../../raft/offline.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,
@@ -90,29 +90,30 @@ export class Inspector {
     let reached = from;
     for await (const listed of segmentsByFolder(target, clusterId, from)) {
       // The witness judges what lies beyond this node's entries.
-      const segments = listed.filter(({ mark }) => mark.index <= replica.appliedIndex);
+      const segments = listed.filter(({ block }) => block.index <= replica.appliedIndex);
       for (const segment of segments) {
         this.#requireOwn(segment);
-        if (segment.first <= reached + 1) reached = segment.mark.index;
+        if (segment.first <= reached + 1) reached = segment.block.index;
       }
-      if (reached === segments.at(-1)?.mark.index) yield reached;
+      if (reached === segments.at(-1)?.block.index) yield reached;
     }
     if (reached < last) throw hole(reached);
   }
 
-  #requireOwn({ key, mark }: Segment): void {
-    if (markAt(this.#options.state, mark.index)?.journalHash !== mark.journalHash) throw new ArchiveDamaged(stray(key));
+  #requireOwn({ key, block }: Segment): void {
+    if (blockIdAt(this.#options.state, block.index)?.journalHash !== block.journalHash)
+      throw new ArchiveDamaged(stray(key));
   }
 
-  #requireOwnFull({ key, index, mark }: FullBackup): void {
+  #requireOwnFull({ key, index, block }: FullBackup): void {
     const { state, replica } = this.#options;
-    const own = markUpTo(state, Math.min(index, replica.appliedIndex));
-    if (own?.journalHash !== mark.journalHash) throw new FullBackupLost(stray(key));
+    const own = blockIdUpTo(state, Math.min(index, replica.appliedIndex));
+    if (own?.journalHash !== block.journalHash) throw new FullBackupLost(stray(key));
   }
 
   async #readLast({ id, lastSegment: last }: ArchivedCluster, full: FullBackup): Promise<void> {
     const { target, replica } = this.#options;
-    if (last === undefined || last.mark.index <= full.index || last.mark.index > replica.appliedIndex) return;
+    if (last === undefined || last.block.index <= full.index || last.block.index > replica.appliedIndex) return;
     this.#requireOwn(last);
     for (let reads = 1; ; reads++) {
       try {

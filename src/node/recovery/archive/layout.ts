@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { indexKey } from "../../../raft/machine.js";
-import { decodeEntries, type Entry, encodeEntries, type JournalMark, type LogIndex } from "../../../raft/offline.js";
+import { type BlockId, decodeEntries, type Entry, encodeEntries, type LogIndex } from "../../../raft/offline.js";
 import type { HistoryEnd } from "../../../sequence/state/state.js";
 
 // The names and formats of the archive's objects: README.md in this folder.
@@ -44,16 +44,16 @@ export interface FullBackup {
   readonly index: LogIndex;
   /** By its writer's clock, in ms since the epoch. */
   readonly takenAt: number;
-  readonly mark: JournalMark;
+  readonly block: BlockId;
 }
 
-/** Consecutive committed entries, up to the one that the mark names. */
+/** Consecutive committed entries, up to that of `block`. */
 export interface Segment {
   readonly key: string;
   readonly first: LogIndex;
   /** The segments before this one have every entry after this index. */
   readonly base: LogIndex;
-  readonly mark: JournalMark;
+  readonly block: BlockId;
 }
 
 /** What the archive has of one cluster. */
@@ -67,7 +67,7 @@ export interface ArchivedCluster {
   readonly fulls: readonly FullBackup[];
   readonly lastSegment: Segment | undefined;
   /** The newest block that any of its objects covers. */
-  readonly end: JournalMark;
+  readonly end: BlockId;
   /** An operator gave it up, and it has archived nothing since. */
   readonly isRetired: boolean;
   /** The names of the markers that say so. */
@@ -81,9 +81,9 @@ export interface Catalog {
 }
 
 const CLUSTER_ID = /^[0-9a-f]{32}$/;
-const MARK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
-const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${MARK}\.backup$`);
-const SEGMENT_NAME = new RegExp(String.raw`^${MARK}-(\d{1,16})-(\d{1,16})\.log$`);
+const BLOCK = String.raw`(\d{1,16})-(\d{1,16})-([0-9a-f]{32})-([0-9a-f]{16})`;
+const FULL_NAME = new RegExp(String.raw`^(\d{16})-(\d{1,16})-\d{1,5}-${BLOCK}\.backup$`);
+const SEGMENT_NAME = new RegExp(String.raw`^${BLOCK}-(\d{1,16})-(\d{1,16})\.log$`);
 /** The suffix of the temporary file that an interrupted write leaves in a folder. */
 const PARTIAL_SUFFIX = /\.[0-9a-f]+\.partial$/;
 const CONTINUES = "continues-";
@@ -99,38 +99,38 @@ export function hasBase({ fulls, lastSegment }: ArchivedCluster): boolean {
 }
 
 /** Where a plain restore of the cluster ends, as far as the newest names show; undefined if it would fail. */
-export function restorableEnd(cluster: ArchivedCluster): JournalMark | undefined {
+export function restorableEnd(cluster: ArchivedCluster): BlockId | undefined {
   return hasBase(cluster) ? cluster.end : undefined;
 }
 
-function formatMark({ index, time, journalHash, entryHash }: JournalMark): string {
+function formatBlockId({ index, time, journalHash, entryHash }: BlockId): string {
   return `${indexKey(index)}-${time}-${journalHash}-${entryHash}`;
 }
 
-function parseMark([index, time, journalHash = "", entryHash = ""]: readonly (string | undefined)[]): JournalMark {
+function parseBlockId([index, time, journalHash = "", entryHash = ""]: readonly (string | undefined)[]): BlockId {
   return { index: Number(index), time: Number(time), journalHash, entryHash };
 }
 
 export function nameFull(clusterId: string, nodeId: number, full: Omit<FullBackup, "key">): FullBackup {
-  const name = `${indexKey(full.index)}-${full.takenAt}-${nodeId}-${formatMark(full.mark)}.backup`;
+  const name = `${indexKey(full.index)}-${full.takenAt}-${nodeId}-${formatBlockId(full.block)}.backup`;
   return { ...full, key: `${clusterId}/full/${name}` };
 }
 
 /** Two levels of folders keep every listing short: one per million entries, and one per thousand. */
 export function nameSegment(clusterId: string, segment: Omit<Segment, "key">): Segment {
-  const { mark, first, base } = segment;
-  const digits = indexKey(mark.index);
+  const { block, first, base } = segment;
+  const digits = indexKey(block.index);
   const folder = `${clusterId}/log/${digits.slice(0, 10)}/${digits.slice(10, 13)}`;
-  return { ...segment, key: `${folder}/${formatMark(mark)}-${first}-${base}.log` };
+  return { ...segment, key: `${folder}/${formatBlockId(block)}-${first}-${base}.log` };
 }
 
 async function listFulls(target: ArchiveTarget, clusterId: string): Promise<readonly FullBackup[]> {
   const { files } = await target.list(`${clusterId}/full`);
   return files.flatMap((name) => {
-    const [, index, takenAt, ...mark] = FULL_NAME.exec(name) ?? [];
+    const [, index, takenAt, ...block] = FULL_NAME.exec(name) ?? [];
     if (index === undefined) return [];
     return [
-      { key: `${clusterId}/full/${name}`, index: Number(index), takenAt: Number(takenAt), mark: parseMark(mark) },
+      { key: `${clusterId}/full/${name}`, index: Number(index), takenAt: Number(takenAt), block: parseBlockId(block) },
     ];
   });
 }
@@ -140,7 +140,9 @@ async function listSegmentsIn(target: ArchiveTarget, folder: string): Promise<Se
   return files.flatMap((name) => {
     const [, ...fields] = SEGMENT_NAME.exec(name) ?? [];
     if (fields.length === 0) return [];
-    return [{ key: `${folder}/${name}`, first: Number(fields[4]), base: Number(fields[5]), mark: parseMark(fields) }];
+    return [
+      { key: `${folder}/${name}`, first: Number(fields[4]), base: Number(fields[5]), block: parseBlockId(fields) },
+    ];
   });
 }
 
@@ -166,7 +168,7 @@ async function* segmentFolders(
 /** Yields the segments that end after this index, one folder at a time. */
 export async function* segmentsByFolder(target: ArchiveTarget, clusterId: string, after: LogIndex) {
   for await (const { folder } of segmentFolders(target, clusterId, { after, isReversed: false })) {
-    yield (await listSegmentsIn(target, folder)).filter(({ mark }) => mark.index > after);
+    yield (await listSegmentsIn(target, folder)).filter(({ block }) => block.index > after);
   }
 }
 
@@ -204,8 +206,8 @@ async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedC
     listFulls(target, id),
     findLastSegment(target, id),
   ]);
-  const ofFull = fulls.at(-1)?.mark;
-  const end = (lastSegment?.mark.index ?? 0) > (ofFull?.index ?? 0) ? lastSegment?.mark : ofFull;
+  const ofFull = fulls.at(-1)?.block;
+  const end = (lastSegment?.block.index ?? 0) > (ofFull?.index ?? 0) ? lastSegment?.block : ofFull;
   if (end === undefined) return undefined;
   const predecessors = files
     .filter((name) => name.startsWith(CONTINUES))
@@ -224,7 +226,7 @@ async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedC
 
 /** Whether the object that ended the cluster's history is still there. */
 export async function hasEnd(target: ArchiveTarget, { fulls, lastSegment, end }: ArchivedCluster): Promise<boolean> {
-  const { key = "" } = (lastSegment?.mark === end ? lastSegment : fulls.at(-1)) ?? {};
+  const { key = "" } = (lastSegment?.block === end ? lastSegment : fulls.at(-1)) ?? {};
   const slash = key.lastIndexOf("/");
   return (await target.list(key.slice(0, slash))).files.includes(key.slice(slash + 1));
 }
@@ -245,18 +247,18 @@ export async function* walk(target: ArchiveTarget, { id, fulls, end }: ArchivedC
   let reached = Number.NEGATIVE_INFINITY;
   const restartAt = function* (backups: readonly FullBackup[]) {
     for (const full of backups) {
-      if (full.mark.index > reached) yield { object: full, isRestorable: true };
+      if (full.block.index > reached) yield { object: full, isRestorable: true };
       reached = Math.max(reached, full.index);
     }
   };
   yield* restartAt([first]);
-  for await (const segments of listAhead(target, id, first.mark.index)) {
+  for await (const segments of listAhead(target, id, first.block.index)) {
     // A cluster that is still running adds segments.
-    for (const segment of segments.filter(({ mark }) => mark.index > first.mark.index && mark.index <= end.index)) {
-      const passed = later.splice(0, later.findLastIndex(({ mark }) => mark.index < segment.mark.index) + 1);
+    for (const segment of segments.filter(({ block }) => block.index > first.block.index && block.index <= end.index)) {
+      const passed = later.splice(0, later.findLastIndex(({ block }) => block.index < segment.block.index) + 1);
       if (segment.first > reached + 1) yield* restartAt(passed);
       const isRestorable = segment.first <= reached + 1;
-      if (isRestorable) reached = Math.max(reached, segment.mark.index);
+      if (isRestorable) reached = Math.max(reached, segment.block.index);
       yield { object: segment, isRestorable };
     }
   }
@@ -274,11 +276,11 @@ async function* listAhead(target: ArchiveTarget, clusterId: string, after: LogIn
 
 /** The stretches of a cluster's history that a restore can end in, judged by names. Each starts with a full backup. */
 export async function restorableRanges(target: ArchiveTarget, cluster: ArchivedCluster) {
-  const ranges: { readonly first: JournalMark; last: JournalMark }[] = [];
+  const ranges: { readonly first: BlockId; last: BlockId }[] = [];
   for await (const { object, isRestorable } of walk(target, cluster)) {
     const range = "first" in object ? ranges.at(-1) : undefined;
-    if (range === undefined) ranges.push({ first: object.mark, last: object.mark });
-    else if (isRestorable) range.last = object.mark;
+    if (range === undefined) ranges.push({ first: object.block, last: object.block });
+    else if (isRestorable) range.last = object.block;
   }
   return ranges;
 }
@@ -360,7 +362,7 @@ export async function prune(
   for await (const { folder, highest } of segmentFolders(target, id, { after: 0, isReversed: false })) {
     const own = (await target.list(folder)).files.filter((name) => SEGMENT_NAME.test(name.replace(PARTIAL_SUFFIX, "")));
     // The segment that ends with the backup stays, since a leader may continue from it.
-    const covered = own.filter((name) => Number.parseInt(name, 10) < oldestKept.mark.index);
+    const covered = own.filter((name) => Number.parseInt(name, 10) < oldestKept.block.index);
     if (!(await remove(folder, covered)) || highest >= oldestKept.index) return;
   }
 }
@@ -386,7 +388,7 @@ export function encodeSegment(key: string, entries: readonly Entry[]): Buffer {
 export const READS_AT_ONCE = 16;
 
 /** @throws ArchiveDamaged, or the target's error */
-export async function readSegment(target: ArchiveTarget, { key, first, mark }: Segment): Promise<Entry[]> {
+export async function readSegment(target: ArchiveTarget, { key, first, block }: Segment): Promise<Entry[]> {
   const location = `${target.name}/${key}`;
   const chunks: Uint8Array[] = [];
   let length = 0;
@@ -404,7 +406,8 @@ export async function readSegment(target: ArchiveTarget, { key, first, mark }: S
     throw new ArchiveDamaged(`${location} has a format that this version of Folio can't read`);
   }
   const entries = decodeEntries(body.subarray(TITLE.length), first, location);
-  if (entries.at(-1)?.index !== mark.index) throw new ArchiveDamaged(`${location} doesn't end at entry ${mark.index}`);
+  if (entries.at(-1)?.index !== block.index)
+    throw new ArchiveDamaged(`${location} doesn't end at entry ${block.index}`);
   return entries;
 }
 

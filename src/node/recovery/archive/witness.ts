@@ -1,4 +1,4 @@
-import { DATA_DIR, type JournalMark } from "../../../raft/offline.js";
+import { type BlockId, DATA_DIR } from "../../../raft/offline.js";
 import { ARCHIVE } from "../placeholders.js";
 import {
   currentClusters,
@@ -27,7 +27,7 @@ const POINT_TO = `To see its histories and what you can do, run \`folio archive 
 export type Verdict =
   | { readonly kind: "agrees" }
   /** The archive reaches further. The node may still catch up. */
-  | { readonly kind: "behind"; readonly end: JournalMark; readonly reason: string }
+  | { readonly kind: "behind"; readonly end: BlockId; readonly reason: string }
   /** The node has a different entry where the archive ends. */
   | { readonly kind: "forked"; readonly reason: string }
   /** Another cluster's numbers are the current ones. */

@@ -2,7 +2,14 @@ import { invariant } from "../../../lib/assert.js";
 import type { Clock } from "../../../lib/clock.js";
 import type { Replica } from "../../../raft/host.js";
 import type { StateStore } from "../../../raft/machine.js";
-import { BackupReader, type Entry, type JournalMark, type LogIndex, markAt, markUpTo } from "../../../raft/offline.js";
+import {
+  BackupReader,
+  type BlockId,
+  blockIdAt,
+  blockIdUpTo,
+  type Entry,
+  type LogIndex,
+} from "../../../raft/offline.js";
 import { Backoff } from "./backoff.js";
 import { FullBackupLost, Inspector } from "./inspector.js";
 import {
@@ -40,7 +47,7 @@ export interface WriterOptions {
 export class Writer {
   readonly #options: WriterOptions;
   /** The newest block in the archive. */
-  end: JournalMark | undefined;
+  end: BlockId | undefined;
   /** The newest complete full backup. */
   full: FullBackup | undefined;
   /** Something suggests that the archive needs a check. A new leader doesn't know what its predecessors left. */
@@ -104,9 +111,9 @@ export class Writer {
     await this.#inspector.checkEnd(own, full).catch((error: unknown) => this.#repair(error));
     if (this.#isBroken) return;
     const last = own.lastSegment;
-    const isInLog = last !== undefined && last.mark.index >= (replica.core?.baseIndex ?? 0);
-    const isUsable = last !== undefined && (isInLog || last.mark.index > full.index);
-    this.#run = isUsable ? { base: last.base, last: last.mark.index } : { base: full.index, last: full.index };
+    const isInLog = last !== undefined && last.block.index >= (replica.core?.baseIndex ?? 0);
+    const isUsable = last !== undefined && (isInLog || last.block.index > full.index);
+    this.#run = isUsable ? { base: last.base, last: last.block.index } : { base: full.index, last: full.index };
     this.#lastKey = last?.key ?? full.key;
   }
 
@@ -204,14 +211,14 @@ export class Writer {
     const run = this.#run;
     if (run === undefined || !mayWrite()) return false;
     const entries = this.#entriesAfter(run.last);
-    const mark = entries.length === 0 ? undefined : markAt(state, run.last + entries.length);
-    if (mark === undefined) return false;
-    const { key } = nameSegment(replica.clusterId, { first: run.last + 1, base: run.base, mark });
+    const block = entries.length === 0 ? undefined : blockIdAt(state, run.last + entries.length);
+    if (block === undefined) return false;
+    const { key } = nameSegment(replica.clusterId, { first: run.last + 1, base: run.base, block });
     const bytes = encodeSegment(key, entries);
     await target.write(key, [bytes]);
-    run.last = mark.index;
+    run.last = block.index;
     this.#logBytes += bytes.length;
-    this.#reached(mark);
+    this.#reached(block);
     await this.#probe(key);
     return true;
   }
@@ -245,14 +252,14 @@ export class Writer {
 
   async #writeFull(): Promise<void> {
     const { replica, state, target, nodeId, mayWrite, notice } = this.#options;
-    if (markUpTo(state, replica.appliedIndex) === undefined) return;
+    if (blockIdUpTo(state, replica.appliedIndex) === undefined) return;
     const backup = await BackupReader.open(replica);
     if (typeof backup === "string") throw new Error(`cannot write a full backup: ${backup}`);
     try {
       const { clusterId, position, time: takenAt } = await backup.readHeader();
-      const mark = markUpTo(state, position.index);
-      invariant(mark !== undefined, "the journal must not shrink");
-      const full = nameFull(clusterId, nodeId, { index: position.index, takenAt, mark });
+      const block = blockIdUpTo(state, position.index);
+      invariant(block !== undefined, "the journal must not shrink");
+      const full = nameFull(clusterId, nodeId, { index: position.index, takenAt, block });
       // Segments continue from here while the backup is written, which may take minutes.
       this.#run ??= { base: full.index, last: full.index };
       const logBytes = this.#logBytes;
@@ -266,7 +273,7 @@ export class Writer {
       this.#lastKey ??= full.key;
       this.#fullBytes = bytes;
       this.#logBytes -= logBytes;
-      this.#reached(mark);
+      this.#reached(block);
       notice("info", `Wrote a full backup to ${target.name}.`, { index: full.index, bytes });
     } finally {
       this.isSuspect = true;
@@ -274,7 +281,7 @@ export class Writer {
     }
   }
 
-  #reached(mark: JournalMark): void {
-    if (mark.index > (this.end?.index ?? 0)) this.end = mark;
+  #reached(block: BlockId): void {
+    if (block.index > (this.end?.index ?? 0)) this.end = block;
   }
 }

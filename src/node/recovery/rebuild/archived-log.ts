@@ -57,7 +57,7 @@ class ForkSearch {
     else if (isFirst || !(error instanceof ArchiveBroken)) throw error;
     if (++this.#attempts > FORK_ATTEMPTS_MAX) throw this.mismatch;
     const fork = this.misfit?.first ?? Number.POSITIVE_INFINITY;
-    const wrong = this.taken.filter(({ mark }) => mark.index >= fork).map(({ key }) => key);
+    const wrong = this.taken.filter(({ block }) => block.index >= fork).map(({ key }) => key);
     this.avoided = new Set(wrong.length === 0 ? [] : [...this.avoided, ...wrong]);
     [this.taken, this.misfit] = [[], undefined];
     return isFirst || wrong.length > 0;
@@ -76,7 +76,7 @@ export async function loadArchived<Result>(
   load: (source: RestoreSource, full: FullBackup) => Promise<Result>,
 ): Promise<Result> {
   const { cut, warn } = options;
-  const fulls = cluster.fulls.filter(({ mark }) => !isPast(cut, mark) && mark.index <= cluster.end.index);
+  const fulls = cluster.fulls.filter(({ block }) => !isPast(cut, block) && block.index <= cluster.end.index);
   const search = new ForkSearch();
   for (let full = fulls.pop(); full !== undefined; ) {
     try {
@@ -94,7 +94,7 @@ export async function loadArchived<Result>(
   throw search.mismatch ?? new ArchiveDamaged(`${target.name} has no intact full backup of cluster ${cluster.id}`);
 }
 
-type Reached = Pick<FullBackup, "index" | "mark">;
+type Reached = Pick<FullBackup, "index" | "block">;
 
 /** Yields the entries after a full backup, each once and in order. @throws ArchiveBroken, DigestMismatch */
 async function* readLog(
@@ -104,10 +104,10 @@ async function* readLog(
   { cut, warn }: ReplayOptions,
   search: ForkSearch,
 ): AsyncGenerator<ArchivedEntries> {
-  yield { entries: [], expected: { ...full.mark, place: `${target.name}/${full.key}` } };
+  yield { entries: [], expected: { ...full.block, place: `${target.name}/${full.key}` } };
   // A cluster that is still running adds segments, but the restore records the end that it saw first.
   const segments = (await listSegments(target, cluster.id, full.index)).filter(
-    ({ key, mark }) => mark.index <= cluster.end.index && !search.avoided.has(key),
+    ({ key, block }) => block.index <= cluster.end.index && !search.avoided.has(key),
   );
   let reached: Reached = full;
   let damage: ArchiveDamaged | undefined;
@@ -117,16 +117,16 @@ async function* readLog(
       damage ??= entries;
       continue;
     }
-    const { key, mark } = segment;
+    const { key, block } = segment;
     const unseen = entries.filter(({ index }) => index > reached.index);
-    const expected = { ...mark, place: `${target.name}/${key}` };
-    const isLast = isPast(cut, mark);
+    const expected = { ...block, place: `${target.name}/${key}` };
+    const isLast = isPast(cut, block);
     if (!(yield* offer({ entries: unseen, expected, cut: isLast ? cut : undefined }, segment, search))) continue;
     if (isLast) return;
-    reached = { index: mark.index, mark };
+    reached = { index: block.index, block };
     damage = undefined;
   }
-  if (!hasReached(cut, reached.mark)) requireEnd(`${target.name}/${cluster.id}/log`, cluster, reached, damage);
+  if (!hasReached(cut, reached.block)) requireEnd(`${target.name}/${cluster.id}/log`, cluster, reached, damage);
 }
 
 /** @returns whether the segment had new entries that were applied */
@@ -147,12 +147,12 @@ function* offer(unseen: ArchivedEntries, segment: Segment, search: ForkSearch): 
 function requireEnd(
   place: string,
   { end }: ArchivedCluster,
-  { index, mark }: Reached,
+  { index, block }: Reached,
   damage: Error | undefined,
 ): void {
-  if (mark.index === end.index && mark.entryHash === end.entryHash) return;
-  if (index >= end.index) throw new DigestMismatch({ ...end, place }, mark);
-  throw new ArchiveBroken(damage?.message ?? `the entries after ${index} are missing from ${place}`, mark);
+  if (block.index === end.index && block.entryHash === end.entryHash) return;
+  if (index >= end.index) throw new DigestMismatch({ ...end, place }, block);
+  throw new ArchiveBroken(damage?.message ?? `the entries after ${index} are missing from ${place}`, block);
 }
 
 /** Reads ahead, and yields the segments that begin at or before `reached`. Ends at the first gap that none of them bridges. */

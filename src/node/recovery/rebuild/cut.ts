@@ -92,7 +92,7 @@ export async function findPasses(
 
 /** Names show the time at each object's end. A segment is only read around a pass, or if it may set the clock back. */
 async function readRuns(target: ArchiveTarget, cluster: ArchivedCluster, time: number): Promise<readonly Run[]> {
-  const start = cluster.fulls[0]?.mark;
+  const start = cluster.fulls[0]?.block;
   if (start === undefined) return [];
   const runs = new Runs(start, time);
   const maySetBack = await locateSetBacks(target, cluster);
@@ -100,18 +100,18 @@ async function readRuns(target: ArchiveTarget, cluster: ArchivedCluster, time: n
     "first" in object && maySetBack(object) ? readStamps(target, object) : undefined;
   let wasRead = false;
   for await (const { object, next, reading } of lookAhead(walk(target, cluster), readEarly)) {
-    const { mark } = object;
+    const { block } = object;
     const { last } = runs;
-    if (mark.index <= last.index) continue;
-    const isEarlier = mark.time < last.time;
-    const isNotable = isEarlier || runs.wouldCross(mark.time) || next === undefined || next.mark.time < mark.time;
+    if (block.index <= last.index) continue;
+    const isEarlier = block.time < last.time;
+    const isNotable = isEarlier || runs.wouldCross(block.time) || next === undefined || next.block.time < block.time;
     const stamps = await (reading ?? (isNotable ? readStamps(target, object) : undefined));
     const entries = stamps?.filter(({ index }) => index > last.index);
     const isComplete = wasRead && "first" in object && object.first <= last.index + 1;
     // If all entries are known and none sets the clock back, the earlier time is that of a copy of the cluster.
     const isExplained = entries !== undefined && (isComplete || entries.some(({ setsBack }) => setsBack));
-    if (isEarlier && !isExplained) runs.setBack(Math.min(mark.time, entries?.[0]?.time ?? mark.time));
-    for (const entry of entries ?? [{ ...mark, setsBack: false }]) runs.add(entry);
+    if (isEarlier && !isExplained) runs.setBack(Math.min(block.time, entries?.[0]?.time ?? block.time));
+    for (const entry of entries ?? [{ ...block, setsBack: false }]) runs.add(entry);
     wasRead = entries !== undefined;
   }
   return runs.all;

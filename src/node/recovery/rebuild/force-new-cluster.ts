@@ -1,6 +1,6 @@
 import {
+  blockIdUpTo,
   type Configuration,
-  markUpTo,
   type PlanKeeper,
   type Position,
   type RecoveryPlan,
@@ -145,7 +145,7 @@ export async function continueAlone(
   const restored = isCompared ? await readReaches(state) : [];
   // The state knows its own cluster's skips better than a node that is behind, which may have missed their end.
   const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
-  const last = markUpTo(state, end.index);
+  const last = blockIdUpTo(state, end.index);
   const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
   const ends = [...ownEnds, ...(later?.ends ?? [])];
   // A held level can't record ends, and its nodes wait for every history that isn't a predecessor.

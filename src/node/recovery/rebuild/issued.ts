@@ -1,5 +1,5 @@
 import { eachRow, type JournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
-import { markAt, readHeader } from "../../../raft/offline.js";
+import { blockIdAt, readHeader } from "../../../raft/offline.js";
 import type { Command } from "../../../sequence/command.js";
 import type { NumberFormat } from "../../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
@@ -131,8 +131,8 @@ export async function readReaches(
 
 function isRestored(state: StateStore, entry: JournalEntry, { time, index, history }: RestorePoint): boolean {
   if (entry.index <= history.appliedIndex) {
-    const mark = markAt(state, entry.index);
-    return mark !== undefined && hasApplied(history, mark);
+    const block = blockIdAt(state, entry.index);
+    return block !== undefined && hasApplied(history, block);
   }
   // A survivor hasn't applied its whole log. The clock may have been set back, and another cluster may have used the
   // same index, so both are compared.

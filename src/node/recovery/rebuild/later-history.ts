@@ -1,6 +1,6 @@
 import { InvariantViolation } from "../../../lib/assert.js";
 import type { StateStore } from "../../../raft/machine.js";
-import { type JournalMark, StorageFailure } from "../../../raft/offline.js";
+import { type BlockId, StorageFailure } from "../../../raft/offline.js";
 import type { HistoryEnd } from "../../../sequence/state/state.js";
 import {
   type Archive,
@@ -76,10 +76,10 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     if (ends.has(endId(end))) continue;
     const isKnownEnd = restore?.ends.some((seen) => endsAt(cluster, seen)) === true;
     if (!isKnownEnd) ends.set(endId(end), end);
-    const marks = await listMarks(one.target, cluster);
+    const blocks = await listBlockIds(one.target, cluster);
     if (hasRecorded(history, cluster)) {
       // If the recorded end is a copy's, the old nodes may have drawn since then without passing it.
-      const unseen = marks.filter(({ time }) => !isKnownEnd || time > cluster.end.time);
+      const unseen = blocks.filter(({ time }) => !isKnownEnd || time > cluster.end.time);
       const read = await replayBranches(one, unseen, point, { ...options, isRequired: false });
       replays.push(...read.replays.map((replay) => ({ ...replay, isCurrent: false, isContinued: false })));
       // Objects from before the last restore may have expired since.
@@ -92,7 +92,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     const isPast = own !== undefined && replaces(own, cluster);
     const isContinued = !isPast && clusters.includes(cluster.id);
     const role = { isCurrent: !isPast && currentClusters(catalog).includes(cluster), isContinued };
-    const read = await replayBranches(one, marks, point, { ...options, isRequired: isContinued });
+    const read = await replayBranches(one, blocks, point, { ...options, isRequired: isContinued });
     replays.push(...read.replays.map((replay) => ({ ...replay, ...role })));
     hasHole ||= read.hasHole && !isPast;
   }
@@ -182,17 +182,17 @@ interface Replay {
 const FAILURES_MAX = 3;
 
 /**
- * Replays a cluster up to these marks, to learn the numbers that it issued after a point. If a copy of the cluster has
+ * Replays a cluster up to these blocks, to learn the numbers that it issued after a point. If a copy of the cluster has
  * written under the same id, it replays that branch too.
  * @param options.isRequired false: an object that the store refuses, such as an old drill's in Glacier, counts as a hole
  */
 async function replayBranches(
   { target, cluster }: Found,
-  marks: readonly JournalMark[],
+  blocks: readonly BlockId[],
   after: RestorePoint,
   { inScratch, notice, isRequired }: LaterOptions & { readonly isRequired: boolean },
 ): Promise<{ readonly replays: readonly Replay[]; readonly hasHole: boolean }> {
-  let unread = marks.filter((mark) => !hasApplied(after.history, mark));
+  let unread = blocks.filter((block) => !hasApplied(after.history, block));
   const replays: Replay[] = [];
   let [furthest, failures] = [0, 0];
   const read = ({ parts, log }: RestoreSource) =>
@@ -203,7 +203,7 @@ async function replayBranches(
       const reaches = await readReaches(state, { after, last: position.index });
       const rate = recentRate(state, { index: position.index, time });
       replays.push({ clusterId: cluster.id, reaches, skipping: await readSkipping(state), time, rate });
-      unread = unread.filter((mark) => !hasApplied(history, mark));
+      unread = unread.filter((block) => !hasApplied(history, block));
       furthest = Math.max(furthest, position.index);
       if (breaks.length > 0) throw breaks[0];
     });
@@ -222,12 +222,12 @@ async function replayBranches(
 }
 
 /**
- * The marks in the names of a cluster's objects, ordered by index. The last is its end. Rolled-back nodes or a copy may
+ * The block ids in the names of a cluster's objects, ordered by index. The last is its end. Rolled-back nodes or a copy may
  * have left a branch before any of the full backups.
  */
-async function listMarks(target: ArchiveTarget, { id, fulls, end }: ArchivedCluster): Promise<JournalMark[]> {
-  const marks = [...fulls, ...(await listSegments(target, id, fulls[0]?.index ?? 0))].map(({ mark }) => mark);
-  const others = marks.filter(
+async function listBlockIds(target: ArchiveTarget, { id, fulls, end }: ArchivedCluster): Promise<BlockId[]> {
+  const blocks = [...fulls, ...(await listSegments(target, id, fulls[0]?.index ?? 0))].map(({ block }) => block);
+  const others = blocks.filter(
     ({ index, entryHash }) => index < end.index || (index === end.index && entryHash !== end.entryHash),
   );
   return [...others.sort((a, b) => a.index - b.index), end];

@@ -16,7 +16,7 @@ export async function locateSetBacks(
   for (const full of fulls.slice(1).reverse()) {
     try {
       const indexes = await readCandidates(target, full, start);
-      return ({ first, mark }) => mark.index > full.index || indexes.some((at) => first <= at && at <= mark.index);
+      return ({ first, block }) => block.index > full.index || indexes.some((at) => first <= at && at <= block.index);
     } catch (error) {
       // The replay reports the damage if it needs the backup.
       if (!(error instanceof SnapshotDamaged)) throw error;

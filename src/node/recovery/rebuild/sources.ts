@@ -68,7 +68,7 @@ function passedTwice(until: number, passes: readonly Pass[], line: Line): Choice
 
 /** A restored cluster continues its predecessor's indexes. @throws ChoiceNeeded */
 function clusterWithEntry(line: readonly ArchivedCluster[], index: number): ArchivedCluster {
-  const found = line.find(({ fulls }) => fulls.some(({ mark }) => mark.index <= index));
+  const found = line.find(({ fulls }) => fulls.some(({ block }) => block.index <= index));
   if (found === undefined) throw new ChoiceNeeded(`--until-entry ${index} is before the archive's first full backup`);
   if (index <= found.end.index) return found;
   throw new ChoiceNeeded(
@@ -78,7 +78,7 @@ function clusterWithEntry(line: readonly ArchivedCluster[], index: number): Arch
 
 /** The time of these clusters' oldest full backup, in ms since the epoch. */
 export function restorableFrom(clusters: readonly ArchivedCluster[]): number | undefined {
-  const times = clusters.flatMap(({ fulls }) => fulls.map(({ mark }) => mark.time));
+  const times = clusters.flatMap(({ fulls }) => fulls.map(({ block }) => block.time));
   return times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
 }
 

@@ -15,7 +15,7 @@ const RISK: Readonly<Record<DroppedEnd, string>> = {
 
 const REMEDY = "compare them with your documents (`folio reconcile`). Restarting the node clears this warning";
 
-export const UNMARKED = "This node's log has every committed entry again, so it votes as usual.";
+export const FLAG_CLEARED = "This node's log has every committed entry again, so it votes as usual.";
 
 export function droppedNotice(end: DroppedEnd): string {
   return `${FINDING[end]}. Until it has caught up with a leader, it compares logs with all other voters before it votes.`;

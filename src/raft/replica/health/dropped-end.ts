@@ -8,7 +8,7 @@ import type { PeerStatus } from "../../transport/transport.js";
 import type { ReplicaContext } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
-import { aloneWarning, droppedNotice, UNMARKED, waitingReason, wentOnWarning } from "./dropped-end-messages.js";
+import { aloneWarning, droppedNotice, FLAG_CLEARED, waitingReason, wentOnWarning } from "./dropped-end-messages.js";
 import { lastOf, type NodeLog, type Objection, PeerLogs } from "./peer-logs.js";
 
 type Members = Pick<Membership, "peers" | "helloOf">;
@@ -21,7 +21,7 @@ const UNELECTED_TIMEOUTS = 10;
  * end of the log"). It only delays and drops the core's input, as a network could.
  */
 export class DroppedEndGuard {
-  /** Set once the node has gone on without a full comparison. It outlasts the mark. */
+  /** Set once the node has gone on without a full comparison. It outlasts the flag. */
   warning = "";
   readonly #end: DroppedEnd;
   readonly #context: ReplicaContext;
@@ -31,7 +31,7 @@ export class DroppedEndGuard {
   readonly #held = new Map<NodeId, VoteRequest>();
   /** The id of all of this guard's reads. It is random, so a reply to an earlier process doesn't match. */
   readonly #readId: number;
-  #isMarked = true;
+  #isFlagged = true;
   /** The node knows that it hasn't helped to depose the leaders that it follows. */
   #trustsLeaders = false;
   /** How long a majority has been reachable since the last message of a trusted leader. */
@@ -61,7 +61,7 @@ export class DroppedEndGuard {
 
   heardStatus(core: RaftCore, from: NodeId, status: PeerStatus, now: number): void {
     const hello = this.#membership.helloOf(from);
-    if (!this.#isMarked || hello === undefined) return;
+    if (!this.#isFlagged || hello === undefined) return;
     this.#logs.heardStatus(hello, status);
     core.learnTerm(this.#logs.knownTerm, now);
     this.#context.scheduler.wake();
@@ -69,7 +69,7 @@ export class DroppedEndGuard {
 
   /** Whether the core may get this message now. */
   admits(core: RaftCore, message: RaftMessage, now: number): boolean {
-    if (!this.#isMarked) return true;
+    if (!this.#isFlagged) return true;
     switch (message.type) {
       case "voteRequest":
         return this.#admitsCandidate(core, message);
@@ -137,12 +137,12 @@ export class DroppedEndGuard {
   }
 
   /**
-   * Called in every turn, before the core ticks: removes the mark if that is due, and hands over the requests that can be
+   * Called in every turn, before the core ticks: removes the flag if that is due, and hands over the requests that can be
    * granted by now.
    * @returns whether the node must not campaign
    */
   restrain(core: RaftCore, now: number): boolean {
-    if (!this.#isMarked) return false;
+    if (!this.#isFlagged) return false;
     const isAlone = voterIds(core.configuration).every((id) => id === core.id);
     this.#countWait(core, now);
     const objections = this.#logs.objectionsTo(ownLog(core));
@@ -154,7 +154,7 @@ export class DroppedEndGuard {
     if (core.roleName === "leader" && core.termAt(core.commitIndex) === core.term)
       this.#commitIndex ??= core.commitIndex;
     if (this.#commitIndex !== undefined && core.applicableIndex >= this.#commitIndex) {
-      this.#unmark();
+      this.#clearFlag();
       return false;
     }
     if (mustWait) this.#missedElection ||= now >= core.nextDeadline;
@@ -177,12 +177,14 @@ export class DroppedEndGuard {
     core.expireElectionTimer(now);
   }
 
-  #unmark(): void {
+  #clearFlag(): void {
     const { log, observer } = this.#context.ports;
-    this.#isMarked = false;
+    this.#isFlagged = false;
     this.#held.clear();
-    // A mark that stays only makes the next start careful again.
-    log.unmark((failure) => observer.notice(failure === undefined ? "info" : "warn", failure?.message ?? UNMARKED));
+    // A flag that stays only makes the next start careful again.
+    log.clearFlag((failure) =>
+      observer.notice(failure === undefined ? "info" : "warn", failure?.message ?? FLAG_CLEARED),
+    );
   }
 
   /** The wait only counts while it delays an election. Otherwise it could be over before the first one is possible. */
@@ -204,7 +206,7 @@ export class DroppedEndGuard {
 
   /** Why this node may be delaying an election; "" if the cluster has a leader, or doesn't need this node's vote. */
   reason(core: RaftCore): string {
-    if (!this.#isMarked) return "";
+    if (!this.#isFlagged) return "";
     const { present, candidate } = this.#survey(core);
     const isServing = present.some(({ id }) => this.#membership.peers.statusOf(id)?.ready === true);
     if (isServing || !isVoter(candidate.configuration, core.id)) return "";

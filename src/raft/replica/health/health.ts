@@ -33,7 +33,7 @@ export class Health implements ApplyObserver {
   isUnsaved = false;
   readonly alarm: RollbackAlarm;
   readonly majority: MajorityWatch;
-  /** Undefined unless the node started with a mark on its log. */
+  /** Undefined unless the node started with a flag on its log. */
   readonly droppedEnd: DroppedEndGuard | undefined;
   readonly #context: ReplicaContext;
   readonly #membership: Membership;

@@ -1,7 +1,7 @@
 import { readFile, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory } from "../../../lib/atomic-file.js";
-import { MARK_FILE } from "./mark.js";
+import { FLAG_FILE } from "./flag.js";
 import { isKeptLog } from "./replay.js";
 
 /**
@@ -16,7 +16,7 @@ const TABLE_OR_LATER_MANIFEST = /^\d+\.(ldb|sst)$|^MANIFEST-(?!00000[12]$)/;
  * @param names of the directory's files, which include CURRENT
  */
 export async function isUnfinished(directory: string, names: readonly string[]): Promise<boolean> {
-  if (names.some((name) => name === MARK_FILE || isKeptLog(name) || TABLE_OR_LATER_MANIFEST.test(name))) return false;
+  if (names.some((name) => name === FLAG_FILE || isKeptLog(name) || TABLE_OR_LATER_MANIFEST.test(name))) return false;
   if ((await readFile(join(directory, "CURRENT"), "latin1")) !== FIRST_CURRENT) return false;
   for (const name of logsAmong(names)) if ((await stat(join(directory, name))).size > 0) return false;
   return true;

@@ -12,12 +12,12 @@ import {
   type DiskView,
   withBriefSnapshot,
 } from "../disk.js";
-import type { LogMark } from "../log/mark.js";
+import type { LogFlag } from "../log/flag.js";
 import { StorageFailure } from "../log-store.js";
 import { isUnfinished, removeUnfinished } from "./creation.js";
 import { removeDraft } from "./files.js";
+import { readFlag, removeFlag, writeFlag } from "./flag.js";
 import { lockOutOtherProcesses } from "./lock.js";
-import { readMark, removeMark, writeMark } from "./mark.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
 import { confirmReplay, type KeptLog, keepLog, settleKeptLogs } from "./replay.js";
 import { verifyLevel } from "./verify/verify.js";
@@ -29,8 +29,8 @@ export interface LevelDiskOptions {
   readonly writeBufferBytes: number;
   /** Uncompressed blocks kept in memory. */
   readonly cacheBytes: number;
-  /** Sets the mark (`mark.ts`) before an invalid last record is dropped. Every open of a Raft log needs this. */
-  readonly marksDroppedEnd?: boolean;
+  /** Sets the flag (`flag.ts`) before an invalid last record is dropped. Every open of a Raft log needs this. */
+  readonly flagsDroppedEnd?: boolean;
 }
 
 /** A large flush is handed to LevelDB in slices, so that it does not hold up the event loop. */
@@ -141,12 +141,12 @@ export class LevelDisk implements Disk {
   }
 
   /** @throws StorageFailure OPEN_FAILED */
-  async logMark(): Promise<LogMark> {
-    const droppedEnd = await readMark(this.location).catch((error: unknown) => {
+  async logFlag(): Promise<LogFlag> {
+    const droppedEnd = await readFlag(this.location).catch((error: unknown) => {
       throw openFailure(this.location, asError(error));
     });
-    const remove: LogMark["remove"] = (done) => {
-      this.#track(removeMark(this.location)).then(
+    const remove: LogFlag["remove"] = (done) => {
+      this.#track(removeFlag(this.location)).then(
         () => done(undefined),
         (reason) => done(asError(reason)),
       );
@@ -316,7 +316,7 @@ async function whileLocked<Result>(directory: string, run: (isLocked: boolean) =
 }
 
 /** Verifies the files, and records what LevelDB is about to erase. */
-async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions, isLocked: boolean): Promise<Prepared> {
+async function prepare({ directory, flagsDroppedEnd }: LevelDiskOptions, isLocked: boolean): Promise<Prepared> {
   const names = await namesIn(directory);
   if (await isUnfinished(directory, names)) {
     await removeUnfinished(directory, names);
@@ -326,7 +326,7 @@ async function prepare({ directory, marksDroppedEnd }: LevelDiskOptions, isLocke
   const verified = await verifyLevel(directory);
   const { droppedEnd } = verified;
   await removeDraft(directory);
-  if (marksDroppedEnd === true && droppedEnd !== undefined) await writeMark(directory, droppedEnd);
+  if (flagsDroppedEnd === true && droppedEnd !== undefined) await writeFlag(directory, droppedEnd);
   // Keeping a log may replace it, which would take it from under a running node.
   return { isNew: false, kept: isLocked ? await keepLog(directory, verified) : undefined };
 }

@@ -32,7 +32,7 @@ export async function openLevelLogStore(options: LevelLogStoreOptions): Promise<
     directory,
     writeBufferBytes: WRITE_BUFFER_BYTES,
     cacheBytes: CACHE_BYTES,
-    marksDroppedEnd: true,
+    flagsDroppedEnd: true,
   });
   try {
     const storeId = await claimLevelDisk(disk, { kind: "log", nodeId, storeId: undefined }, () => {
@@ -41,7 +41,7 @@ export async function openLevelLogStore(options: LevelLogStoreOptions): Promise<
     });
     const scan = new LogScan(disk);
     for await (const rows of disk.chunks(RECORD_RANGE)) scan.take(rows);
-    return new DiskLogStore(disk, storeId, scan.finish(), await disk.logMark());
+    return new DiskLogStore(disk, storeId, scan.finish(), await disk.logFlag());
   } catch (error) {
     await disk.close();
     throw error;

@@ -3,7 +3,7 @@ import type { Configuration, Entry, HardState, LogCut, LogIndex, LogWrite } from
 import { damaged } from "../corruption.js";
 import type { Disk, DiskOperation } from "../disk.js";
 import { type LogRecovery, type LogStore, StorageFailure } from "../log-store.js";
-import type { LogMark } from "./mark.js";
+import type { LogFlag } from "./flag.js";
 import {
   initialBase,
   type LinkedPosition,
@@ -34,7 +34,7 @@ export class DiskLogStore implements LogStore {
   readonly storeId: string;
   readonly recovery: LogRecovery;
   readonly #disk: Disk;
-  readonly #mark: LogMark;
+  readonly #flag: LogFlag;
   /** As of the last durable write. */
   #durable: Outcome;
   /** The entries that are durable and not about to be replaced or removed. */
@@ -43,11 +43,11 @@ export class DiskLogStore implements LogStore {
   #closed = false;
   #failure: StorageFailure | undefined;
 
-  constructor(disk: Disk, storeId: string, { recovery, base, tail }: ScannedLog, mark: LogMark) {
+  constructor(disk: Disk, storeId: string, { recovery, base, tail }: ScannedLog, flag: LogFlag) {
     this.#disk = disk;
-    this.#mark = mark;
+    this.#flag = flag;
     this.storeId = storeId;
-    this.recovery = { ...recovery, droppedEnd: mark.droppedEnd };
+    this.recovery = { ...recovery, droppedEnd: flag.droppedEnd };
     this.#durable = { hardState: recovery.hardState, base, tail };
     this.#readable = { after: base.index, last: tail.index };
   }
@@ -102,11 +102,11 @@ export class DiskLogStore implements LogStore {
     return entries;
   }
 
-  unmark(done: (failure: StorageFailure | undefined) => void): void {
-    invariant(!this.#closed, "the log must not be unmarked after it is closed");
-    this.#mark.remove((error) => {
+  clearFlag(done: (failure: StorageFailure | undefined) => void): void {
+    invariant(!this.#closed, "the log must not be unflagged after it is closed");
+    this.#flag.remove((error) => {
       if (error === undefined) return done(undefined);
-      const message = `The mark of the log in ${this.#disk.location} could not be removed: ${error.message}`;
+      const message = `The flag of the log in ${this.#disk.location} could not be removed: ${error.message}`;
       done(new StorageFailure("WRITE_FAILED", message, { cause: error }));
     });
   }

@@ -8,7 +8,7 @@ import {
   type RowSnapshot,
   withBriefSnapshot,
 } from "../disk.js";
-import { type LogMark, worseEnd } from "../log/mark.js";
+import { type LogFlag, worseEnd } from "../log/flag.js";
 import type { DroppedEnd } from "../log-store.js";
 import { endOfPage } from "../state/page.js";
 import { type ExpectedIdentity, newIdentityRow, readStoreId, rejectUnclaimed } from "../store-identity.js";
@@ -79,7 +79,7 @@ export class MemoryDisk {
   }
 
   /**
-   * Damages the end of a closed or crashed log: undoes up to `writes` of the last durable writes, and sets the mark.
+   * Damages the end of a closed or crashed log: undoes up to `writes` of the last durable writes, and sets the flag.
    * Zero writes stand for a torn write that was still in flight. Returns the number of writes that were undone.
    */
   dropEnd(writes: number, kind: DroppedEnd): number {
@@ -90,12 +90,12 @@ export class MemoryDisk {
     return undone.length;
   }
 
-  /** The log's mark. */
+  /** The log's flag. */
   get droppedEnd(): DroppedEnd | undefined {
     return this.#droppedEnd;
   }
 
-  unmark(): void {
+  clearFlag(): void {
     this.#droppedEnd = undefined;
   }
 
@@ -200,14 +200,14 @@ export class AttachedMemoryDisk implements Disk {
     });
   }
 
-  /** A crash before a removal calls back leaves the mark. A removal fails as writes do. */
-  logMark(): LogMark {
+  /** A crash before a removal calls back leaves the flag. A removal fails as writes do. */
+  logFlag(): LogFlag {
     const disk = this.#disk;
     return {
       droppedEnd: disk.droppedEnd,
       remove: (done) =>
         this.defer(() => {
-          if (disk.writeError === undefined || disk.fateOfFailedWrites === "durable") disk.unmark();
+          if (disk.writeError === undefined || disk.fateOfFailedWrites === "durable") disk.clearFlag();
           done(disk.writeError);
         }),
     };

@@ -22,7 +22,7 @@ import { archiveWorld } from "./archived-node.js";
 import { checkTarget } from "./target-contract.js";
 
 const ID = "c".repeat(32);
-const markAt = (index: number) => ({ index, time: index, journalHash: "a".repeat(32), entryHash: "b".repeat(16) });
+const blockIdAt = (index: number) => ({ index, time: index, journalHash: "a".repeat(32), entryHash: "b".repeat(16) });
 
 t.test("a directory works as an archive target, and is never created automatically", async (t) => {
   const { archive, path } = await archiveWorld(t);
@@ -53,7 +53,7 @@ t.test("an archive segment round-trips, and any change to its bytes or name is d
           body: { kind: "command", payload: Buffer.from(payload) },
         }),
       );
-      const segment = nameSegment(ID, { first, base: 0, mark: markAt(first + list.length - 1) });
+      const segment = nameSegment(ID, { first, base: 0, block: blockIdAt(first + list.length - 1) });
       const bytes = encodeSegment(segment.key, entries);
       const flipped = bytes.map((byte, n) => (n === at % bytes.length ? byte ^ 1 : byte));
       const outcomes = await Promise.allSettled([
@@ -76,10 +76,10 @@ t.test(
     const { archive } = await archiveWorld(t);
     const target = await openTarget({ kind: "folder", path: archive });
     for (const index of [10, 1500, 2_000_000]) {
-      await target.write(nameFull(ID, 1, { index, takenAt: index, mark: markAt(index) }).key, []);
+      await target.write(nameFull(ID, 1, { index, takenAt: index, block: blockIdAt(index) }).key, []);
     }
     for (const index of [900, 1400, 1600, 1_999_000, 2_000_100]) {
-      await target.write(nameSegment(ID, { first: index, base: 10, mark: markAt(index) }).key, []);
+      await target.write(nameSegment(ID, { first: index, base: 10, block: blockIdAt(index) }).key, []);
     }
     await writeFile(join(archive, ID, "full", "notes.txt"), "");
     const after = async (cutoff: number) => {
@@ -87,7 +87,7 @@ t.test(
       await prune(target, await cluster(), { keepMs: 3_000_000 - cutoff, now: 3_000_000 });
       const { fulls, end } = await cluster();
       const segments = await listSegments(target, ID, 0);
-      return [fulls.map(({ index }) => index), segments.map(({ mark }) => mark.index), end.index];
+      return [fulls.map(({ index }) => index), segments.map(({ block }) => block.index), end.index];
     };
     t.same(await after(1499), [[10, 1500, 2_000_000], [900, 1400, 1600, 1_999_000, 2_000_100], 2_000_100]);
     t.same(await after(1500), [[1500, 2_000_000], [1600, 1_999_000, 2_000_100], 2_000_100]);
@@ -100,9 +100,11 @@ t.test("stray files in an archive are neither read nor deleted", async (t) => {
   const { archive } = await archiveWorld(t);
   const target = await openTarget({ kind: "folder", path: archive });
   for (const index of [10, 5000]) {
-    await target.write(nameFull(ID, 1, { index, takenAt: index, mark: markAt(index) }).key, []);
+    await target.write(nameFull(ID, 1, { index, takenAt: index, block: blockIdAt(index) }).key, []);
   }
-  const [old, last] = [900, 5100].map((index) => nameSegment(ID, { first: index, base: 10, mark: markAt(index) }).key);
+  const [old, last] = [900, 5100].map(
+    (index) => nameSegment(ID, { first: index, base: 10, block: blockIdAt(index) }).key,
+  );
   const partial = `${old}.0123abcd.partial`;
   for (const key of [old, last, partial, `${ID}/retired-5100`]) await target.write(key ?? "", []);
   const read = async () => [await readCatalog(target), await listSegments(target, ID, 0)] as const;
@@ -112,7 +114,7 @@ t.test("stray files in an archive are neither read nor deleted", async (t) => {
   const strays = [...addStrayFiles(archive), ...notes];
   t.strictSame(await read(), before);
   const now = 5000 + 2 * DAY_MS;
-  await target.write(nameFull(ID, 1, { index: 5100, takenAt: now, mark: markAt(5100) }).key, []);
+  await target.write(nameFull(ID, 1, { index: 5100, takenAt: now, block: blockIdAt(5100) }).key, []);
   for (const cluster of (await readCatalog(target)).clusters) await prune(target, cluster, { keepMs: 1, now });
   const isThere = (name = "") => existsSync(join(archive, name));
   t.same([old, partial, last].map(isThere), [false, false, true]);

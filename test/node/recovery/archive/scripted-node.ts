@@ -5,7 +5,7 @@ import { listSegments, readCatalog, restorableRanges } from "../../../../src/nod
 import type { ArchiveLimits } from "../../../../src/node/recovery/archive/limits.js";
 import type { Store } from "../../../../src/node/recovery/archive/store.js";
 import type { Entry } from "../../../../src/raft/core/types.js";
-import { markAt } from "../../../../src/raft/offline/entries.js";
+import { blockIdAt } from "../../../../src/raft/offline/entries.js";
 import type { Closure } from "../../../../src/raft/replica/requests/gate.js";
 import { journalKey } from "../../../../src/raft/state-machine/journal.js";
 import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js";
@@ -91,7 +91,7 @@ export class Site {
     if (cluster === undefined || full === undefined) return false;
     const segments = await listSegments(this.#visible(), ID, full.index);
     const isOwn = [full, ...segments].every(
-      ({ mark }) => markAt(journal, mark.index)?.journalHash === mark.journalHash,
+      ({ block }) => blockIdAt(journal, block.index)?.journalHash === block.journalHash,
     );
     return isOwn && (await restorableRanges(this.#visible(), cluster)).at(-1)?.last.index === journal.size;
   }

@@ -1,4 +1,4 @@
-import { markAt } from "../../../../src/raft/offline/entries.js";
+import { blockIdAt } from "../../../../src/raft/offline/entries.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import {
   areRelated,
@@ -46,7 +46,7 @@ export class Oracle {
   /** The newest block of this journal that is recorded already. */
   find(state: StateStore, last: number): Block | undefined {
     for (let index = last; index > 0; index--) {
-      const block = this.blocks.get(markAt(state, index)?.journalHash ?? "");
+      const block = this.blocks.get(blockIdAt(state, index)?.journalHash ?? "");
       if (block !== undefined) return block;
     }
     return undefined;
@@ -56,17 +56,17 @@ export class Oracle {
   record(state: StateStore, last: number, by: Pick<Block, "clusterId" | "counts">, facts: Facts = {}): Block {
     let tip = this.find(state, last);
     for (let index = (tip?.index ?? 0) + 1; index <= last; index++) {
-      const mark = markAt(state, index);
-      if (mark === undefined) continue;
+      const block = blockIdAt(state, index);
+      if (block === undefined) continue;
       tip = {
         parent: tip,
         index,
-        time: mark.time,
+        time: block.time,
         clusterId: by.clusterId,
         counts: by.counts,
         ...(index === last && facts),
       };
-      this.blocks.set(mark.journalHash, tip);
+      this.blocks.set(block.journalHash, tip);
     }
     if (tip?.index !== last) throw new Error(`entry ${last} left no block`);
     return tip;

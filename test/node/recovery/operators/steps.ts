@@ -96,10 +96,10 @@ function pickSource(company: Company, random: Random): Source {
   const location = random.chance(0.6) && backupTo !== undefined ? backupTo : random.pick(locations);
   const { stored } = location.folder;
   const some = stored.length === 0 ? undefined : random.pick(stored);
-  const markTime = some?.tip.time ?? NOVEMBER;
-  const until = random.chance(0.2) ? Math.min(time.wall(), markTime + random.pick([0, 0, 100])) : undefined;
+  const blockTime = some?.tip.time ?? NOVEMBER;
+  const until = random.chance(0.2) ? Math.min(time.wall(), blockTime + random.pick([0, 0, 100])) : undefined;
   const cluster = random.chance(0.15) ? some?.clusterId : undefined;
-  const wanted = until === markTime ? some?.tip : undefined;
+  const wanted = until === blockTime ? some?.tip : undefined;
   const options = { ...(until !== undefined && { until }), ...(cluster && { cluster }), ...(wanted && { wanted }) };
   return { kind: "archive", location, ...options };
 }

@@ -1,6 +1,6 @@
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { mountMachines } from "../../../../src/node/state-machines.js";
-import { markAt } from "../../../../src/raft/offline/entries.js";
+import { blockIdAt } from "../../../../src/raft/offline/entries.js";
 import type { ReplicaObserver } from "../../../../src/raft/replica/ports.js";
 import { Replica } from "../../../../src/raft/replica/replica.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
@@ -252,7 +252,7 @@ export class ThreeNodes implements Cluster {
 
   #record({ clusterId }: Replica, state: StateStore, index: number): void {
     const { disks, settings } = this;
-    if (index <= (disks.tip?.index ?? 0) || markAt(state, index) === undefined) return;
+    if (index <= (disks.tip?.index ?? 0) || blockIdAt(state, index) === undefined) return;
     disks.tip = this.#site.oracle.record(state, index, { clusterId, counts: settings.counts });
   }
 }

@@ -24,7 +24,7 @@ export async function start(...nodes: readonly VirtualNode[]): Promise<void> {
   for (const node of nodes) await node.start();
 }
 
-export function untilUnmarked({ time, nodes }: VirtualCluster): void {
+export function untilUnflagged({ time, nodes }: VirtualCluster): void {
   time.until(() => nodes.every(({ replica, logDisk }) => replica === undefined || logDisk.droppedEnd === undefined));
 }
 
@@ -39,9 +39,9 @@ export async function loseLastDraw(end: DroppedEnd, { size = 3, isLeaderHit = fa
   await crash(...lagging);
   draw(cluster, "last");
   await crash(...majority);
-  const [marked, ...holders] = (isLeaderHit ? majority : majority.toReversed()) as [VirtualNode, ...VirtualNode[]];
-  marked.logDisk.dropEnd(1, end);
-  return { cluster, marked, lagging, holders, holder: holders[0] as VirtualNode };
+  const [flagged, ...holders] = (isLeaderHit ? majority : majority.toReversed()) as [VirtualNode, ...VirtualNode[]];
+  flagged.logDisk.dropEnd(1, end);
+  return { cluster, flagged, lagging, holders, holder: holders[0] as VirtualNode };
 }
 
 /** From now on, loses exactly the messages that `isLost` selects. */

@@ -7,7 +7,7 @@ import {
   MINUTE_MS,
   reasonOf,
   start,
-  untilUnmarked,
+  untilUnflagged,
   warningOf,
 } from "../harness/dropped-end.js";
 import { readyCluster, type VirtualNode } from "../harness/virtual-cluster.js";
@@ -16,18 +16,18 @@ t.test("a node that lost its own promotion votes with care too", async (t) => {
   const cluster = await readyCluster(2);
   const { leader } = cluster;
   const [lagging] = cluster.followers as [VirtualNode];
-  const marked = await addLearner(cluster, 3);
+  const flagged = await addLearner(cluster, 3);
   cluster.changed({ kind: "promote", nodeId: 3 });
   cluster.settledLines();
   await crash(lagging);
   draw(cluster, "last");
-  await crash(leader, marked);
-  marked.logDisk.dropEnd(2, "damaged");
-  await start(marked, lagging);
-  t.equal(marked.replica?.view().members.at(-1)?.kind, "learner");
+  await crash(leader, flagged);
+  flagged.logDisk.dropEnd(2, "damaged");
+  await start(flagged, lagging);
+  t.equal(flagged.replica?.view().members.at(-1)?.kind, "learner");
   cluster.time.advance(2 * MINUTE_MS);
   t.notOk(hasLeader(cluster));
-  t.match(reasonOf(marked), `doesn't vote without node ${leader.id},`);
+  t.match(reasonOf(flagged), `doesn't vote without node ${leader.id},`);
   await start(leader);
   cluster.untilReady();
   t.same(cluster.settledLines(), ["last"]);
@@ -35,14 +35,14 @@ t.test("a node that lost its own promotion votes with care too", async (t) => {
 
 t.test("a single voter that lost a learner's promotion doesn't lead alone", async (t) => {
   const cluster = await readyCluster(1);
-  const marked = cluster.leader;
+  const flagged = cluster.leader;
   const promoted = await addLearner(cluster, 2);
   cluster.changed({ kind: "promote", nodeId: 2 });
   draw(cluster, "last");
-  await crash(marked, promoted);
-  marked.logDisk.dropEnd(2, "damaged");
-  await start(marked);
-  t.equal(marked.replica?.view().members.at(-1)?.kind, "learner");
+  await crash(flagged, promoted);
+  flagged.logDisk.dropEnd(2, "damaged");
+  await start(flagged);
+  t.equal(flagged.replica?.view().members.at(-1)?.kind, "learner");
   cluster.time.advance(MINUTE_MS - 1000);
   t.notOk(hasLeader(cluster));
   await start(promoted);
@@ -66,21 +66,21 @@ t.test("a dead learner delays a single voter for a minute, and three voters not 
   }
 });
 
-t.test("a marked node doesn't wait for a voter that was removed while it was down", async (t) => {
+t.test("a flagged node doesn't wait for a voter that was removed while it was down", async (t) => {
   const cluster = await readyCluster(4);
-  const [marked, removed] = cluster.followers as [VirtualNode, VirtualNode];
-  await crash(marked);
+  const [flagged, removed] = cluster.followers as [VirtualNode, VirtualNode];
+  await crash(flagged);
   cluster.changed({ kind: "remove", nodeId: removed.id });
   await crash(...cluster.nodes);
   const voters = cluster.nodes.filter((node) => node !== removed);
   for (const node of voters) node.logDisk.dropEnd(0, "damaged");
   await start(...voters);
   cluster.untilReady();
-  untilUnmarked(cluster);
+  untilUnflagged(cluster);
   t.same(voters.map(warningOf), ["", "", ""]);
 });
 
-t.test("a learner's uncommitted entry doesn't keep a marked single voter from leading", async (t) => {
+t.test("a learner's uncommitted entry doesn't keep a flagged single voter from leading", async (t) => {
   const cluster = await readyCluster(1);
   const voter = cluster.leader;
   const learner = await addLearner(cluster, 2);
@@ -95,36 +95,36 @@ t.test("a learner's uncommitted entry doesn't keep a marked single voter from le
   t.same(cluster.settledLines(), []);
 });
 
-t.test("a marked node that only sees a learner advises starting the voters first", async (t) => {
+t.test("a flagged node that only sees a learner advises starting the voters first", async (t) => {
   const cluster = await readyCluster(3);
-  const [marked, other] = cluster.followers as [VirtualNode, VirtualNode];
+  const [flagged, other] = cluster.followers as [VirtualNode, VirtualNode];
   const voters = [cluster.leader, other].map(({ id }) => `node ${id}`).sort();
   await addLearner(cluster, 4);
-  await crash(marked);
+  await crash(flagged);
   draw(cluster, "first");
   cluster.settledLines();
   await crash(cluster.leader, other);
-  marked.logDisk.dropEnd(0, "torn");
-  await start(marked);
+  flagged.logDisk.dropEnd(0, "torn");
+  await start(flagged);
   cluster.time.advance(3000);
   t.match(
-    reasonOf(marked),
+    reasonOf(flagged),
     `Start ${voters.join(" and ")} on the same data, or check the connection. Only if that is impossible`,
   );
 });
 
-t.test("a marked node that was replaced while it was down says so, and advises no recovery", async (t) => {
+t.test("a flagged node that was replaced while it was down says so, and advises no recovery", async (t) => {
   const cluster = await readyCluster(3);
-  const [marked] = cluster.followers as [VirtualNode];
-  await crash(marked);
-  cluster.changed({ kind: "remove", nodeId: marked.id });
+  const [flagged] = cluster.followers as [VirtualNode];
+  await crash(flagged);
+  cluster.changed({ kind: "remove", nodeId: flagged.id });
   await addLearner(cluster, 4);
   cluster.changed({ kind: "promote", nodeId: 4 });
-  cluster.network.cut(marked.id, 4);
+  cluster.network.cut(flagged.id, 4);
   cluster.time.advance(3000);
-  marked.logDisk.dropEnd(0, "damaged");
-  await start(marked);
+  flagged.logDisk.dropEnd(0, "damaged");
+  await start(flagged);
   cluster.time.advance(5000);
-  t.match(reasonOf(marked), "it was removed while it was offline");
-  t.notMatch(reasonOf(marked), "recover");
+  t.match(reasonOf(flagged), "it was removed while it was offline");
+  t.notMatch(reasonOf(flagged), "recover");
 });

@@ -1,8 +1,8 @@
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { seeded } from "../../../../bench/random.js";
+import { readFlag } from "../../../../src/raft/storage/leveldb/flag.js";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
-import { readMark } from "../../../../src/raft/storage/leveldb/mark.js";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import { type DroppedEnd, type LogStore, StorageFailure } from "../../../../src/raft/storage/log-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
@@ -28,7 +28,7 @@ export interface DamageOutcome {
   readonly lost: number;
   /** The refusal, or what is wrong. */
   readonly says: string;
-  /** The mark that the open left. */
+  /** The flag that the open left. */
   readonly droppedEnd: DroppedEnd | undefined;
 }
 
@@ -67,7 +67,7 @@ export async function sampleDamage(options: {
     const { file, at } = await harmOne(copy, options.harm, number);
     const held = store === "log" ? contentOfLog : contentOfState;
     const result = await judge(samples[store], () => held(copy));
-    outcomes.push({ store, harm: options.harm, file, at, ...result, droppedEnd: await readMark(copy) });
+    outcomes.push({ store, harm: options.harm, file, at, ...result, droppedEnd: await readFlag(copy) });
     await rm(copy, { recursive: true });
   }
   return outcomes;

@@ -3,7 +3,7 @@ import { ENTRY_OVERHEAD_BYTES } from "../../../../src/raft/core/log.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { command, FOUNDING, foundLog, plain, STORE_ID, type Test, writeLog } from "../fixtures.js";
 import { cutContract, type LogPlace } from "./compaction-contract.js";
-import { markContract } from "./mark-contract.js";
+import { flagContract } from "./flag-contract.js";
 
 /** What every log store must do. */
 export function logStoreContract(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
@@ -11,7 +11,7 @@ export function logStoreContract(t: Test, makePlace: (t: Test) => Promise<LogPla
   truncating(t, makePlace);
   founding(t, makePlace);
   cutContract(t, makePlace);
-  markContract(t, makePlace);
+  flagContract(t, makePlace);
   writing(t, makePlace);
   reading(t, makePlace);
 }

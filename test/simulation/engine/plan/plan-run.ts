@@ -204,7 +204,7 @@ function planSeeds(random: Random, settings: SeedSettings, nodeCount: number): O
 function planEndFaults(random: Random, context: FaultContext): FaultStep[] {
   return Array.from({ length: random.chance(1 / 3) ? random.integer(1, 4) : 0 }, () => {
     const kind = random.weighted(END_FAULTS);
-    // Some strike so late that the nodes are still marked when the liveness phase begins.
+    // Some strike so late that the nodes are still flagged when the liveness phase begins.
     const atMs = random.between(random.chance(0.25) ? context.chaosMs - 1000 : 1000, context.chaosMs - 1);
     return { atMs, kind: kind.name, settings: kind.plan(random, context) ?? {} };
   });

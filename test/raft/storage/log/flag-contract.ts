@@ -3,8 +3,8 @@ import { command, fillLog, settled, type Test, writeLog } from "../fixtures.js";
 import type { LogPlace } from "./compaction-contract.js";
 
 /** What every log store must do after its end was dropped. */
-export function markContract(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
-  t.test("the mark survives restarts and writes, and is never lowered", async (t) => {
+export function flagContract(t: Test, makePlace: (t: Test) => Promise<LogPlace>): void {
+  t.test("the flag survives restarts and writes, and is never lowered", async (t) => {
     const place = await makePlace(t);
     await withEntries(place, 2);
     const seen: unknown[] = [];
@@ -26,13 +26,13 @@ export function markContract(t: Test, makePlace: (t: Test) => Promise<LogPlace>)
     ]);
   });
 
-  t.test("unmark runs beside a write, calls back later, and close waits for it", async (t) => {
+  t.test("clearFlag runs beside a write, calls back later, and close waits for it", async (t) => {
     const place = await makePlace(t);
     await withEntries(place, 2, "damaged");
     const store = await place.open();
     const calls: unknown[] = [];
     store.write({ entries: [command(2, 1)] }, (failure) => calls.push(failure));
-    store.unmark((failure) => calls.push(failure));
+    store.clearFlag((failure) => calls.push(failure));
     t.same(calls, []);
     await store.close();
     t.strictSame(calls, [undefined, undefined]);
@@ -40,8 +40,8 @@ export function markContract(t: Test, makePlace: (t: Test) => Promise<LogPlace>)
     t.equal(again.recovery.droppedEnd, undefined);
     t.same(again.recovery.terms, [1, 1]);
     await t.resolves(
-      settled((done) => again.unmark(done)),
-      "a log without a mark can be unmarked",
+      settled((done) => again.clearFlag(done)),
+      "a log without a flag can be unflagged",
     );
     await again.close();
   });

@@ -6,7 +6,7 @@ import t from "tap";
 import { findOwner, isInUse } from "../../../../src/raft/data-dir/folders.js";
 import { findStartupError, localFolders } from "../../../../src/raft/data-dir/local-folders.js";
 import { closeStores, openStores } from "../../../../src/raft/data-dir/open-stores.js";
-import { MARK_FILE } from "../../../../src/raft/storage/leveldb/mark.js";
+import { FLAG_FILE } from "../../../../src/raft/storage/leveldb/flag.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { failureOf, fillLog, flush, noNotice, put, type Test } from "../fixtures.js";
 import { contentOf, cutWriteAheadLog, flipInLastRecord, tamper } from "./raw-level.js";
@@ -33,34 +33,34 @@ async function recovered(dataDir: string) {
   return { entries: terms.length, droppedEnd };
 }
 
-t.test("a torn end before a new, empty write-ahead log is marked as torn", async (t) => {
+t.test("a torn end before a new, empty write-ahead log is flagged as torn", async (t) => {
   const { dataDir, log } = await stopped(t);
   await cutWriteAheadLog(log, 3);
   await writeFile(join(log, "000004.log"), "");
   t.same(await recovered(dataDir), { entries: 4, droppedEnd: "torn" });
 });
 
-t.test("a torn state leaves no mark", async (t) => {
+t.test("a torn state leaves no flag", async (t) => {
   const { dataDir } = await stopped(t);
   await cutWriteAheadLog(join(dataDir, "state"), 3);
   t.same(await recovered(dataDir), { entries: 5, droppedEnd: undefined });
-  t.notOk((await readdir(join(dataDir, "state"))).includes(MARK_FILE));
+  t.notOk((await readdir(join(dataDir, "state"))).includes(FLAG_FILE));
 });
 
-t.test("a mark that can't be read or understood counts as damaged", async (t) => {
+t.test("a flag that can't be read or understood counts as damaged", async (t) => {
   const { dataDir, log } = await stopped(t);
   for (const text of ["", "torn", "tore\n"]) {
-    await writeFile(join(log, MARK_FILE), text);
+    await writeFile(join(log, FLAG_FILE), text);
     t.equal((await recovered(dataDir)).droppedEnd, "damaged", JSON.stringify(text));
   }
-  await rm(join(log, MARK_FILE));
-  await mkdir(join(log, MARK_FILE));
+  await rm(join(log, FLAG_FILE));
+  await mkdir(join(log, FLAG_FILE));
   t.equal((await recovered(dataDir)).droppedEnd, "damaged");
   const inspected = await localFolders(noNotice).inspect(dataDir, async (stores) => stores.log.recovery.droppedEnd);
   t.equal(inspected, "damaged", "also on a mirror");
 });
 
-t.test("if the mark can't be written, the open fails and erases nothing", async (t) => {
+t.test("if the flag can't be written, the open fails and erases nothing", async (t) => {
   const { dataDir, log } = await stopped(t);
   await flipInLastRecord(log);
   const before = await contentOf(log);
@@ -86,7 +86,7 @@ t.test("every way to open the log's folder keeps the evidence", async (t) => {
   }
 });
 
-t.test("a mirror shows the mark, and the original stays unchanged", async (t) => {
+t.test("a mirror shows the flag, and the original stays unchanged", async (t) => {
   const { dataDir, log } = await stopped(t);
   const inspect = () => localFolders(noNotice).inspect(dataDir, async (stores) => stores.log.recovery.droppedEnd);
   await flipInLastRecord(log);
@@ -118,7 +118,7 @@ t.test("another process doesn't mistake a running node's write in flight for a d
   t.same(await readdir(log), before);
 });
 
-t.test("LevelDB itself ignores the mark and leaves it in place", async (t) => {
+t.test("LevelDB itself ignores the flag and leaves it in place", async (t) => {
   const { dataDir, log } = await stopped(t);
   await cutWriteAheadLog(log, 3);
   await recovered(dataDir);
