@@ -1,10 +1,13 @@
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { root } from "../../scripts/paths.mjs";
+import { readVersions } from "../../scripts/releases.mjs";
 import { atLeast, CheckFailure, projectFiles } from "./outcome.mjs";
 
 export const name = "links";
-export const about = "every relative link, anchor and file name in the Markdown files resolves";
+export const about =
+  "every relative link, anchor and file name in the Markdown files resolves, as does every link that a release prints";
 
 function withoutFences(text) {
   return text.replace(/^( *)(```+|~~~+)[^\n]*\n[\s\S]*?^\1\2 *$/gm, "");
@@ -13,7 +16,7 @@ function withoutFences(text) {
 /** The anchors that GitHub gives to headings: lower case, no punctuation, blanks as hyphens, repeated ones numbered. */
 function findAnchors(text) {
   const seen = new Map();
-  const anchors = new Set();
+  const anchors = new Set([...text.matchAll(/^<a id="(.+?)">/gm)].map(([, id]) => id));
   for (const [, heading] of withoutFences(text).matchAll(/^#{1,6} +(.+?)(?: +#+)? *$/gm)) {
     const shown = heading.replace(/\[([^\]]*)\]\([^)]*\)/g, "$1");
     const anchor = shown
@@ -69,6 +72,33 @@ function checkPage(page, files) {
   return faults.filter((fault) => fault !== undefined).map((fault) => `${page} ${fault}`);
 }
 
+/** Where messages, alerts, OpenAPI descriptions and the console's texts come from. */
+const SHIPPED = ["src", "cluster", "clients", "proto", ":!*.md"];
+
+/** Finds the links to the manual in source code, except in comments, which no user sees. */
+function findPrintedLinks(source) {
+  return source.replace(/^\s*(\/?\*|\/\/|#).*/gm, "").match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [];
+}
+
+/** The links that this version and the releases print. A shallow clone lacks the releases, and an archive all of them. */
+function readPrintedLinks() {
+  const versions = [[], ...readVersions().releases.map(({ commit }) => [commit])];
+  const found = versions
+    .map((commit) =>
+      spawnSync("git", ["grep", "-hI", "docs/", ...commit, "--", ...SHIPPED], { cwd: root, encoding: "utf8" }),
+    )
+    .filter(({ status }) => status === 0);
+  const links = [...new Set(found.flatMap(({ stdout }) => findPrintedLinks(stdout)))];
+  if (found.length > 0) atLeast(links.length, 20, "printed links");
+  return { links, summary: `${links.length} printed by ${found.length} of ${versions.length} versions` };
+}
+
+function checkPrintedLinks(links, files) {
+  return links
+    .flatMap((link) => checkLink(link, "README.md", files) ?? [])
+    .map((fault) => `a version of Folio ${fault}`);
+}
+
 /** Tests the check on pages with known broken links: it must find exactly those. */
 function selfTest() {
   const samples = new Map([
@@ -83,8 +113,13 @@ function selfTest() {
     ["src/one.ts", ""],
   ]);
   const files = new Map([...samples].map(([path, text]) => [path, () => text]));
-  const found = [...checkPage("docs/a.md", files), ...checkPage("docs/b.md", files)];
-  const expected = ["gone.md", "a.md#two", "#two", "gone.ts", "src/two/one.ts", "../one.ts"];
+  const printed = findPrintedLinks('// docs/comment.md\nfail("See docs/b.md#one or docs/b.md#two.");');
+  const found = [
+    ...checkPage("docs/a.md", files),
+    ...checkPage("docs/b.md", files),
+    ...checkPrintedLinks(printed, files),
+  ];
+  const expected = ["gone.md", "a.md#two", "#two", "gone.ts", "src/two/one.ts", "../one.ts", "docs/b.md#two"];
   if (found.length === expected.length && expected.every((target, index) => found[index].includes(` ${target}: `)))
     return;
   throw new CheckFailure(`expected ${expected.length} broken links in the samples, but found:\n${found.join("\n")}`);
@@ -94,8 +129,9 @@ export function run() {
   selfTest();
   const files = new Map(projectFiles().map((path) => [path, () => readFileSync(join(root, path), "utf8")]));
   const pages = [...files.keys()].filter((path) => path.endsWith(".md"));
-  const faults = pages.flatMap((page) => checkPage(page, files));
+  const printed = readPrintedLinks();
+  const faults = [...pages.flatMap((page) => checkPage(page, files)), ...checkPrintedLinks(printed.links, files)];
   if (faults.length > 0) throw new CheckFailure(faults.join("\n"));
   const count = pages.flatMap((page) => findLinks(files.get(page)())).length;
-  return `${atLeast(pages.length, 10, "pages")}, ${atLeast(count, 20, "links")}`;
+  return `${atLeast(pages.length, 10, "pages")}, ${atLeast(count, 20, "links")}, ${printed.summary}`;
 }
