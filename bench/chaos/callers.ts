@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import type { Call, Request } from "./history.js";
-import type { CallerStyle, Connection, System } from "./system.js";
+import { type CallerStyle, type Connection, type System, withRetries } from "./system.js";
 
 const BATCH_SIZE = 5;
 /** Each sequence has calls of one size, so that the judge never has to guess which unknown call made a gap. */
-const SEQUENCES = { draw: "CHAOS", batch: "CHAOS-BATCH", reserve: "CHAOS-RESERVE" } as const;
+export const SEQUENCES = { draw: "CHAOS", batch: "CHAOS-BATCH", reserve: "CHAOS-RESERVE" } as const;
 const DRAWING = ["draw", "batch", "reserve"] as const;
 
 /** "resend" sends the most recently numbered document again, like a program that crashed before it saved the number. */
@@ -47,6 +47,23 @@ export interface CallersOptions {
 const OVERDUE_MAX_MS = 100;
 const IN_FLIGHT_MAX = 4000;
 const SETTLE_ROUNDS_MAX = 10;
+/** How long a caller in a burst keeps trying. */
+export const PATIENCE_MS = 60_000;
+/** Longer than Folio's and etcd's own deadlines, so that a burst measures the cluster and not its callers' timeouts. */
+const PATIENT_ATTEMPT_MS = 15_000;
+
+/** Chooses the node of each attempt itself, so that followers have to forward their share. */
+function patientConnection(system: System): Connection {
+  const direct = system.connect({ protocol: "grpc", retries: false, attemptMs: PATIENT_ATTEMPT_MS });
+  return {
+    ...direct,
+    call: (request, nodes) => withRetries(nodes, (node) => direct.call(request, [node]), PATIENCE_MS),
+  };
+}
+
+function rotated(nodes: readonly number[], turn: number): number[] {
+  return [...nodes.slice(turn % nodes.length), ...nodes.slice(0, turn % nodes.length)];
+}
 
 /** How many numbers each call draws from this sequence. */
 export function callSize(sequence: string): number {
@@ -57,7 +74,7 @@ function newRequest(op: (typeof DRAWING)[number]): Request {
   return { op, sequence: SEQUENCES[op], document: randomUUID(), count: callSize(SEQUENCES[op]) };
 }
 
-function readRequest(sequence: string): Request {
+export function readRequest(sequence: string): Request {
   return { op: "read", sequence, document: "", count: 0 };
 }
 
@@ -70,6 +87,7 @@ export class Callers {
   readonly calls: Call[] = [];
   readonly #options: CallersOptions;
   readonly #callers: readonly Caller[];
+  readonly #patient: Caller;
   readonly #inFlight = new Set<Promise<unknown>>();
   #timer: NodeJS.Timeout | undefined;
   #turn = 0;
@@ -81,6 +99,16 @@ export class Callers {
       const profile = PROFILES[id % PROFILES.length] as (typeof PROFILES)[number];
       return { id, ...profile, connection: system.connect(profile) };
     });
+    this.#patient = { id: options.clients, task: "draw", retries: true, connection: patientConnection(system) };
+  }
+
+  /** Starts this many draws at once, spread over the nodes. @throws Error unless each gets its number */
+  async burst(size: number, nodes = this.#options.nodes): Promise<void> {
+    const draw = (turn: number) => this.#call(this.#patient, newRequest("draw"), rotated(nodes, turn));
+    const calls = await Promise.all(Array.from({ length: size }, (_, turn) => draw(turn)));
+    const errors = calls.flatMap((call) => (call.outcome === "ok" ? [] : call.error));
+    if (errors.length === 0) return;
+    throw new Error(`${errors.length} of ${size} draws had no number after ${PATIENCE_MS / 1000} s (${errors[0]})`);
   }
 
   start(): void {
@@ -126,7 +154,7 @@ export class Callers {
 
   close(): void {
     clearInterval(this.#timer);
-    for (const { connection } of this.#callers) connection.close();
+    for (const { connection } of [...this.#callers, this.#patient]) connection.close();
   }
 
   async #takeTurn(): Promise<void> {
@@ -134,8 +162,7 @@ export class Callers {
     const caller = this.#callers[turn % this.#callers.length] as Caller;
     const { task } = caller;
     const eligible = this.#options.nodes.filter((node) => task !== "read" || node !== this.#options.leader());
-    const first = (Math.floor(turn / this.#callers.length) + caller.id) % eligible.length;
-    const nodes = [...eligible.slice(first), ...eligible.slice(0, first)];
+    const nodes = rotated(eligible, Math.floor(turn / this.#callers.length) + caller.id);
     const request = this.#nextRequest(task);
     const call = await this.#call(caller, request, nodes);
     if (call.outcome !== "ok") return;

@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
@@ -7,6 +7,7 @@ import { UsageError } from "../options.js";
 import { machine } from "../report.js";
 import { folioVersion } from "../version.js";
 import { CHECKS, plant } from "./history.js";
+import { runMeasurements } from "./measure.js";
 import { type ChaosOptions, chaosHelp, parseChaosOptions } from "./options.js";
 import { runOrders } from "./orders.js";
 import { type ChaosReport, chaosPage } from "./page.js";
@@ -16,8 +17,9 @@ import { type Run, runSchedule } from "./run.js";
 import { planSchedule } from "./schedule.js";
 import type { System } from "./system.js";
 import { composeFolio } from "./systems/compose-folio.js";
-import { ETCD_VARIANTS, localEtcd } from "./systems/local-etcd.js";
-import { localFolio } from "./systems/local-folio.js";
+import { builtProgram } from "./systems/local-folio.js";
+import { localSystems } from "./systems/local-systems.js";
+import { describeLink } from "./wire.js";
 
 const HISTORY_LINES_PER_WRITE = 10_000;
 
@@ -29,9 +31,13 @@ function say(text: string): void {
 function prepareRun(options: ChaosOptions): void {
   if (options.againstEtcd && !isInstalled("etcd"))
     throw new UsageError("--against etcd needs the program etcd on the PATH");
+  if (options.baseline !== undefined && !existsSync(builtProgram(options.baseline)))
+    throw new UsageError(
+      `--baseline takes a built checkout of Folio, but ${builtProgram(options.baseline)} is missing`,
+    );
   for (const option of ["page", "json", "history"] as const) {
     const path = options[option];
-    if (path === undefined) continue;
+    if (path === undefined || (option === "page" && options.measure.length > 0)) continue;
     try {
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, "");
@@ -50,10 +56,8 @@ function appendHistory(path: string, { system, calls }: Run): void {
   }
 }
 
-function chooseSystems({ compose, againstEtcd, nodes, image }: ChaosOptions): ((folder: string) => Promise<System>)[] {
-  if (compose) return [(folder) => composeFolio(folder, nodes, image)];
-  const others = ETCD_VARIANTS.map((variant) => (folder: string) => localEtcd(folder, nodes, variant));
-  return [(folder) => localFolio(folder, nodes), ...(againstEtcd ? others : [])];
+function chooseSystems(options: ChaosOptions): ((folder: string) => Promise<System>)[] {
+  return options.compose ? [(folder) => composeFolio(folder, options.nodes, options.image)] : localSystems(options);
 }
 
 /** @returns whether every check passed */
@@ -91,6 +95,7 @@ async function runDraws(folder: string, options: ChaosOptions): Promise<boolean>
     command,
     clients,
     rate,
+    link: options.link,
     planted,
     checks: CHECKS,
     bucketMs: BUCKET_MS,
@@ -105,9 +110,10 @@ async function runDraws(folder: string, options: ChaosOptions): Promise<boolean>
 /** @returns the exit code */
 async function chaos(options: ChaosOptions): Promise<number> {
   if (options.orders === 0) prepareRun(options);
-  say(
-    `seed ${options.seed}, Folio ${folioVersion()}, ${options.nodes} nodes, ${options.clients} clients, ${options.seconds} s`,
-  );
+  const isMeasuring = options.measure.length > 0;
+  const links = options.compose ? "" : ` on ${describeLink(options.link)}`;
+  const load = isMeasuring ? "" : `, ${options.clients} clients, ${options.seconds} s`;
+  say(`seed ${options.seed}, Folio ${folioVersion()}, ${options.nodes} nodes${links}${load}`);
   const folder = mkdtempSync(join(tmpdir(), "folio-chaos-"));
   const removeFolder = () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
@@ -118,7 +124,8 @@ async function chaos(options: ChaosOptions): Promise<number> {
   }
   let isCorrect = false;
   try {
-    isCorrect = await (options.orders > 0 ? runOrders(folder, options, say) : runDraws(folder, options));
+    if (isMeasuring) isCorrect = await runMeasurements(folder, options, say);
+    else isCorrect = await (options.orders > 0 ? runOrders(folder, options, say) : runDraws(folder, options));
   } finally {
     if (isCorrect) removeFolder();
     else say(`The nodes' logs and data are kept in ${folder}.`);

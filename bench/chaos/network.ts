@@ -18,11 +18,18 @@ export class Network {
   readonly #wires = new Map<string, Wire>();
   #shapes: (from: number, to: number) => LinkShape = () => ({});
   #topology: Topology = () => "open";
+  #isBypassed = false;
   /** The nodes that have opened or accepted a connection through a proxy. */
   readonly connectedNodes = new Set<number>();
 
+  /** Makes `proxy` return the node's own port, for measurements that the proxies' work would distort. */
+  bypass(): void {
+    this.#isBypassed = true;
+  }
+
   /** Opens a proxy for the peer port of node `to`. @returns the proxy's port */
   async proxy(to: number, port: number, identify: Identify): Promise<number> {
+    if (this.#isBypassed) return port;
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (caller) => {
       const callee = connect({ port, host: HOST, allowHalfOpen: true, noDelay: true });
       let from: number | undefined;

@@ -1,8 +1,10 @@
 import { parseArgs } from "node:util";
 import { oneOf, UsageError, wholeNumber } from "../options.js";
+import { FIGURE_NAMES, FIGURES, type FigureName } from "./figures.js";
 import { PLANTS, type Plant } from "./history.js";
 import { FAULT_KINDS, FAULTS, type FaultKind, type ScheduleOptions, TARGETS } from "./schedule.js";
 import { COMPOSE_FAULTS } from "./systems/compose-folio.js";
+import type { LinkShape } from "./wire.js";
 
 export interface ChaosOptions extends ScheduleOptions {
   readonly seconds: number;
@@ -10,7 +12,14 @@ export interface ChaosOptions extends ScheduleOptions {
   readonly rate: number;
   /** Place this many orders instead of drawing numbers; 0 for none. */
   readonly orders: number;
+  readonly link: LinkShape;
+  readonly burst: number;
+  /** Measure these figures instead of running a schedule. */
+  readonly measure: readonly FigureName[];
+  readonly runs: number;
   readonly againstEtcd: boolean;
+  /** Another built checkout of Folio to compare with. */
+  readonly baseline: string | undefined;
   readonly compose: boolean;
   readonly image: string | undefined;
   readonly plant: Plant | undefined;
@@ -27,7 +36,7 @@ Starts a cluster on free loopback ports, calls it over REST and gRPC while nodes
 checks every response. Writes a page with the verdict and plots. Exits with 1 if a check fails. See bench/README.md.
 
 Options:
-  --seconds N        how long the schedule is (default 56); slow restarts make it longer
+  --seconds N        how long the schedule is (default 62); slow restarts make it longer
   --nodes 3|5        (default 3)
   --clients N        callers, each with its own connections (default 24); 12 cover every kind of call
   --rate N           calls per second from all callers (default 300)
@@ -35,6 +44,13 @@ Options:
   --faults LIST      the kinds of fault (default: all)
 ${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[kind]}`).join("\n")}
   --target ROLE      leader, follower or any (default: any, which hits the leader two times in three)
+  --round-trip MS    the round trip between any two nodes, such as 30 (default: loopback's)
+  --bandwidth MBIT   Mbit/s from each node to each other node, such as 2 or 0.5 (default: unlimited)
+  --burst N          draws in a burst (default 1000, and 5000 with --measure)
+  --measure LIST     measure these figures instead, each on a new cluster; writes no page
+${FIGURE_NAMES.map((name) => `                       ${name.padEnd(10)} ${FIGURES[name].about}`).join("\n")}
+  --runs N           with --measure, how often the systems take turns (default 1)
+  --baseline FOLDER  also run the Folio of another built checkout, such as an earlier release
   --against etcd     also run etcd, once with its default timeouts and once with Folio's
   --compose          run docker-compose.yml as a separate project; faults: ${COMPOSE_FAULTS.join(", ")}
   --image NAME       with --compose, use this image instead of building one
@@ -50,11 +66,17 @@ const FORMER_NAMES: ReadonlyMap<string, FaultKind> = new Map([
   ["stop", "pause"],
   ["hold", "partition"],
 ]);
-const NOT_WITH_ORDERS = ["rate", "against", "compose", "page", "json", "history", "plant"] as const;
+/** For each kind of run, the options that it would ignore. */
+const CONFLICTS = {
+  orders: ["rate", "against", "baseline", "compose", "page", "json", "history", "plant", "burst", "measure"],
+  measure: ["seconds", "faults", "target", "compose", "page", "history", "plant"],
+  compose: ["round-trip", "bandwidth", "baseline", "burst"],
+};
 /** These options don't change what happens in a run. */
 const OUTPUTS = ["page", "json", "history"];
 /** The whole history is kept in memory. */
 const CALLS_MAX = 2_000_000;
+const BURST_MAX = 20_000;
 
 function readArguments(parameters: readonly string[]) {
   const text = { type: "string" } as const;
@@ -68,6 +90,12 @@ function readArguments(parameters: readonly string[]) {
     faults: text,
     target: text,
     orders: text,
+    "round-trip": text,
+    bandwidth: text,
+    burst: text,
+    measure: text,
+    runs: text,
+    baseline: text,
     against: text,
     compose: flag,
     image: text,
@@ -93,29 +121,48 @@ function commandLine(values: Readonly<Record<string, string | boolean>>): string
 }
 
 function rejectConflicts(values: ReturnType<typeof readArguments>): void {
-  const clash = "orders" in values ? NOT_WITH_ORDERS.find((name) => name in values) : undefined;
-  if (clash !== undefined) throw new UsageError(`--${clash} can't be combined with --orders`);
+  for (const [kind, ignored] of Object.entries(CONFLICTS)) {
+    const clash = kind in values ? ignored.find((name) => name in values) : undefined;
+    if (clash !== undefined) throw new UsageError(`--${clash} can't be combined with --${kind}`);
+  }
+  if ("runs" in values && !("measure" in values)) throw new UsageError("--runs needs --measure");
   if ("image" in values && !("compose" in values)) throw new UsageError("--image needs --compose");
   if ("compose" in values && "against" in values) {
     throw new UsageError("--against can't be combined with --compose: only Folio would run in containers");
   }
 }
 
+function readNodes(text = "3"): number {
+  if (text !== "3" && text !== "5") throw new UsageError(`--nodes takes 3 or 5, not "${text}"`);
+  return Number(text);
+}
+
+function readBandwidth(text: string): number {
+  const megabits = /^\d+(\.\d+)?$/.test(text) ? Number(text) : 0;
+  if (megabits >= 0.1 && megabits <= 10_000) return Math.round(megabits * 1e6);
+  throw new UsageError(`--bandwidth takes a number of Mbit/s from 0.1 to 10000, not "${text}"`);
+}
+
+function readLink({ "round-trip": roundTrip, bandwidth }: ReturnType<typeof readArguments>): LinkShape {
+  return {
+    ...(roundTrip !== undefined && { roundTripMs: wholeNumber("round-trip", roundTrip, 1000) }),
+    ...(bandwidth !== undefined && { bitsPerSecond: readBandwidth(bandwidth) }),
+  };
+}
+
 /** @returns undefined for --help; @throws UsageError */
 export function parseChaosOptions(parameters: readonly string[]): ChaosOptions | undefined {
   const values = readArguments(parameters);
   if (values.help === true) return undefined;
-  const nodes = values.nodes ?? "3";
-  if (nodes !== "3" && nodes !== "5") throw new UsageError(`--nodes takes 3 or 5, not "${nodes}"`);
   rejectConflicts(values);
   const compose = values.compose === true;
-  const kinds = compose ? COMPOSE_FAULTS : FAULT_KINDS;
+  const kinds = compose ? COMPOSE_FAULTS : FAULT_KINDS.filter((kind) => kind !== "burst" || !("orders" in values));
   const readFault = (name: string) => oneOf("faults", FORMER_NAMES.get(name.trim()) ?? name.trim(), kinds);
   const seed = values.seed ?? String(1 + Math.floor(Math.random() * 999_999));
-  const seconds = wholeNumber("seconds", values.seconds ?? "56", 3600);
+  const seconds = wholeNumber("seconds", values.seconds ?? "62", 3600);
   return {
     seconds,
-    nodes: Number(nodes),
+    nodes: readNodes(values.nodes),
     clients: wholeNumber("clients", values.clients ?? "24", 1000),
     rate: wholeNumber("rate", values.rate ?? "300", Math.min(20_000, Math.floor(CALLS_MAX / seconds))),
     seed: wholeNumber("seed", seed, 4_294_967_295),
@@ -123,6 +170,11 @@ export function parseChaosOptions(parameters: readonly string[]): ChaosOptions |
     target: oneOf("target", values.target ?? "any", TARGETS),
     orders: values.orders === undefined ? 0 : wholeNumber("orders", values.orders, 1_000_000),
     againstEtcd: values.against !== undefined && oneOf("against", values.against, ["etcd"]) === "etcd",
+    baseline: values.baseline,
+    link: readLink(values),
+    burst: wholeNumber("burst", values.burst ?? ("measure" in values ? "5000" : "1000"), BURST_MAX),
+    measure: values.measure?.split(",").map((name) => oneOf("measure", name.trim(), FIGURE_NAMES)) ?? [],
+    runs: wholeNumber("runs", values.runs ?? "1", 99),
     compose,
     image: values.image,
     plant: values.plant === undefined ? undefined : oneOf("plant", values.plant, PLANTS),

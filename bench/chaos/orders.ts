@@ -17,6 +17,7 @@ export async function runOrders(folder: string, options: ChaosOptions, say: (tex
     ...shopEnvironment(shopPorts(node)),
     ADMIN_API_KEYS: `${ADMIN_KEY},${API_KEY}`,
   }));
+  system.network.shape(() => options.link);
   const nodes = system.cluster.ids;
   const leaders = new LeaderWatch(system, nodes, () => performance.now());
   try {

@@ -5,6 +5,7 @@ import { BUCKET_MS, describeResult, type FaultSummary, type SystemReport, target
 import { describeFault } from "./run.js";
 import { FAULT_KINDS, FAULTS } from "./schedule.js";
 import { ATTEMPT_MS, DEADLINE_MS } from "./system.js";
+import { describeLink, type LinkShape } from "./wire.js";
 
 /** Everything that the page shows. `--json` writes it as it is. */
 export interface ChaosReport {
@@ -16,6 +17,7 @@ export interface ChaosReport {
   readonly machine: ReturnType<typeof machine>;
   readonly clients: number;
   readonly rate: number;
+  readonly link: LinkShape;
   readonly planted: Plant | undefined;
   readonly checks: readonly string[];
   readonly bucketMs: number;
@@ -118,10 +120,12 @@ ${lanes}</div></div>`;
 }
 
 function faultCells(row: FaultSummary | undefined): Html {
-  if (row === undefined) return html`<td colspan="7" class="zero">does not apply</td>`;
+  if (row === undefined) return html`<td colspan="9" class="zero">does not apply</td>`;
   const { count, medianPauseMs, longestPauseMs, withRetries, withoutRetries } = row;
   const values = [
     count,
+    row.medianDurationMs,
+    row.elections,
     medianPauseMs,
     longestPauseMs,
     withRetries.failed,
@@ -142,8 +146,8 @@ function faultTable(systems: readonly SystemReport[]): Html {
     return html`<tbody>${rows}</tbody>`;
   });
   return html`<div class="scroll"><table><thead>
-<tr><th></th><th></th><td></td><td colspan="2">pause, ms</td><td colspan="2">calls with retries</td><td colspan="2">calls without</td></tr>
-<tr><th>fault</th><th>system</th><td>times</td><td>median</td><td>longest</td><td>failed</td><td>unknown</td><td>failed</td><td>unknown</td></tr>
+<tr><th></th><th></th><td colspan="3"></td><td colspan="2">pause, ms</td><td colspan="2">calls with retries</td><td colspan="2">calls without</td></tr>
+<tr><th>fault</th><th>system</th><td>times</td><td>lasted, ms</td><td>elections</td><td>median</td><td>longest</td><td>failed</td><td>unknown</td><td>failed</td><td>unknown</td></tr>
 </thead>${groups}</table></div>`;
 }
 
@@ -172,6 +176,6 @@ They waited ${ATTEMPT_MS / 1000} s for a node, and those with retries tried othe
 Each band lasts until Folio's nodes served again, and the grey strips above the leaders show each system's own times. A latency is plotted at the time when its call started.</p>
 <ul>${systems.map(({ system, description, load }) => html`<li><b>${system}</b>: ${description} Load average: ${load.toFixed(1)}.</li>`)}</ul>
 <p>Folio ${report.version}, ${report.at.slice(0, 16).replace("T", " ")} UTC, Node.js ${machine.node}, ${machine.processors} × ${machine.model}.
-The systems ran one after the other, each sharing this machine with its callers.</p>`;
+The systems ran one after the other, each sharing this machine with its callers.${Object.keys(report.link).length === 0 ? "" : ` Their nodes were connected by ${describeLink(report.link)}.`}</p>`;
   return htmlPage("Folio under faults", body, STYLE);
 }

@@ -1,7 +1,8 @@
 import { plainTable } from "../report.js";
 import { type Call, checkHistory, isSuccessful, issuing, type Violation } from "./history.js";
+import { electionsBetween } from "./leaders.js";
 import type { InjectedFault, Run } from "./run.js";
-import { FAULT_KINDS, type FaultKind } from "./schedule.js";
+import { FAULT_KINDS, type FaultKind, hitsAllNodes } from "./schedule.js";
 
 export const BUCKET_MS = 250;
 
@@ -23,6 +24,9 @@ export interface FaultSummary extends Impact {
   readonly count: number;
   readonly medianPauseMs: number;
   readonly longestPauseMs: number;
+  /** From a fault's start until its nodes served again, or until a burst had all its numbers. */
+  readonly medianDurationMs: number;
+  readonly elections: number;
 }
 
 /** One system's results, as the page shows them and `--json` holds them. */
@@ -46,7 +50,7 @@ export function median(values: readonly number[]): number {
 }
 
 /** The longest stretch between `fromMs` and `toMs` that contains none of the times. */
-function longestGapMs(ascendingMs: readonly number[], fromMs: number, toMs: number): number {
+export function longestGapMs(ascendingMs: readonly number[], fromMs: number, toMs: number): number {
   let longest = 0;
   let previous = fromMs;
   for (const timeMs of [...ascendingMs.filter((time) => time > fromMs && time < toMs), toMs]) {
@@ -91,7 +95,8 @@ export function summarize(run: Run): SystemReport {
   const windows = injected.map((fault, position) => {
     const untilMs = injected[position + 1]?.fromMs ?? run.durationMs;
     const during = calls.filter(({ start_us }) => start_us >= fault.fromMs * 1000 && start_us < untilMs * 1000);
-    return { fault: { ...fault, pauseMs: longestGapMs(issuedAtMs, fault.fromMs, untilMs) }, during };
+    const elections = electionsBetween(run.leaders, fault.fromMs, untilMs);
+    return { elections, fault: { ...fault, pauseMs: longestGapMs(issuedAtMs, fault.fromMs, untilMs) }, during };
   });
   const byKind = FAULT_KINDS.flatMap((kind) =>
     [true, false].flatMap((hitsLeader) => {
@@ -101,7 +106,9 @@ export function summarize(run: Run): SystemReport {
       const during = alike.flatMap((window) => window.during);
       const times = { medianPauseMs: Math.round(median(pauses)), longestPauseMs: Math.max(...pauses) };
       const errors = { withRetries: countErrors(during, true), withoutRetries: countErrors(during, false) };
-      return { kind, hitsLeader, count: alike.length, ...times, ...errors };
+      const medianDurationMs = Math.round(median(alike.map(({ fault }) => fault.toMs - fault.fromMs)));
+      const elections = alike.reduce((sum, window) => sum + window.elections, 0);
+      return { kind, hitsLeader, count: alike.length, medianDurationMs, elections, ...times, ...errors };
     }),
   );
   const violations = [...checkHistory(calls), ...run.violations];
@@ -121,7 +128,7 @@ export function summarize(run: Run): SystemReport {
 }
 
 export function targetName({ kind, hitsLeader }: Pick<FaultSummary, "kind" | "hitsLeader">): string {
-  if (kind === "kill-all") return "all nodes";
+  if (hitsAllNodes(kind)) return "all nodes";
   return hitsLeader ? "leader" : "follower";
 }
 
@@ -130,7 +137,7 @@ export function describeResult(call: Call): string {
   return call.first === call.last ? String(call.last) : `${call.first} to ${call.last}`;
 }
 
-function violationLines({ rule, message, calls }: Violation): string[] {
+export function violationLines({ rule, message, calls }: Violation): string[] {
   const seconds = (timeUs: number) => (timeUs / 1e6).toFixed(6);
   const lines = calls.map(
     (call) =>
@@ -146,6 +153,8 @@ export function reportText({ system, byKind, checked, violations }: SystemReport
     [
       system,
       "times",
+      "lasted\nms",
+      "elections",
       "median\npause ms",
       "longest\npause ms",
       "failed / unknown\nwith retries",
@@ -154,6 +163,8 @@ export function reportText({ system, byKind, checked, violations }: SystemReport
     byKind.map((row) => [
       `${row.kind}, ${targetName(row)}`,
       row.count,
+      row.medianDurationMs,
+      row.elections,
       row.medianPauseMs,
       row.longestPauseMs,
       errors(row.withRetries),

@@ -5,8 +5,8 @@ import { Callers } from "./callers.js";
 import type { Call, Violation } from "./history.js";
 import { type Leadership, LeaderWatch } from "./leaders.js";
 import type { Progress } from "./progress.js";
-import { estimateMs, type FaultKind, type PlannedFault, TAIL_MS } from "./schedule.js";
-import type { System } from "./system.js";
+import { estimateMs, type FaultKind, hitsAllNodes, type PlannedFault, TAIL_MS } from "./schedule.js";
+import type { Injector, System } from "./system.js";
 
 /** A fault as it happened. Times are milliseconds on the run's clock. */
 export interface InjectedFault {
@@ -38,6 +38,8 @@ export interface RunOptions {
   readonly nodes: number;
   readonly clients: number;
   readonly rate: number;
+  /** The number of draws in a burst. */
+  readonly burst: number;
   readonly schedule: readonly PlannedFault[];
   /** An earlier run whose faults this one keeps step with, so that both fit the same plots. */
   readonly pace: Run | undefined;
@@ -47,7 +49,7 @@ export interface RunOptions {
 const WARM_UP_MS = 2000;
 
 export function describeFault({ kind, nodes, hitsLeader }: Omit<InjectedFault, "index" | "fromMs" | "toMs">): string {
-  if (kind === "kill-all") return kind;
+  if (hitsAllNodes(kind)) return kind;
   return `${kind} of node ${nodes.join(" and ")} (${hitsLeader ? "leader" : "follower"})`;
 }
 
@@ -55,6 +57,13 @@ export function describeFault({ kind, nodes, hitsLeader }: Omit<InjectedFault, "
 export function aim({ kind, roles }: PlannedFault, nodes: readonly number[], leader: number) {
   const byRole = [leader, ...nodes.filter((node) => node !== leader)];
   return { kind, nodes: roles.map((role) => byRole[role] as number), hitsLeader: roles.includes(0) };
+}
+
+function burstOf(callers: Callers, size: number): Injector {
+  return async () => {
+    await callers.burst(size);
+    return async () => {};
+  };
 }
 
 /** Runs the schedule against a started system while callers use it. */
@@ -69,6 +78,7 @@ export async function runSchedule(system: System, options: RunOptions): Promise<
   const faults: InjectedFault[] = [];
   const violations: Violation[] = [];
   const fail = (message: string, calls: readonly Call[] = []) => violations.push({ rule: "recovery", message, calls });
+  const injectors = { ...system.injectors, burst: burstOf(callers, options.burst) };
   let durationMs = 0;
   try {
     const [refused] = await callers.probe();
@@ -77,7 +87,7 @@ export async function runSchedule(system: System, options: RunOptions): Promise<
     progress.follow(system.name, callers.calls, now);
     await sleepUntil(0);
     for (const [index, planned] of schedule.entries()) {
-      const inject = system.injectors[planned.kind];
+      const inject = injectors[planned.kind];
       if (inject === undefined) continue;
       progress.expectEnd(Math.max(now() + estimateMs(schedule.slice(index)), pace?.durationMs ?? 0));
       await sleepUntil(Math.max(now() + planned.afterMs, pace?.faults.find((one) => one.index === index)?.fromMs ?? 0));
@@ -87,7 +97,7 @@ export async function runSchedule(system: System, options: RunOptions): Promise<
         fault = aim(planned, nodes, await leaders.current());
         progress.beginFault(describeFault(fault));
         const heal = await inject(fault.nodes, planned);
-        await sleep(planned.durationMs);
+        if (planned.kind !== "burst") await sleep(planned.durationMs);
         await heal();
       } catch (error) {
         fail(`the run ended early, at ${planned.kind}: ${(error as Error).message}`);

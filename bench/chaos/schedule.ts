@@ -13,10 +13,12 @@ export const FAULTS = {
   partition: "nothing passes between a minority and the majority",
   cut: "a partition that resets connections",
   "one-way": "a minority can only send, or only receive",
+  pair: "nothing passes between two nodes, but both reach the others",
   slow: `a minority's links delay data by ${SLOW_LINK_MS} ms`,
   "slow-disk": `each synced write takes ${SLOW_DISK_MS} ms longer`,
   clock: `the clock is ${CLOCK_OFFSET_MS / 1000} s ahead or behind`,
   member: "a member is removed, then joins again without its data",
+  burst: "many more callers draw at once, and retry until each has its number",
 } as const;
 export type FaultKind = keyof typeof FAULTS;
 export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
@@ -30,7 +32,7 @@ export interface PlannedFault {
   /** The quiet time between the previous fault's recovery and this fault. */
   readonly afterMs: number;
   readonly durationMs: number;
-  /** 0 is the leader, and n the nth follower by id. Always a minority, except for kill-all. */
+  /** 0 is the leader, and n the nth follower by id. Always a minority, except for a broken pair and the faults that hit all nodes. */
   readonly roles: readonly number[];
   /** The direction of a one-way link or of a wrong clock. */
   readonly sign: 1 | -1;
@@ -48,17 +50,24 @@ export const TAIL_MS = 1500;
 const RESTART_ESTIMATE_MS = 1200;
 const RESTARTING: readonly FaultKind[] = ["kill", "term", "kill-all", "member"];
 
+/** These need no election, so they don't have to outlast one. */
+const BRIEF: readonly FaultKind[] = ["kill-all", "member", "burst"];
+
+export function hitsAllNodes(kind: FaultKind): boolean {
+  return kind === "kill-all" || kind === "burst";
+}
+
 function planFault(kind: FaultKind, hitsLeader: boolean, nodes: number, random: () => number): PlannedFault {
   const below = (limit: number) => Math.floor(random() * limit);
   const first = hitsLeader ? 0 : 1 + below(nodes - 1);
-  const isPair = nodes === 5 && kind !== "member" && random() < 0.5;
+  const isPair = kind === "pair" || (nodes === 5 && kind !== "member" && random() < 0.5);
   const minority = isPair ? [first, (first % (nodes - 1)) + 1] : [first];
   return {
     kind,
     afterMs: 1200 + below(600),
-    // Longer than the 1 to 2 s that etcd waits before an election, except where no election is needed.
-    durationMs: kind === "kill-all" || kind === "member" ? 300 + below(400) : 2400 + below(800),
-    roles: kind === "kill-all" ? Array.from({ length: nodes }, (_, role) => role) : minority,
+    // Longer than the 1 to 2 s that etcd waits before an election.
+    durationMs: BRIEF.includes(kind) ? 300 + below(400) : 2400 + below(800),
+    roles: hitsAllNodes(kind) ? Array.from({ length: nodes }, (_, role) => role) : minority,
     sign: random() < 0.5 ? 1 : -1,
   };
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { LoadPlan } from "../load.js";
 import type { Request, Result } from "./history.js";
 import type { Network } from "./network.js";
 import type { LinkState } from "./relay.js";
@@ -22,6 +23,8 @@ export interface Connection {
 export interface CallerStyle {
   readonly protocol: "rest" | "grpc";
   readonly retries: boolean;
+  /** How long a caller without retries waits, if not ATTEMPT_MS. */
+  readonly attemptMs?: number;
 }
 
 /** A cluster under test. Its nodes have the ids 1 to n. */
@@ -39,6 +42,13 @@ export interface System {
   leadingTerm(node: number): Promise<number | undefined>;
   /** Also cleans up after a start that failed. */
   stop(): Promise<void>;
+}
+
+/** A cluster of processes on this machine, whose peer traffic passes through `network`. */
+export interface LocalSystem extends System {
+  readonly network: Network;
+  /** Where and how a load generator draws from this sequence over gRPC. */
+  loadTarget(node: number, sequence: string): Pick<LoadPlan, "host" | "port" | "prefix" | "call">;
 }
 
 export function forAll(nodes: readonly number[], action: (node: number) => Promise<unknown>): Promise<unknown> {
@@ -63,19 +73,22 @@ export interface Processes {
   restart(node: number): Promise<void>;
 }
 
+function isHit({ kind, sign }: PlannedFault, nodes: readonly number[], from: number, to: number): boolean {
+  if (kind === "pair") return from !== to && nodes.includes(from) && nodes.includes(to);
+  const crosses = nodes.includes(from) !== nodes.includes(to);
+  return crosses && (kind !== "one-way" || nodes.includes(sign > 0 ? from : to));
+}
+
 /** The faults of processes on this machine whose peer traffic passes through `network`. */
 export function localInjectors(processes: Processes, network: Network): System["injectors"] {
   const send = (signal: NodeJS.Signals) => (node: number) => processes.kill(node, signal);
   const restart = (node: number) => processes.restart(node);
   const links =
     (state: LinkState): Injector =>
-    async (nodes, { kind, sign }) => {
+    async (nodes, fault) => {
       const absent = nodes.find((node) => !network.connectedNodes.has(node));
       if (absent !== undefined) throw new Error(`node ${absent} bypasses the proxies, so its links can't be disturbed`);
-      network.set((from, to) => {
-        const crosses = nodes.includes(from) !== nodes.includes(to);
-        return crosses && (kind !== "one-way" || nodes.includes(sign > 0 ? from : to)) ? state : "open";
-      });
+      network.set((from, to) => (isHit(fault, nodes, from, to) ? state : "open"));
       return async () => network.set(() => "open");
     };
   return {
@@ -85,6 +98,7 @@ export function localInjectors(processes: Processes, network: Network): System["
     pause: onEachNode(send("SIGSTOP"), send("SIGCONT")),
     partition: links("held"),
     "one-way": links("held"),
+    pair: links("held"),
     cut: links("cut"),
     slow: links("slow"),
   };
@@ -97,8 +111,9 @@ const BACKOFF_MAX_MS = 1000;
 export async function withRetries(
   nodes: readonly number[],
   attempt: (node: number) => Promise<Result>,
+  deadlineMs = DEADLINE_MS,
 ): Promise<Result> {
-  const lastStart = performance.now() + DEADLINE_MS - ATTEMPT_MS / 2;
+  const lastStart = performance.now() + deadlineMs - ATTEMPT_MS / 2;
   let unknown: Result | undefined;
   for (let backoffMs = BACKOFF_FIRST_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MAX_MS)) {
     for (const node of nodes) {

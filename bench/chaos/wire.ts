@@ -8,7 +8,13 @@ export interface LinkShape {
   readonly queueMs?: number | undefined;
 }
 
-export const QUEUE_MS = 100;
+export function describeLink({ roundTripMs, bitsPerSecond }: LinkShape): string {
+  if (roundTripMs === undefined && bitsPerSecond === undefined) return "loopback";
+  const bandwidth = bitsPerSecond === undefined ? "unlimited bandwidth" : `${bitsPerSecond / 1e6} Mbit/s`;
+  return `links with ${bandwidth} and a round trip of ${roundTripMs ?? 0} ms`;
+}
+
+const QUEUE_MS = 100;
 const PACKET_BYTES = 1448;
 
 /** Puts at most this many bytes on the wire. @returns false if it had nothing to send */

@@ -58,7 +58,7 @@ export function drawTransaction(counter: string, document: string): Field[] {
   ];
 }
 
-function drawCall(counter: string, guard: Guard): GrpcCall {
+export function drawCall(counter: string, guard: Guard): GrpcCall {
   return guard === "document"
     ? { path: "/etcdserverpb.KV/Txn", frame: frameOf(encode(drawTransaction(counter, DOCUMENT_PLACEHOLDER))) }
     : { path: "/etcdserverpb.KV/Put", frame: frameOf(encode(increment(counter))) };

@@ -1,11 +1,13 @@
 import t from "tap";
 import { type Call, CHECKS, checkHistory, plant } from "../../bench/chaos/history.js";
+import { Network } from "../../bench/chaos/network.js";
 import { type ChaosOptions, parseChaosOptions } from "../../bench/chaos/options.js";
 import { chaosPage } from "../../bench/chaos/page.js";
 import { Progress } from "../../bench/chaos/progress.js";
 import { BUCKET_MS, summarize } from "../../bench/chaos/report.js";
 import { aim, type Run } from "../../bench/chaos/run.js";
-import { FAULT_KINDS, planSchedule } from "../../bench/chaos/schedule.js";
+import { FAULT_KINDS, plannedFaults, planSchedule } from "../../bench/chaos/schedule.js";
+import { localInjectors } from "../../bench/chaos/system.js";
 import { machine } from "../../bench/report.js";
 
 function parse(line: string): ChaosOptions {
@@ -44,7 +46,7 @@ function runWith(calls: readonly Call[], faults: Run["faults"] = []): Run {
 }
 
 function pageWith(calls: readonly Call[]): string {
-  const context = { at: "", command: "", version: "", machine: machine(), clients: 1, rate: 1 };
+  const context = { at: "", command: "", version: "", machine: machine(), clients: 1, rate: 1, link: {} };
   return chaosPage({
     ...context,
     planted: undefined,
@@ -61,6 +63,11 @@ t.test("invalid options are rejected, and former fault names still work", async 
   t.throws(() => parse("--seconds 3600 --rate 1000"), /--rate takes whole numbers from 1 to 555/);
   t.throws(() => parse("--orders 5 --page a.html"), /--page can't be combined with --orders/);
   t.throws(() => parse("--against redis"), /--against takes etcd/);
+  t.throws(() => parse("--bandwidth 2M"), /--bandwidth takes a number of Mbit\/s from 0.1 to 10000, not "2M"/);
+  t.throws(() => parse("--compose --round-trip 30"), /--round-trip can't be combined with --compose/);
+  t.throws(() => parse("--orders 5 --faults burst"), /--faults takes .*member, not "burst"/);
+  t.throws(() => parse("--runs 3"), /--runs needs --measure/);
+  t.same(parse("--round-trip 30 --bandwidth 0.5").link, { roundTripMs: 30, bitsPerSecond: 500_000 });
   t.same(parse("--faults stop,hold").faults, ["pause", "partition"]);
   const { command, seed } = parse("--nodes 5 --json a.json");
   t.equal(command, `npm run chaos -- --nodes 5 --seed ${seed}`);
@@ -130,6 +137,31 @@ t.test("downtime is measured until the next new number is issued, or until the r
   t.match(byKind, [{ count: 2, medianPauseMs: 400, longestPauseMs: 600, withoutRetries: { failed: 1, unknown: 1 } }]);
   t.same(timeline.numbersPerSecond, [4, 8, 0, 0]);
   t.same(checked, { calls: 7, numbers: 3, reads: 1 });
+});
+
+t.test("a fault's elections include the terms that had no leader", async (t) => {
+  const burst = { index: 0, kind: "burst", nodes: [1, 2, 3], hitsLeader: true, fromMs: 100, toMs: 700 } as const;
+  const leader = (term: number, fromMs: number) => ({ node: 1, term, fromMs, toMs: fromMs });
+  const leaders = [leader(1, 0), leader(2, 50), leader(5, 300)];
+  t.match(summarize({ ...runWith(CORRECT, [burst]), leaders }).byKind, [{ medianDurationMs: 600, elections: 3 }]);
+});
+
+t.test("a broken pair holds only the link between its two nodes", async (t) => {
+  const network = new Network();
+  const nodes = [1, 2, 3];
+  for (const node of nodes) network.connectedNodes.add(node);
+  let held: string[] = [];
+  network.set = (state) => {
+    held = nodes.flatMap((from) => nodes.filter((to) => state(from, to) === "held").map((to) => `${from}>${to}`));
+  };
+  const { pair } = localInjectors({ kill: async () => {}, restart: async () => {} }, network);
+  for (const [target, links] of Object.entries({ leader: ["1>3", "3>1"], follower: ["1>2", "2>1"] })) {
+    const fault = plannedFaults(parse(`--faults pair --target ${target}`)).next().value;
+    const heal = await pair?.(aim(fault, nodes, 3).nodes, fault);
+    t.same(held, links);
+    await heal?.();
+    t.same(held, []);
+  }
 });
 
 t.test("the terminal progress display shows the remaining time, the throughput and the current fault", async (t) => {

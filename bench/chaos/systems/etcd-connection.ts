@@ -3,7 +3,7 @@ import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { drawTransaction, encode, type Field, KEY, RANGE_REVISION } from "../../systems/etcd.js";
 import { callSize } from "../callers.js";
 import type { Request, Result } from "../history.js";
-import { ATTEMPT_MS, type Connection, withRetries } from "../system.js";
+import { ATTEMPT_MS, type CallerStyle, type Connection, withRetries } from "../system.js";
 
 /** The integer at a path of field numbers, following the first of repeated fields; 0 if it is absent. */
 function readInteger(message: Uint8Array, [wanted, ...rest]: readonly number[]): number {
@@ -37,9 +37,9 @@ function invoke(client: Client, method: string, request: readonly Field[], deadl
  * Numbers a document as safely as Folio does. The counter is the version of the sequence's key, and a retry reads that version
  * as of the revision that recorded its document. A batch takes one version and multiplies it by its size.
  */
-async function attempt(client: Client, request: Request): Promise<Result> {
+async function attempt(client: Client, request: Request, attemptMs: number): Promise<Result> {
   const { op, sequence, count } = request;
-  const deadline = Date.now() + ATTEMPT_MS;
+  const deadline = Date.now() + attemptMs;
   const versionAt = async (revision: number) =>
     readInteger(
       await invoke(
@@ -76,12 +76,15 @@ const CHANNEL_OPTIONS = {
 };
 
 /** @param addresses host:port of nodes 1 to n */
-export function connectToEtcd(addresses: readonly string[], retries: boolean): Connection {
+export function connectToEtcd(
+  addresses: readonly string[],
+  { retries, attemptMs = ATTEMPT_MS }: CallerStyle,
+): Connection {
   const clients = addresses.map((address) => new Client(address, credentials.createInsecure(), CHANNEL_OPTIONS));
   return {
     protocol: "grpc",
     call(request, nodes) {
-      const at = (node: number) => attempt(clients[node - 1] as Client, request);
+      const at = (node: number) => attempt(clients[node - 1] as Client, request, attemptMs);
       return retries ? withRetries(nodes, at) : at(nodes[0] as number);
     },
     close() {

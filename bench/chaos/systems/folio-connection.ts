@@ -45,12 +45,12 @@ interface RestBody {
   readonly detail?: string;
 }
 
-function restConnection(cluster: FolioAddresses, retries: boolean): Connection {
+function restConnection(cluster: FolioAddresses, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
   const agent = new Agent({ keepAlive: true });
   const attempt = async (request: Request, node: number): Promise<Result> => {
     const [path, body] = restRequest(request);
     const url = new URL(`${cluster.rest(node)}/api/v1/${path}`);
-    const call = await httpCall({ url, agent, body, headers: HEADERS, timeoutMs: ATTEMPT_MS });
+    const call = await httpCall({ url, agent, body, headers: HEADERS, timeoutMs: attemptMs });
     if (call.kind === "notSent") return { outcome: "failed", error: "ECONNREFUSED" };
     if (call.kind === "lost") return { outcome: "unknown", error: call.why };
     const response = call.body as RestBody;
@@ -90,8 +90,8 @@ async function callClient(client: FolioClient, request: Request): Promise<Result
   }
 }
 
-function grpcConnection(cluster: FolioAddresses, retries: boolean): Connection {
-  const limits = retries ? { deadlineMs: DEADLINE_MS } : { deadlineMs: ATTEMPT_MS, retry: { attemptsMax: 1 } };
+function grpcConnection(cluster: FolioAddresses, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
+  const limits = retries ? { deadlineMs: DEADLINE_MS } : { deadlineMs: attemptMs, retry: { attemptsMax: 1 } };
   const clients = new Map<string, FolioClient>();
   return {
     protocol: "grpc",
@@ -108,8 +108,8 @@ function grpcConnection(cluster: FolioAddresses, retries: boolean): Connection {
   };
 }
 
-export function connectToFolio(cluster: FolioAddresses, { protocol, retries }: CallerStyle): Connection {
-  return protocol === "rest" ? restConnection(cluster, retries) : grpcConnection(cluster, retries);
+export function connectToFolio(cluster: FolioAddresses, style: CallerStyle): Connection {
+  return style.protocol === "rest" ? restConnection(cluster, style) : grpcConnection(cluster, style);
 }
 
 const statusAgent = new Agent({ keepAlive: true });

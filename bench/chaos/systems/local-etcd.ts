@@ -4,10 +4,10 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { host } from "../../../src/cli/launcher/launcher.js";
 import { runProgram } from "../../child.js";
-import { callEtcd, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
+import { callEtcd, drawCall, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
 import type { ServerProcess } from "../../systems/server-process.js";
 import { Network } from "../network.js";
-import { forAll, localInjectors, onEachNode, type Processes, type System } from "../system.js";
+import { forAll, type LocalSystem, localInjectors, onEachNode, type Processes } from "../system.js";
 import { connectToEtcd } from "./etcd-connection.js";
 import { describeTimeouts, FOLIO_TIMEOUTS } from "./local-folio.js";
 
@@ -91,19 +91,28 @@ export async function localEtcd(
   folder: string,
   nodeCount: number,
   { name, timeouts, whose }: (typeof ETCD_VARIANTS)[number],
-): Promise<System> {
+  flags: readonly string[] = [],
+): Promise<LocalSystem> {
   const nodes = initialMemberIds(nodeCount);
   const network = new Network();
   const processes = new EtcdProcesses(folder, [
     ...["--heartbeat-interval", String(timeouts.heartbeatMs), "--election-timeout", String(timeouts.electionMs)],
     // Folio has pre-vote too. The strict check would refuse a membership change for 5 s after any fault.
     ...["--pre-vote", "--strict-reconfig-check=false"],
+    ...flags,
   ]);
   const version = /\d+\.\d+\.\d+/.exec(await runProgram("etcd", ["--version"], 60_000))?.[0];
   const origin = (node: number) => processes.member(node).clientUrl;
   return {
     name,
     description: `${nodeCount} processes of version ${version} with pre-vote and ${whose} ${describeTimeouts(timeouts)}. All callers use gRPC, its fastest interface, and a draw is one transaction that is safe to retry.`,
+    network,
+    loadTarget: (node, prefix) => ({
+      host,
+      port: Number(new URL(origin(node)).port),
+      prefix,
+      call: drawCall(prefix, "document"),
+    }),
     injectors: {
       ...localInjectors(processes, network),
       member: onEachNode(
@@ -131,10 +140,10 @@ export async function localEtcd(
       network.set(() => "cut");
       network.set(() => "open");
     },
-    connect: ({ retries }) =>
+    connect: (style) =>
       connectToEtcd(
         nodes.map((node) => new URL(origin(node)).host),
-        retries,
+        style,
       ),
     async leadingTerm(node) {
       const status = await etcdStatus(origin(node)).catch(() => undefined);

@@ -1,12 +1,12 @@
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { host, LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { describeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { Network } from "../network.js";
 import { CLOCK_OFFSET_MS, SLOW_DISK_MS } from "../schedule.js";
-import { localInjectors, onEachNode, type System } from "../system.js";
+import { type LocalSystem, localInjectors, onEachNode } from "../system.js";
 import { API_KEY, connectToFolio, folioLeadingTerm } from "./folio-connection.js";
 import type { NodeControl } from "./preload.js";
 
@@ -17,12 +17,18 @@ export function describeTimeouts({ heartbeatMs, electionMs }: Record<keyof typeo
   return `heartbeat ${heartbeatMs} ms, election timeout ${electionMs} ms`;
 }
 
-/** Folio as processes on this machine. */
+/** What `npm run build` makes in a checkout. */
+export function builtProgram(checkout: string): string {
+  return resolve(checkout, "dist/bin/folio/main.js");
+}
+
+/** Folio as processes on this machine. @param checkout another built checkout to run instead of this one */
 export async function localFolio(
   folder: string,
   nodeCount: number,
   env: (node: number) => NodeJS.ProcessEnv = () => ({}),
-): Promise<System & { readonly cluster: LocalCluster; readonly network: Network }> {
+  checkout?: string,
+): Promise<LocalSystem & { readonly cluster: LocalCluster }> {
   const nodes = initialMemberIds(nodeCount);
   const ports = await freePorts(nodeCount, host);
   const network = new Network();
@@ -38,7 +44,7 @@ export async function localFolio(
     nodes: nodeCount,
     dataDir: folder,
     ports,
-    command: ["--import", import.meta.resolve("./preload.js"), ...nodeCommand()],
+    command: ["--import", import.meta.resolve("./preload.js"), ...nodeCommand(checkout && builtProgram(checkout))],
     env: (node) => ({
       ADMIN_API_KEYS: API_KEY,
       HEARTBEAT_MS: String(FOLIO_TIMEOUTS.heartbeatMs),
@@ -50,10 +56,11 @@ export async function localFolio(
     onUnexpectedExit: (exit) => crashes.push(describeExit(exit)),
   });
   return {
-    name: "Folio",
+    name: checkout === undefined ? "Folio" : `Folio in ${checkout}`,
     description: `${nodeCount} processes with the default ${describeTimeouts(FOLIO_TIMEOUTS)}, called over REST and through the gRPC client.`,
     cluster,
     network,
+    loadTarget: (node, prefix) => ({ host, port: ports(node).grpc, prefix }),
     crashes: async () => crashes,
     injectors: {
       ...localInjectors(cluster, network),

@@ -37,7 +37,8 @@ globalThis.Date = new Proxy(Date, {
 });
 
 // Both stores make all their writes as chained batches. Only LevelDB's native part is outside Folio's bundle.
-const binding = createRequire(import.meta.url)("classic-level/binding.js");
+// It is resolved from the running program, which may be another checkout's.
+const binding = createRequire(process.argv[1] ?? import.meta.url)("classic-level/binding.js");
 binding.batch_write = new Proxy(binding.batch_write, {
   apply(write, self, given) {
     const run = () => Reflect.apply(write, self, given);

@@ -135,8 +135,8 @@ export function send(child: Pick<ChildProcess, "kill">, signal: NodeJS.Signals):
 const STAY_WARM = "--no-memory-reducer";
 
 /** The arguments that run the built `folio node`. */
-export function nodeCommand(): readonly string[] {
-  return [STAY_WARM, fileURLToPath(import.meta.resolve("#folio")), "node"];
+export function nodeCommand(program = fileURLToPath(import.meta.resolve("#folio"))): readonly string[] {
+  return [STAY_WARM, program, "node"];
 }
 
 /** This process's environment without Folio's variables, so that a test's settings don't leak into nodes. */

@@ -1,0 +1,172 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { http2Load } from "../http2-load.js";
+import { disagreement, rate } from "../load.js";
+import { type Callers, PATIENCE_MS, readRequest, SEQUENCES } from "./callers.js";
+import { issuing } from "./history.js";
+import type { LeaderWatch } from "./leaders.js";
+import { longestGapMs } from "./report.js";
+import type { LocalSystem } from "./system.js";
+import type { LinkShape } from "./wire.js";
+
+/** A new, running cluster on which one figure is measured. Its clock is `performance.now()`. */
+export interface Trial {
+  readonly system: LocalSystem;
+  readonly nodes: readonly number[];
+  readonly link: LinkShape;
+  readonly burst: number;
+  readonly callers: Callers;
+  readonly leaders: LeaderWatch;
+  /** Adds a sample to the row with this label. */
+  record(label: string, value: number): void;
+}
+
+const CALLERS = 64;
+const MISSED_BYTES = 1_000_000;
+const JOIN_DRAWS = 50_000;
+const DRAWS_AT_ONCE = 250;
+const WARM_UP_SECONDS = 8;
+const RATE_SECONDS = 5;
+const KILLS = 5;
+const QUIET_MS = 1200;
+const POLL_MS = 10;
+
+async function waitUntil(failure: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const endMs = performance.now() + PATIENCE_MS;
+  while (!(await holds())) {
+    if (performance.now() > endMs) throw new Error(`${failure} within ${PATIENCE_MS / 1000} s`);
+    await sleep(POLL_MS);
+  }
+}
+
+/** Waits until a read at this node succeeds, for which it must have applied all earlier draws. */
+async function counterAt({ system }: Trial, node: number, sequence: string): Promise<number> {
+  const connection = system.connect({ protocol: "rest", retries: false });
+  let counter = 0;
+  await waitUntil(`node ${node} didn't catch up`, async () => {
+    const result = await connection.call(readRequest(sequence), [node]);
+    if (result.outcome === "ok") counter = result.last;
+    return result.outcome === "ok";
+  }).finally(() => connection.close());
+  return counter;
+}
+
+/** @returns a function that says how many bytes have passed between these nodes since now */
+function meter({ system }: Trial, senders: readonly number[], receivers: readonly number[]): () => number {
+  const total = () =>
+    senders
+      .flatMap((from) => receivers.filter((to) => to !== from).map((to) => system.network.bytes(from, to)))
+      .reduce((sum, bytes) => sum + bytes, 0);
+  const before = total();
+  return () => total() - before;
+}
+
+async function followers({ nodes, leaders }: Trial): Promise<[number, number]> {
+  const leader = await leaders.current();
+  return nodes.filter((node) => node !== leader).slice(-2) as [number, number];
+}
+
+/** @returns the function that brings the node back, and waits until it serves */
+function takeAway({ system }: Trial, kind: "kill" | "member", node: number): Promise<() => Promise<unknown>> {
+  const inject = system.injectors[kind];
+  if (inject === undefined) throw new Error(`${system.name} lacks the fault ${kind}`);
+  return inject([node], { kind, afterMs: 0, durationMs: 0, roles: [], sign: 1 });
+}
+
+/** Prepares a cluster at the speed of loopback. */
+async function onLoopback({ system, link }: Trial, prepare: () => Promise<void>): Promise<void> {
+  system.network.shape(() => ({}));
+  await prepare();
+  system.network.shape(() => link);
+}
+
+/** Times a node from its first byte to a peer, which leaves out the start of its process. */
+async function timeReturn(trial: Trial, node: number, bringBack: () => Promise<unknown>): Promise<void> {
+  const sent = meter(trial, [node], trial.nodes);
+  const received = meter(trial, trial.nodes, [node]);
+  let startMs = 0;
+  const catchUp = async () => {
+    await waitUntil(`node ${node} reached no peer`, () => sent() > 0);
+    startMs = performance.now();
+    await counterAt(trial, node, SEQUENCES.draw);
+  };
+  await Promise.all([catchUp(), bringBack()]).finally(() => trial.record("kB received", received() / 1000));
+  trial.record("ms", performance.now() - startMs);
+}
+
+async function measureBurst(trial: Trial): Promise<void> {
+  const { callers, nodes, burst, record } = trial;
+  // Opens the connections.
+  await callers.burst(nodes.length);
+  const links = nodes.flatMap((from) => nodes.map((to) => meter(trial, [from], [to])));
+  const startMs = performance.now();
+  await callers.burst(burst);
+  record("ms", performance.now() - startMs);
+  record("bytes per draw, busiest link", Math.max(...links.map((bytes) => bytes())) / burst);
+}
+
+async function measureCatchUp(trial: Trial): Promise<void> {
+  const { callers, leaders, nodes, link, record } = trial;
+  const [present, absent] = await followers(trial);
+  const bringBack = await takeAway(trial, "kill", absent);
+  const missed = meter(trial, nodes, [present]);
+  const earlier = callers.calls.length;
+  await onLoopback(trial, async () => {
+    while (missed() < MISSED_BYTES) await callers.burst(CALLERS, [await leaders.current()]);
+  });
+  record("draws missed", callers.calls.length - earlier);
+  if (link.bitsPerSecond !== undefined) record("ms that the link needs", (missed() * 8000) / link.bitsPerSecond);
+  await timeReturn(trial, absent, bringBack);
+}
+
+async function measureJoin(trial: Trial): Promise<void> {
+  await onLoopback(trial, async () => {
+    for (let drawn = 0; drawn < JOIN_DRAWS; drawn += DRAWS_AT_ONCE) await trial.callers.burst(DRAWS_AT_ONCE);
+    for (const node of trial.nodes) await counterAt(trial, node, SEQUENCES.draw);
+  });
+  const [, node] = await followers(trial);
+  await timeReturn(trial, node, await takeAway(trial, "member", node));
+}
+
+async function measureRate(trial: Trial): Promise<void> {
+  const draw = async (sequence: string, inFlight: number, seconds: number) => {
+    const leader = await trial.leaders.current();
+    const outcome = await http2Load.run({ ...trial.system.loadTarget(leader, sequence), inFlight, seconds });
+    const wrong = disagreement(await counterAt(trial, leader, sequence), outcome);
+    if (wrong !== "") throw new Error(wrong);
+    return rate(outcome);
+  };
+  await onLoopback(trial, async () => void (await draw("WARM-UP", CALLERS, WARM_UP_SECONDS)));
+  await sleep(QUIET_MS);
+  for (const inFlight of [CALLERS, 4 * CALLERS]) {
+    trial.record(`draws/s, ${inFlight} callers`, await draw(`RATE-${inFlight}`, inFlight, RATE_SECONDS));
+  }
+}
+
+async function measureFailover(trial: Trial): Promise<void> {
+  const { callers, leaders, record } = trial;
+  callers.start();
+  for (let kill = 0; kill < KILLS; kill++) {
+    await sleep(QUIET_MS);
+    const leader = await leaders.current();
+    const fromMs = performance.now();
+    const bringBack = await takeAway(trial, "kill", leader);
+    const deadAtUs = performance.now() * 1000;
+    await waitUntil("no draw succeeded", () => issuing(callers.calls).some(({ start_us }) => start_us > deadAtUs));
+    const issuedAtMs = issuing(callers.calls).map(({ end_us }) => end_us / 1000);
+    record("pause ms", longestGapMs(issuedAtMs, fromMs, performance.now()));
+    await bringBack();
+  }
+  await callers.stop();
+}
+
+/** What `--measure` takes. Each `measure` rejects if the cluster doesn't finish. */
+export const FIGURES = {
+  burst: { about: "how long a burst takes, and its elections", measure: measureBurst },
+  "catch-up": { about: `how long a voter needs after it missed ${MISSED_BYTES / 1e6} MB`, measure: measureCatchUp },
+  rate: { about: `draws per second at the leader, with ${CALLERS} and ${4 * CALLERS} callers`, measure: measureRate },
+  failover: { about: `the pause when the leader is killed, ${KILLS} times`, measure: measureFailover },
+  join: { about: `how long a new member needs for ${JOIN_DRAWS} draws`, measure: measureJoin },
+  snapshot: { about: "the same join after the log was truncated", measure: measureJoin },
+} as const;
+export type FigureName = keyof typeof FIGURES;
+export const FIGURE_NAMES = Object.keys(FIGURES) as readonly FigureName[];

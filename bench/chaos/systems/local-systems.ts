@@ -1,0 +1,24 @@
+import type { ChaosOptions } from "../options.js";
+import type { LocalSystem } from "../system.js";
+import { ETCD_VARIANTS, localEtcd } from "./local-etcd.js";
+import { localFolio } from "./local-folio.js";
+
+/**
+ * The systems that a run compares, this checkout's Folio first, on the run's links.
+ * @param hasShortLog truncates their logs early, so that a new member needs a snapshot
+ */
+export function localSystems(
+  { nodes, link, baseline, againstEtcd }: ChaosOptions,
+  hasShortLog = false,
+): ((folder: string) => Promise<LocalSystem>)[] {
+  const env = () => (hasShortLog ? { LOG_ENTRIES_MAX: "100" } : {});
+  const flags = hasShortLog ? ["--snapshot-count", "5000"] : [];
+  const checkouts = baseline === undefined ? [undefined] : [undefined, baseline];
+  const folios = checkouts.map((checkout) => (folder: string) => localFolio(folder, nodes, env, checkout));
+  const etcds = ETCD_VARIANTS.map((variant) => (folder: string) => localEtcd(folder, nodes, variant, flags));
+  return [...folios, ...(againstEtcd ? etcds : [])].map((create) => async (folder) => {
+    const system = await create(folder);
+    system.network.shape(() => link);
+    return system;
+  });
+}
