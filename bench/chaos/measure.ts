@@ -21,6 +21,8 @@ export interface Measurement {
   readonly failures: string[];
 }
 
+const ELECTIONS = "elections";
+
 async function measure(figure: FigureName, system: LocalSystem, options: ChaosOptions): Promise<Measurement> {
   const result: Measurement = { figure, system: system.name, samples: [], failures: [] };
   const record = (label: string, value: number) => result.samples.push({ label, value: Math.round(value) });
@@ -31,21 +33,23 @@ async function measure(figure: FigureName, system: LocalSystem, options: ChaosOp
   const probe = async (when: string) => {
     const [unserved] = await callers.probe();
     if (unserved !== undefined) throw new Error(`the cluster doesn't serve ${when}: ${JSON.stringify(unserved)}`);
-    await leaders.current();
   };
+  const fail = (error: unknown) => result.failures.push(`FAILED: ${(error as Error).message}`);
   let fromMs = now();
   try {
     await probe("at the start");
+    await leaders.current();
     fromMs = now();
     await FIGURES[figure].measure({ ...options, system, nodes, callers, leaders, record });
     await probe("afterwards");
   } catch (error) {
-    result.failures.push(`FAILED: ${(error as Error).message}`);
+    fail(error);
   }
   await callers.stop();
   callers.close();
+  // Only a leader's term says how many elections there were.
+  await leaders.current().then(() => record(ELECTIONS, electionsBetween(leaders.terms, fromMs, now())), fail);
   await leaders.stop();
-  record("elections", electionsBetween(leaders.terms, fromMs, now()));
   result.failures.push(...checkHistory(callers.calls).flatMap(violationLines), ...(await system.crashes()));
   return result;
 }
@@ -66,7 +70,7 @@ export function measurementTable(all: readonly Measurement[]): string {
   const rows = [...new Set(all.map(({ figure }) => figure))].flatMap((figure) => {
     const runs = all.filter((one) => one.figure === figure);
     const columns = systems.map((system) => runs.filter((one) => one.system === system));
-    const labels = new Set(runs.flatMap(({ samples }) => samples.map(({ label }) => label)));
+    const labels = new Set(runs.flatMap(({ samples }) => samples.map(({ label }) => label))).add(ELECTIONS);
     return [...labels].map((label) => [`${figure}: ${label}`, ...columns.map((column) => cell(column, label))]);
   });
   return plainTable(["median (range)", ...systems], rows);

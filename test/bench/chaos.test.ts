@@ -1,5 +1,6 @@
 import t from "tap";
 import { type Call, CHECKS, checkHistory, plant } from "../../bench/chaos/history.js";
+import { type Measurement, measurementTable } from "../../bench/chaos/measure.js";
 import { Network } from "../../bench/chaos/network.js";
 import { type ChaosOptions, parseChaosOptions } from "../../bench/chaos/options.js";
 import { chaosPage } from "../../bench/chaos/page.js";
@@ -144,6 +145,18 @@ t.test("a fault's elections include the terms that had no leader", async (t) => 
   const leader = (term: number, fromMs: number) => ({ node: 1, term, fromMs, toMs: fromMs });
   const leaders = [leader(1, 0), leader(2, 50), leader(5, 300)];
   t.match(summarize({ ...runWith(CORRECT, [burst]), leaders }).byKind, [{ medianDurationMs: 600, elections: 3 }]);
+});
+
+t.test("the table of measurements shows failed runs beside the median", async (t) => {
+  const run = (system: string, value?: number): Measurement => ({
+    figure: "burst",
+    system,
+    samples: value === undefined ? [] : [{ label: "ms", value }],
+    failures: value === undefined ? ["FAILED"] : [],
+  });
+  const table = measurementTable([run("A", 10), run("B"), run("A", 30), run("B", 5)]);
+  t.match(table, /burst: ms .* 20 \(10 to 30\) .* 5; 1 of 2 failed/);
+  t.match(measurementTable([run("A")]), "1 of 1 failed");
 });
 
 t.test("a broken pair holds only the link between its two nodes", async (t) => {

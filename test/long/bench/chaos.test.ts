@@ -12,6 +12,20 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
 
+function run(folder: string, options: readonly string[]) {
+  return within(
+    "the chaos run to end",
+    new Promise<{ code: unknown; output: string }>((resolve) => {
+      execFile(
+        process.execPath,
+        [MAIN, ...options],
+        { env: { ...process.env, TMPDIR: folder } },
+        (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
+      );
+    }),
+  );
+}
+
 async function chaos(t: Test, line: string) {
   // The path of tap's own folder is too long for the sockets of worker processes.
   const folder = temporaryFolder(t);
@@ -28,17 +42,7 @@ async function chaos(t: Test, line: string) {
     ...line.split(" "),
     ...outputs,
   ];
-  const { code, output } = await within(
-    "the chaos run to end",
-    new Promise<{ code: unknown; output: string }>((resolve) => {
-      execFile(
-        process.execPath,
-        [MAIN, ...options],
-        { env: { ...process.env, TMPDIR: folder } },
-        (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
-      );
-    }),
-  );
+  const { code, output } = await run(folder, options);
   const read = (name: string) => readFileSync(join(folder, name), "utf8");
   const calls = read("history")
     .split("\n")
@@ -72,6 +76,22 @@ t.test("an injected stale read makes a chaos run fail", async (t) => {
   t.equal(code, 1);
   t.match(output, /WRONG: real time: CHAOS: draw \S+ returned before read #\d+ was invoked/);
   t.match(page, 'class="verdict wrong"');
+});
+
+t.test("a burst and a broken pair run on links with a round trip", async (t) => {
+  const { code, output, calls, report } = await chaos(t, "--seconds 9 --faults burst,pair --burst 200 --round-trip 20");
+  t.equal(code, 0, output);
+  t.same(new Set(report.systems[0]?.faults.map(({ kind }) => kind)), new Set(["burst", "pair"]));
+  const burst = calls.filter(({ caller, outcome }) => caller === 12 && outcome === "ok");
+  t.equal(burst.length, 200);
+  t.ok(burst.every(({ start_us, end_us }) => end_us - start_us >= 20_000));
+});
+
+t.test("a measured catch-up passes through the limited link", async (t) => {
+  const { code, output } = await run(temporaryFolder(t), ["--measure", "catch-up", "--bandwidth", "8"]);
+  t.equal(code, 0, output);
+  const [, kilobytes, ms] = /(\d+) kB received; (\d+) ms/.exec(output) ?? [];
+  t.ok(Number(kilobytes) > 500 && Number(ms) > 500, output);
 });
 
 const skip = !isInstalled("etcd") && process.env["FOLIO_TEST_ALL"] === undefined && "etcd is not installed";
