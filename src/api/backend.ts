@@ -1,4 +1,5 @@
 import type { Consistency } from "../lib/administration.js";
+import type { LinkView } from "../lib/topology.js";
 import type { Command } from "../sequence/command.js";
 import type { Query, QueryAnswer, QueryKind } from "../sequence/query.js";
 import type { CommandResult, LastBackup } from "../sequence/result.js";
@@ -42,6 +43,10 @@ export interface MemberView {
   readonly version: string;
   /** The highest level that the member supports; undefined if it never reported one. */
   readonly newestLevel: number | undefined;
+  /** The member's own reports; absent while it isn't heard. */
+  readonly ready?: boolean | undefined;
+  readonly syncMs?: number | undefined;
+  readonly links?: readonly (LinkView & { readonly streamsReplaced: number })[] | undefined;
 }
 
 export interface ClusterView {
@@ -71,6 +76,8 @@ export interface ClusterView {
   readonly reason: string;
   /** How far the cluster's time, by which numbers are dated, is ahead of this node's clock. */
   readonly timeAheadMs: number;
+  /** The elections of the last ten minutes, without handovers. */
+  readonly recentElections?: number | undefined;
   /** A problem that doesn't stop requests yet, in a sentence; "": none. */
   readonly warning: string;
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */

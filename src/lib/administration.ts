@@ -18,7 +18,7 @@ export type MembershipChange =
   | { readonly kind: "dismiss"; readonly clusterId: string }
   /** Marks a voter's state as correct, when nodes have diverged and there is no majority. */
   | { readonly kind: "trust"; readonly id: number }
-  /** Transfers leadership. Without an id, it goes to the voter with the most complete log. */
+  /** Transfers leadership. Without an id, it goes to a near voter that is up to date. */
   | { readonly kind: "transfer"; readonly id: number | undefined };
 
 export interface ClusterMember {

@@ -239,6 +239,7 @@ export class NodeBackend implements Backend {
       remedy: adviceHere(view.remedy),
       ready: view.ready && !this.#isSeeding,
       reason: view.ready && this.#isSeeding ? SEEDING : adviceHere(view.reason),
+      recentElections: view.recentElections,
       timeAheadMs: view.timeAheadMs,
       warning: adviceHere(view.warning),
       timeZone: this.#clusterFacts.timeZone,

@@ -98,7 +98,7 @@ export const TRANSFER_LEADERSHIP = defineEndpoint({
   ...shared,
   name: "transferLeadership",
   route: "POST /cluster/leader",
-  summary: "Transfer leadership to the given voter or to the one with the most complete log",
+  summary: "Transfer leadership to the given voter or to a near one that is up to date",
   request: { id: Type.Optional(nodeIdField) },
   example: { ...example, request: { id: 2 } },
   handler: ({ id }, context) => change({ kind: "transfer", id }, context),

@@ -5,6 +5,13 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";
 import { instant, nullableInteger } from "../schema/responses.js";
 
+const link = Type.Object({
+  id: Type.Integer({ description: "The node at the other end" }),
+  up: Type.Boolean({ description: "Whether that node is connected and was heard in the last three seconds" }),
+  round_trip_ms: Type.Optional(Type.Number({ description: "The shortest of the last few round trips" })),
+  streams_replaced: Type.Integer({ description: "How often the two have reconnected since this node started" }),
+});
+
 const response = Type.Object({
   cluster_id: Type.String(),
   node_id: Type.Integer(),
@@ -80,6 +87,9 @@ const response = Type.Object({
   restored_from_archive: Type.Optional(
     Type.Boolean({ description: "Present if the last restore or recovery read an archive" }),
   ),
+  recent_elections: Type.Optional(
+    Type.Integer({ description: "The elections that this node saw in the last ten minutes, without handovers" }),
+  ),
   nodes: Type.Array(
     Type.Object({
       id: Type.Integer(),
@@ -99,6 +109,16 @@ const response = Type.Object({
       newest_level: Type.Union([Type.Integer(), Type.Null()], {
         description: "The highest feature level that the node supports",
       }),
+      ready: Type.Optional(
+        Type.Boolean({ description: "Whether the node reports that it can serve; absent while it isn't heard" }),
+      ),
+      sync_ms: Type.Optional(Type.Number({ description: "The median duration of the node's last few log writes" })),
+      links: Type.Optional(
+        Type.Array(link, {
+          description:
+            "The node's links to the voters, and for the responding node also to the learners; absent while it isn't heard, and before 0.13.0",
+        }),
+      ),
     }),
   ),
 });
@@ -179,6 +199,7 @@ export const GET_CLUSTER = defineEndpoint({
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
       ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
+      ...(view.recentElections !== undefined && { recent_elections: view.recentElections }),
       nodes: view.nodes.map((member) => memberJson(isOwner ? member : { ...member, ...NO_ADDRESSES })),
       // Callers expect these fields, with or without the plugin that sets them.
       serves_orders: false,
@@ -227,5 +248,19 @@ function memberJson(member: MemberView): Static<typeof response>["nodes"][number
     lag: member.lag ?? null,
     version: member.version,
     newest_level: member.newestLevel ?? null,
+    ...(member.ready !== undefined && { ready: member.ready }),
+    ...(member.syncMs !== undefined && { sync_ms: toHundredths(member.syncMs) }),
+    ...(member.links && {
+      links: member.links.map(({ nodeId, isUp, roundTripMs, streamsReplaced }) => ({
+        id: nodeId,
+        up: isUp,
+        ...(roundTripMs !== undefined && { round_trip_ms: toHundredths(roundTripMs) }),
+        streams_replaced: streamsReplaced,
+      })),
+    }),
   };
+}
+
+function toHundredths(ms: number): number {
+  return Math.round(ms * 100) / 100;
 }

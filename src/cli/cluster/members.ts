@@ -160,7 +160,7 @@ function voterCount(text: string): number {
 function transferCommand(): Command {
   const command = new Command("transfer")
     .description("transfer leadership to another node without failing client requests")
-    .argument("[id]", "the new leader; default: the voter with the most complete log", nodeId);
+    .argument("[id]", "the new leader; default: a near voter that is up to date", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
     async (id: number | undefined, options: ConnectionOptions) => {
       writeChange(options, await connect(options).call("transferLeadership", { id }));

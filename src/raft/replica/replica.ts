@@ -193,7 +193,7 @@ export class Replica {
     return this.#subsystems.requests.waitingCount;
   }
 
-  /** Transfers leadership to the given voter, or by default to the most up-to-date one. */
+  /** Transfers leadership to the given voter, or by default to a near one that is up to date. */
   transferLeadership(target?: NodeId): boolean {
     const { core } = this;
     const { lifecycle, scheduler, ports } = this.#context;
@@ -228,6 +228,17 @@ export class Replica {
    */
   openSnapshot(done: (response: SnapshotResponse) => void): void {
     this.#subsystems.snapshots.server.open(undefined, this.appliedIndex, done);
+  }
+
+  /** Tells the peers not to count on this node. It keeps serving. */
+  announceStop(): void {
+    this.#subsystems.health.announceStop();
+  }
+
+  /** The pairs of running voters whose broken links would cost the majority if this node stopped now. */
+  get bridgedPairs(): readonly (readonly [NodeId, NodeId])[] {
+    const { core, peers } = this.#subsystems.membership;
+    return core === undefined ? [] : peers.pairsBridgedBy(core);
   }
 
   /** Stops accepting commands. Pending ones still complete. */

@@ -1,3 +1,4 @@
+import type { LinkView } from "../../lib/topology.js";
 import type { Configuration, LogIndex, NodeId, OlderCluster, RaftMessage, RoleName, Term } from "../core/types.js";
 
 export interface Hello {
@@ -79,6 +80,27 @@ export interface WitnessReport {
   readonly finding: "none" | "agrees" | "overtaken" | "withdrawn";
 }
 
+export interface LinkReport extends LinkView {
+  /** The time since the last frame; undefined while the link is down. */
+  readonly silenceMs: number | undefined;
+  /** The streams after the first, since the node started. */
+  readonly streamsReplaced: number;
+}
+
+/** What a node measures about its links and its disk. */
+export interface Vitals {
+  /** The sender's monotonic clock. */
+  readonly sentAtMs: number;
+  /** The receiver's last `sentAtMs` on this stream, plus the time since it arrived. */
+  readonly echoMs: number | undefined;
+  /** Only those to voters, so that the status doesn't grow with the learners. */
+  readonly links: readonly LinkReport[];
+  /** The median duration of its last log writes. */
+  readonly syncMs: number | undefined;
+  /** The sender was told to stop, although it may still serve. */
+  readonly isStopping: boolean;
+}
+
 /** A node's status, sent periodically to every peer so that each node can show the whole cluster. */
 export interface PeerStatus {
   readonly type: "status";
@@ -105,6 +127,8 @@ export interface PeerStatus {
   readonly witness?: WitnessReport;
   /** Why this leader gets no node's commands committed; absent if it does. Older versions omit it. */
   readonly blockage?: string;
+  /** Older versions omit it. */
+  readonly vitals?: Vitals;
 }
 
 export type PeerMessage = RaftMessage | Hello | Forward | ForwardRejected | PeerStatus;
@@ -187,7 +211,7 @@ type MembershipChange =
   | { readonly kind: "dismiss"; readonly clusterId: string; readonly nodeId?: undefined }
   /** Marks the node's state as trusted when no majority can decide. It is sent to that node, and needs no leader. */
   | { readonly kind: "trust"; readonly nodeId: NodeId }
-  /** Hands leadership over; undefined: to the voter with the most complete log. */
+  /** Hands leadership over; undefined: to a near voter that is up to date. */
   | { readonly kind: "transfer"; readonly nodeId: NodeId | undefined };
 
 export interface ChangeMembersReply {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { isHandover } from "../../../src/raft/replica/health/health.js";
+import { isHandover } from "../../../src/raft/replica/health/elections.js";
 import { led } from "./harness/cluster.js";
 
 /** The leader was killed, and its callers' retries kept both followers busy past their deadlines. */

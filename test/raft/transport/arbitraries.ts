@@ -19,6 +19,11 @@ const bytes = fc.uint8Array({ maxLength: 300 });
 const hash = fc.uint8Array({ minLength: 16, maxLength: 16 });
 const digest = fc.option(record({ index: count, hash }), { nil: undefined });
 const confirmation = record({ confirmedIndex: count, ruling: fc.nat() });
+const ms = fc.double({ min: 0, max: 1e12, noNaN: true });
+const maybeMs = fc.option(ms, { nil: undefined });
+const link = record({ nodeId, isUp: fc.boolean(), silenceMs: maybeMs, roundTripMs: maybeMs, streamsReplaced: count });
+const links = fc.array(link, { maxLength: 4 });
+const vitals = record({ sentAtMs: ms, echoMs: maybeMs, links, syncMs: maybeMs, isStopping: fc.boolean() });
 const stateReport = record({
   applied: record({ index: count, hash }),
   entries: confirmation,
@@ -128,14 +133,16 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     ready: fc.boolean(),
     digests: record({ stateDigest: digest, rowsDigest: digest }),
     stateReport: fc.option(stateReport, { nil: undefined }),
+    vitals: fc.option(vitals, { nil: undefined }),
     witness: fc.option(
       record({ name: text, end: count, finding: fc.constantFrom("none", "agrees", "overtaken", "withdrawn") }),
       {
         nil: undefined,
       },
     ),
-  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, witness, ...status }) => ({
+  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, witness, vitals, ...status }) => ({
     ...status,
+    ...(vitals === undefined ? {} : { vitals }),
     ...(witness === undefined ? {} : { witness }),
     ...(stateReport === undefined ? {} : { stateReport }),
     ...(stateDigest === undefined ? {} : { stateDigest }),

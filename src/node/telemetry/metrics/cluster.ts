@@ -1,4 +1,4 @@
-import { Gauge, type Registry } from "prom-client";
+import { Counter, Gauge, type Registry } from "prom-client";
 import type { ClusterView, MemberView } from "../../../api/backend.js";
 
 const ROLES: readonly MemberView["role"][] = ["leader", "follower", "candidate", "learner", "unknown"];
@@ -18,6 +18,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
       const cluster = view();
       setCluster(cluster);
       setMembers(cluster);
+      setLinks(cluster);
     },
   });
   const term = gauge("raft_term", "Current term.");
@@ -43,6 +44,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const archiving = gauge("archive_enabled", "1 if BACKUP_TO is set on this node.");
   const match = perMember("raft_member_match_index", "Highest log index known to be replicated to the member.");
   const lag = perMember("raft_member_lag_entries", "Number of entries by which the member lags behind the leader.");
+  const setLinks = registerLinkMetrics(registry);
 
   function setCluster(cluster: ClusterView): void {
     const own = cluster.nodes.find((node) => node.id === cluster.nodeId)?.role ?? "unknown";
@@ -72,4 +74,21 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
       if (node.lag !== undefined) lag.set({ member: String(node.id) }, node.lag);
     }
   }
+}
+
+/** @returns the function that sets them */
+function registerLinkMetrics(registry: Registry): (cluster: ClusterView) => void {
+  const perMember = (name: string, help: string) => ({ name, help, labelNames: ["member"], registers: [registry] });
+  const up = new Gauge(perMember("raft_peer_up", "1 if the member is connected to this node and was heard recently."));
+  const roundTrip = new Gauge(perMember("raft_peer_round_trip_seconds", "Shortest recent round trip to the member."));
+  const replaced = new Counter(perMember("raft_peer_streams_replaced_total", "Reconnections to the member."));
+  return ({ nodes, nodeId }) => {
+    for (const metric of [up, roundTrip, replaced]) metric.reset();
+    for (const link of nodes.find(({ id }) => id === nodeId)?.links ?? []) {
+      const labels = { member: String(link.nodeId) };
+      up.set(labels, Number(link.isUp));
+      if (link.roundTripMs !== undefined) roundTrip.set(labels, link.roundTripMs / 1000);
+      replaced.inc(labels, link.streamsReplaced);
+    }
+  };
 }

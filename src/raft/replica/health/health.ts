@@ -1,4 +1,4 @@
-import { isVoter } from "../../core/quorum.js";
+import { isVoter, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
 import { StorageFailure } from "../../storage/log-store.js";
@@ -9,8 +9,10 @@ import { LIMITS } from "../options.js";
 import { SKEW_MESSAGE, STOPPED_MESSAGE } from "../requests/dispatcher.js";
 import type { AppliedEntry, ApplyObserver } from "../storage/applier.js";
 import { DroppedEndGuard } from "./dropped-end.js";
+import { isHandover, RecentElections } from "./elections.js";
 import { Abstention, ClockAhead, CommitStall, DiskGuard, DiskStall, SkewGuard } from "./guards.js";
 import { MajorityWatch } from "./lost-majority.js";
+import { ReplicationStall } from "./replication-stall.js";
 import { buildStatus, buildView, nonMemberView, type ReplicaView, type SelfReport } from "./report.js";
 import { RollbackAlarm } from "./rollback-alarm.js";
 import { RowsDigest } from "./rows-digest.js";
@@ -22,10 +24,11 @@ const NO_LEADER = "No leader is known.";
 const EMPTY = "This node's data directory is empty, and its cluster has no majority that could take it back.";
 const AWAITS_VOTE = "The node has caught up, and is waiting to become a voter.";
 
-/** What the node's readiness depends on in other subsystems. */
+/** What the node's status depends on in other subsystems. */
 export interface Progress {
   readonly hasSession: boolean;
   readonly isFetching: boolean;
+  readonly syncMs: number | undefined;
 }
 
 /** Monitors this node's state, clock and disk, and exchanges status messages with the peers. */
@@ -43,6 +46,8 @@ export class Health implements ApplyObserver {
   readonly #slowDisk: DiskGuard;
   readonly #stalledDisk: DiskStall;
   readonly #stalledCommit = new CommitStall();
+  readonly #stalledReplication: ReplicationStall;
+  readonly #elections = new RecentElections();
   readonly #abstention: Abstention;
   #check: StateCheck;
   #statusSentAt = Number.NEGATIVE_INFINITY;
@@ -61,6 +66,7 @@ export class Health implements ApplyObserver {
     this.#clockAhead = new ClockAhead({ skewMaxMs, stampedAt: () => context.replicated.time, clock, observer });
     this.#slowDisk = new DiskGuard({ peers, observer, maxLagMs: 2 * electionTimeoutMs });
     this.#stalledDisk = new DiskStall(observer, context.gate);
+    this.#stalledReplication = new ReplicationStall(observer);
     this.#abstention = new Abstention(peers, observer, electionTimeoutMs);
     this.alarm = new RollbackAlarm(context, peers, () => this.#reportSoon());
     this.majority = new MajorityWatch(context, membership);
@@ -113,7 +119,22 @@ export class Health implements ApplyObserver {
     this.alarm.retain(ids);
   }
 
-  heardClock(peer: NodeId, now: number, peerWall: number): void {
+  /** Peers decide by this node's links whether they may stop, so they learn of a change at once. */
+  linksChanged(): void {
+    const { peers, core } = this.#membership;
+    peers.links.retain(
+      (peer) => peers.isConnected(peer) || core?.configuration.members.some(({ id }) => id === peer) === true,
+    );
+    this.#reportSoon();
+  }
+
+  announceStop(): void {
+    this.#membership.peers.isStopAnnounced = true;
+    this.#reportSoon();
+  }
+
+  heardFrame(peer: NodeId, now: number, peerWall: number): void {
+    this.#membership.peers.links.heardFrame(peer, now);
     this.#skew.heard(peer, now, peerWall);
   }
 
@@ -148,20 +169,31 @@ export class Health implements ApplyObserver {
     this.#skew.watch(core, { now, wall: this.#context.ports.clock.wall() });
     this.#slowDisk.watch(core, now);
     this.#stalledCommit.watch(core, now);
+    this.#watchReplication(core, now, progress);
     this.alarm.watch(core, now);
     this.#clockAhead.watch();
     this.#check.judge();
     this.report(core, now, progress);
   }
 
-  /** Entries were applied recently, so the peers' digests must be compared soon. */
-  isBusy(now: number): boolean {
-    return now < this.#busyUntil;
+  /** The leader's status may be stuck behind its entries, so any member's counts. */
+  #watchReplication(core: RaftCore, now: number, { isFetching }: Progress): void {
+    const own = { appliedIndex: this.#context.replicated.applied.index, isFetching };
+    const statuses = core.configuration.members.flatMap(({ id }) => this.#membership.peers.statusOf(id) ?? []);
+    // An old status may name entries that a rollback has lost, and must not keep this node unready for good.
+    const current = statuses.filter(({ term }) => term === core.term);
+    this.#stalledReplication.watch(core, now, own, Math.max(0, ...current.map(({ commitIndex }) => commitIndex)));
   }
 
-  /** Sends the status to all peers if that is due. */
+  /** Entries were applied recently, so the peers' digests must be compared soon. Or entries are overdue. */
+  isBusy(now: number): boolean {
+    return now < this.#busyUntil || this.#stalledReplication.isBehind;
+  }
+
+  /** Sends the status to all peers if that is due. Called in every turn. */
   report(core: RaftCore, now: number, progress: Progress): void {
     const { replicated, scheduler } = this.#context;
+    this.#elections.watch(core, now);
     if (replicated.applied.index !== this.#reportedIndex) {
       this.#reportedIndex = replicated.applied.index;
       this.#busyUntil = now + BUSY_MS;
@@ -178,7 +210,11 @@ export class Health implements ApplyObserver {
       ...this.#check.reported,
       witness: this.alarm.report,
     });
-    for (const peer of peers) this.#context.ports.transport.send(peer, [status]);
+    const { transport, clock } = this.#context.ports;
+    const { links, isStopAnnounced: isStopping } = this.#membership.peers;
+    const toVoters = voterIds(core.configuration).flatMap((id) => (id === core.id ? [] : links.reportOn(id)));
+    const vitals = { sentAtMs: clock.monotonic(), links: toVoters, syncMs: progress.syncMs, isStopping };
+    for (const peer of peers) transport.send(peer, [{ ...status, vitals: { ...vitals, echoMs: links.echoFor(peer) } }]);
   }
 
   view(progress: Progress): ReplicaView {
@@ -196,6 +232,8 @@ export class Health implements ApplyObserver {
       remedy: this.#remedy,
       level: membership.level.current,
       timeAheadMs,
+      syncMs: progress.syncMs,
+      recentElections: this.#elections.count(clock.monotonic()),
       warning,
     };
     return membership.core === undefined ? nonMemberView(self) : buildView(membership.core, self, membership);
@@ -236,6 +274,7 @@ export class Health implements ApplyObserver {
     if (!core.hasQuorum && !isVoter(core.configuration, core.id))
       return "The node has not heard from the leader recently.";
     if (isFetching) return "The node is too far behind and is fetching a snapshot.";
+    if (this.#stalledReplication.reason !== "") return this.#stalledReplication.reason;
     if (!hasSession) return this.#noSessionReason(core);
     if (gate.unreadiness !== "") return gate.unreadiness;
     const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
@@ -281,14 +320,6 @@ export class Health implements ApplyObserver {
   stop(): void {
     this.#rows.stop();
   }
-}
-
-/**
- * An election that starts while the leader is still heard is a planned one, and calls just wait for it. Reporting it
- * would make all nodes unready at once, and leave a load balancer without a target.
- */
-export function isHandover({ state }: RaftCore): boolean {
-  return state.now - state.leaderHeardAt < state.options.electionTimeoutMs;
 }
 
 /**

@@ -7,6 +7,9 @@ import type { Membership } from "../membership/membership.js";
 import { LIMITS } from "../options.js";
 import type { LostMajority } from "../ports.js";
 
+/** Restarted nodes may not find each other until their DNS caches expire, usually after 30 s. */
+const HEARD_ELSEWHERE_MS = 45_000;
+
 type LogEnd = Pick<PeerStatus, "lastIndex" | "lastTerm"> & Partial<Pick<PeerStatus, "ready">>;
 
 /**
@@ -87,10 +90,17 @@ export class MajorityWatch {
     const hasTerms = present.every(({ lastTerm }) => lastTerm !== undefined);
     const termOf = ({ lastTerm = 0 }: { readonly lastTerm: number | undefined }) => (hasTerms ? lastTerm : 0);
     const [newest] = present.toSorted((a, b) => termOf(b) - termOf(a) || b.lastIndex - a.lastIndex);
-    if (clusterId === "" || newest === undefined || present.length >= majority(voters.length)) return undefined;
+    const missing = voters.filter((id) => logOf(id) === undefined);
+    // These have their data, and only the link to them is broken.
+    const running = missing.filter(
+      (id) =>
+        id !== this.#context.options.nodeId && this.#membership.peers.links.wasHeardElsewhere(id, HEARD_ELSEWHERE_MS),
+    );
+    if (clusterId === "" || newest === undefined || present.length + running.length >= majority(voters.length))
+      return undefined;
     return {
       clusterId,
-      missing: voters.filter((id) => logOf(id) === undefined),
+      missing,
       survivor: newest.id,
       lastIndex: newest.lastIndex,
     };

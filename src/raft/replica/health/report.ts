@@ -1,6 +1,6 @@
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, Member, NodeId, RoleName, Term } from "../../core/types.js";
-import type { PeerStatus } from "../../transport/transport.js";
+import type { LinkReport, PeerStatus } from "../../transport/transport.js";
 import type { Membership } from "../membership/membership.js";
 
 export interface MemberReport {
@@ -21,6 +21,10 @@ export interface MemberReport {
   readonly version: string;
   /** The newest feature level that the member supports; undefined if it never connected. */
   readonly newestLevel: number | undefined;
+  /** The member's own reports. They are absent while it isn't heard, and older versions only send `ready`. */
+  readonly ready?: boolean | undefined;
+  readonly syncMs?: number | undefined;
+  readonly links?: readonly LinkReport[] | undefined;
 }
 
 export interface ReplicaView {
@@ -48,6 +52,8 @@ export interface ReplicaView {
   readonly reason: string;
   /** How far the cluster's time is ahead of this node's clock. */
   readonly timeAheadMs: number;
+  /** The elections of the last ten minutes, without handovers. */
+  readonly recentElections?: number | undefined;
   /** A problem that doesn't stop requests yet; "": none. */
   readonly warning: string;
 }
@@ -92,7 +98,9 @@ export function buildStatus(
 }
 
 /** The node's own status, with fields that peers don't get. */
-type OwnView = SelfReport & Pick<ReplicaView, "level" | "timeAheadMs" | "warning" | "refusal" | "remedy">;
+type OwnView = SelfReport &
+  Pick<MemberReport, "syncMs"> &
+  Pick<ReplicaView, "level" | "recentElections" | "timeAheadMs" | "warning" | "refusal" | "remedy">;
 
 /** The view of a node that belongs to no cluster yet. */
 export function nonMemberView(self: OwnView): ReplicaView {
@@ -123,9 +131,13 @@ export function buildView(
   const own = buildStatus(core, self, {});
   const reportedBy = (id: NodeId) => (id === self.nodeId ? own : peers.statusOf(id));
   const leaderStatus = core.leader === undefined ? undefined : reportedBy(core.leader);
+  const ownLinks = core.configuration.members
+    .filter(({ id }) => id !== self.nodeId)
+    .map(({ id }) => peers.links.reportOn(id));
   const report = ({ id, kind, address }: Member): MemberReport => {
     const status = reportedBy(id);
     const software = membership.reportedVersion(id);
+    const vitals = id === self.nodeId ? { syncMs: self.syncMs, links: ownLinks } : peers.links.vitalsOf(id);
     return {
       id,
       kind,
@@ -142,6 +154,9 @@ export function buildView(
       matchIndex: leaderStatus?.matches.find(({ nodeId }) => nodeId === id)?.matchIndex,
       version: software?.version ?? "",
       newestLevel: software?.level,
+      ready: id === self.nodeId || peers.links.isUp(id) ? status?.ready : undefined,
+      syncMs: vitals?.syncMs,
+      links: vitals?.links,
     };
   };
   const healthy = core.leader !== undefined && core.hasQuorum;
@@ -163,6 +178,7 @@ export function buildView(
     ready: self.reason === "",
     reason: self.reason,
     timeAheadMs: self.timeAheadMs,
+    recentElections: self.recentElections,
     warning: self.warning,
   };
 }

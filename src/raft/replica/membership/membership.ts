@@ -20,7 +20,10 @@ import { PeerStatuses } from "./peers.js";
 /** This node's membership: whether it is a member, its core once it is, the peers it connects to, and changes of members. */
 export class Membership {
   readonly silence = new MemberSilence((peer) => this.#identities.connectedStore(peer));
-  readonly peers = new PeerStatuses((peer) => this.maySendTo(peer));
+  readonly peers = new PeerStatuses(
+    (peer) => this.maySendTo(peer),
+    () => this.#context.ports.clock.monotonic(),
+  );
   readonly level: ClusterLevel;
   readonly changes: MemberChanges;
   readonly #context: ReplicaContext;

@@ -1,21 +1,28 @@
+import { isFarther, Topology } from "../../../lib/topology.js";
 import { voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId } from "../../core/types.js";
 import type { PeerStatus } from "../../transport/transport.js";
+import { Links } from "./links.js";
 
 /** The peers' last status messages, which let any node show the whole cluster. */
 export class PeerStatuses {
+  readonly links: Links;
+  /** This node was told to stop, although it may still serve. */
+  isStopAnnounced = false;
   readonly #statuses = new Map<NodeId, PeerStatus>();
   readonly #connected = new Set<NodeId>();
   /** False if the peer's stream leads to another store than the member's. */
   readonly #isOwnStore: (peer: NodeId) => boolean;
 
-  constructor(isOwnStore: (peer: NodeId) => boolean) {
+  constructor(isOwnStore: (peer: NodeId) => boolean, now: () => number) {
+    this.links = new Links(now, (peer) => this.isReachable(peer));
     this.#isOwnStore = isOwnStore;
   }
 
   connected(peer: NodeId): void {
     this.#connected.add(peer);
+    this.links.connected(peer);
   }
 
   disconnected(peer: NodeId): void {
@@ -37,6 +44,7 @@ export class PeerStatuses {
 
   heard(peer: NodeId, status: PeerStatus): void {
     this.#statuses.set(peer, status);
+    if (status.vitals !== undefined) this.links.heardVitals(peer, status.vitals);
   }
 
   statusOf(peer: NodeId): PeerStatus | undefined {
@@ -48,15 +56,52 @@ export class PeerStatuses {
     return this.#statuses.get(peer)?.stateReport?.out === true;
   }
 
-  /** The most up-to-date reachable voter. */
   bestSuccessor(leader: RaftCore): NodeId | undefined {
     return this.successors(leader)[0];
   }
 
-  /** The reachable voters that may lead, most up-to-date first. */
+  /**
+   * The reachable voters that may lead, best first: those that stay and reach a majority, of these the ones with all
+   * committed entries, and of these the ones near a majority.
+   */
   successors(leader: RaftCore): readonly NodeId[] {
-    return voterIds(leader.configuration)
-      .filter((id) => this.isReachable(id) && !this.isOut(id))
-      .sort((a, b) => (leader.matchIndexOf(b) ?? 0) - (leader.matchIndexOf(a) ?? 0));
+    const { topology, staying } = this.#survey(leader);
+    const candidates = voterIds(leader.configuration).filter((id) => this.isReachable(id) && !this.isOut(id));
+    const matchOf = (id: NodeId) => leader.matchIndexOf(id) ?? 0;
+    const committedAt = (id: NodeId) => Math.min(matchOf(id), leader.commitIndex);
+    const couldLead = (id: NodeId) => Number(topology.couldLead(id, staying));
+    const distanceOf = (id: NodeId) => topology.roundTripToMajority(id) ?? 0;
+    const nearerThan = (id: NodeId) =>
+      candidates.filter((other) => isFarther(distanceOf(id), distanceOf(other))).length;
+    return candidates.toSorted(
+      (a, b) =>
+        couldLead(b) - couldLead(a) ||
+        committedAt(b) - committedAt(a) ||
+        nearerThan(a) - nearerThan(b) ||
+        matchOf(b) - matchOf(a),
+    );
+  }
+
+  /**
+   * The broken pairs that keep the other voters from forming a majority without this one. Empty if they can form one, or
+   * if too few of them are running for any link to help.
+   */
+  pairsBridgedBy(core: RaftCore): readonly (readonly [NodeId, NodeId])[] {
+    if (!voterIds(core.configuration).includes(core.id)) return [];
+    const { topology, staying } = this.#survey(core);
+    const others = staying.filter((id) => id !== core.id);
+    const isNeeded = topology.isMajority(others) && !others.some((id) => topology.couldLead(id, others));
+    return isNeeded ? topology.brokenPairs(others) : [];
+  }
+
+  /** The links between the voters, and the voters that are running and not stopping. */
+  #survey(core: RaftCore): { readonly topology: Topology; readonly staying: readonly NodeId[] } {
+    const { links } = this;
+    const voters = voterIds(core.configuration);
+    const own = voters.filter((id) => id !== core.id).map((id) => links.reportOn(id));
+    const topology = new Topology(voters, (id) => (id === core.id ? own : links.vitalsOf(id)?.links));
+    const stays = (id: NodeId) =>
+      id === core.id ? !this.isStopAnnounced : topology.isHeard(id) && links.vitalsOf(id)?.isStopping !== true;
+    return { topology, staying: voters.filter(stays) };
   }
 }

@@ -12,6 +12,9 @@ import { Compaction, EntryCache, type LogPins } from "./log.js";
 /** Messages that a leader sends only to the member's own store, not to another process with its id. */
 const MEMBER_ONLY_TYPES: ReadonlySet<RaftMessage["type"]> = new Set(["appendRequest", "installSnapshot", "timeoutNow"]);
 
+/** A median of this many writes ignores a hiccup, and shows a slow disk after a few draws. */
+const SYNCS_KEPT = 7;
+
 /** How snapshots take part in the log's writes. */
 export interface SnapshotLogHooks extends LogPins {
   /** The log's new base is durable. */
@@ -30,6 +33,8 @@ export class Storage {
   readonly #membership: Members;
   readonly #compaction: Compaction;
   #writingSince: number | undefined;
+  readonly #syncsMs: number[] = [];
+  #writes = 0;
   /** A core that takes no more turns. A snapshot install or a stop may be waiting for its writes. */
   #retired: RaftCore | undefined;
 
@@ -65,6 +70,11 @@ export class Storage {
   /** When the write in flight began, in monotonic ms. */
   get writingSince(): number | undefined {
     return this.#writingSince;
+  }
+
+  /** The median duration of the last log writes; undefined before the first. */
+  get syncMs(): number | undefined {
+    return this.#syncsMs.toSorted((a, b) => a - b)[(this.#syncsMs.length - 1) >> 1];
   }
 
   /** Sends the core's messages, one frame per peer, and returns the effects that other subsystems handle. */
@@ -116,6 +126,7 @@ export class Storage {
     const { ports, lifecycle, scheduler } = this.#context;
     const now = ports.clock.monotonic();
     core.persisted(ticket, now);
+    this.#syncsMs[this.#writes++ % SYNCS_KEPT] = now - startedAt;
     let bytes = 0;
     for (const { body } of log.entries) if (body.kind === "command") bytes += body.payload.length;
     ports.observer.logWritten({ entries: log.entries.length, bytes, durationMs: now - startedAt });

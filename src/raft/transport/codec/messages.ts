@@ -7,6 +7,8 @@ import {
   ForwardRejected_Reason as WireReason,
   NodeStatus_Role as WireRole,
   type StateReport as WireStateReport,
+  type NodeStatus as WireStatus,
+  type Vitals as WireVitals,
 } from "../../../generated/folio/peer/v1/peer.js";
 import { invariant, unreachable } from "../../../lib/assert.js";
 import {
@@ -16,7 +18,7 @@ import {
   toConfigurationRecord,
 } from "../../configuration-codec.js";
 import type { AppendReply, Entry, NodeId, RoleName } from "../../core/types.js";
-import type { ForwardRejected, PeerMessage, StateDigest, StateReport, WitnessReport } from "../transport.js";
+import type { ForwardRejected, PeerMessage, StateDigest, StateReport, Vitals, WitnessReport } from "../transport.js";
 import { MalformedFrame } from "./bytes.js";
 import { levelOrFirst } from "./membership.js";
 
@@ -73,6 +75,7 @@ function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
           stateDigest: message.stateDigest,
           rowsDigest: message.rowsDigest,
           stateReport: message.stateReport,
+          vitals: message.vitals && { ...message.vitals, links: [...message.vitals.links] },
           witness: message.witness && { ...message.witness, finding: FINDING_TO_WIRE[message.witness.finding] },
         },
       };
@@ -125,23 +128,27 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
       const known = configuration === undefined ? undefined : fromConfigurationRecord(configuration);
       return { type: "hello", ...body.value, configuration: known, level: levelOrFirst(body.value) };
     }
-    case "status": {
-      const { stateDigest, rowsDigest, stateReport, witness, lastTerm, blockage, role, ...status } = body.value;
-      return {
-        type: "status",
-        ...status,
-        role: roleFromWire(role),
-        ...(lastTerm === undefined ? {} : { lastTerm }),
-        ...(blockage === undefined ? {} : { blockage }),
-        ...(stateDigest === undefined ? {} : { stateDigest: ownDigest(stateDigest) }),
-        ...(rowsDigest === undefined ? {} : { rowsDigest: ownDigest(rowsDigest) }),
-        ...(stateReport === undefined ? {} : { stateReport: stateReportFromWire(stateReport) }),
-        ...(witness === undefined ? {} : { witness: { ...witness, finding: findingFromWire(witness.finding) } }),
-      };
-    }
+    case "status":
+      return statusFromWire(body.value);
     default:
       return undefined;
   }
+}
+
+function statusFromWire(wire: WireStatus): PeerMessage {
+  const { stateDigest, rowsDigest, stateReport, witness, lastTerm, blockage, vitals, role, ...status } = wire;
+  return {
+    type: "status",
+    ...status,
+    role: roleFromWire(role),
+    ...(lastTerm === undefined ? {} : { lastTerm }),
+    ...(blockage === undefined ? {} : { blockage }),
+    ...(vitals === undefined ? {} : { vitals: vitalsFromWire(vitals) }),
+    ...(stateDigest === undefined ? {} : { stateDigest: ownDigest(stateDigest) }),
+    ...(rowsDigest === undefined ? {} : { rowsDigest: ownDigest(rowsDigest) }),
+    ...(stateReport === undefined ? {} : { stateReport: stateReportFromWire(stateReport) }),
+    ...(witness === undefined ? {} : { witness: { ...witness, finding: findingFromWire(witness.finding) } }),
+  };
 }
 
 const NO_PAYLOAD = new Uint8Array(0);
@@ -193,6 +200,25 @@ function stateReportFromWire({ applied, entries, rows, copiedIndex, out }: WireS
     throw new MalformedFrame("a state report is incomplete");
   }
   return { applied: ownDigest(applied), entries, rows, copiedIndex, out };
+}
+
+function vitalsFromWire({ sentAtMs, echoMs, links, syncMs, isStopping }: WireVitals): Vitals {
+  return {
+    sentAtMs: checkedTime(sentAtMs),
+    echoMs: checkedTime(echoMs),
+    links: links.map((link) => ({
+      ...link,
+      silenceMs: checkedTime(link.silenceMs),
+      roundTripMs: checkedTime(link.roundTripMs),
+    })),
+    syncMs: checkedTime(syncMs),
+    isStopping,
+  };
+}
+
+function checkedTime<Ms extends number | undefined>(ms: Ms): Ms {
+  if (ms === undefined || (Number.isFinite(ms) && ms >= 0)) return ms;
+  throw new MalformedFrame(`a status message has the invalid time ${ms}`);
 }
 
 const FINDING_TO_WIRE: Record<WitnessReport["finding"], WireFinding> = {

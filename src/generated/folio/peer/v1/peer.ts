@@ -72,7 +72,7 @@ export interface DismissCluster {
 }
 
 export interface TransferLeadership {
-  /** 0: to the voter with the most complete log. */
+  /** 0: to a near voter that is up to date. */
   nodeId: number;
 }
 
@@ -336,7 +336,11 @@ export interface NodeStatus {
     | number
     | undefined;
   /** Only from a leader that gets no node's commands committed: the reason. Absent from versions before 0.12.0. */
-  blockage?: string | undefined;
+  blockage?:
+    | string
+    | undefined;
+  /** Absent from versions before 0.13.0. */
+  vitals: Vitals | undefined;
 }
 
 export enum NodeStatus_Role {
@@ -346,6 +350,36 @@ export enum NodeStatus_Role {
   ROLE_CANDIDATE = 3,
   ROLE_LEADER = 4,
   UNRECOGNIZED = -1,
+}
+
+/** What a node measures about its links and its disk. Times are finite and not negative. */
+export interface Vitals {
+  /** The sender's monotonic clock. */
+  sentAtMs: number;
+  /** The receiver's last sent_at_ms on this stream, plus the time since it arrived. */
+  echoMs?:
+    | number
+    | undefined;
+  /** The sender's links to the voters. */
+  links: LinkReport[];
+  /** The median duration of its last log writes. */
+  syncMs?:
+    | number
+    | undefined;
+  /** The sender was told to stop, although it may still serve. */
+  isStopping: boolean;
+}
+
+export interface LinkReport {
+  nodeId: number;
+  isUp: boolean;
+  /** The time since the last frame; only while the link is up. */
+  silenceMs?: number | undefined;
+  roundTripMs?:
+    | number
+    | undefined;
+  /** The streams after the first, since the sender started. */
+  streamsReplaced: number;
 }
 
 /** How a node's log compares with its archive. */
@@ -2664,6 +2698,7 @@ function createBaseNodeStatus(): NodeStatus {
     witness: undefined,
     lastTerm: undefined,
     blockage: undefined,
+    vitals: undefined,
   };
 }
 
@@ -2713,6 +2748,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.blockage !== undefined) {
       writer.uint32(122).string(message.blockage);
+    }
+    if (message.vitals !== undefined) {
+      Vitals.encode(message.vitals, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -2848,6 +2886,194 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.blockage = reader.string();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.vitals = Vitals.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseVitals(): Vitals {
+  return { sentAtMs: 0, echoMs: undefined, links: [], syncMs: undefined, isStopping: false };
+}
+
+export const Vitals: MessageFns<Vitals> = {
+  encode(message: Vitals, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sentAtMs !== 0) {
+      writer.uint32(9).double(message.sentAtMs);
+    }
+    if (message.echoMs !== undefined) {
+      writer.uint32(17).double(message.echoMs);
+    }
+    for (const v of message.links) {
+      LinkReport.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.syncMs !== undefined) {
+      writer.uint32(33).double(message.syncMs);
+    }
+    if (message.isStopping !== false) {
+      writer.uint32(40).bool(message.isStopping);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Vitals {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVitals();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.sentAtMs = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.echoMs = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.links.push(LinkReport.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.syncMs = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isStopping = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLinkReport(): LinkReport {
+  return { nodeId: 0, isUp: false, silenceMs: undefined, roundTripMs: undefined, streamsReplaced: 0 };
+}
+
+export const LinkReport: MessageFns<LinkReport> = {
+  encode(message: LinkReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== 0) {
+      writer.uint32(8).uint32(message.nodeId);
+    }
+    if (message.isUp !== false) {
+      writer.uint32(16).bool(message.isUp);
+    }
+    if (message.silenceMs !== undefined) {
+      writer.uint32(25).double(message.silenceMs);
+    }
+    if (message.roundTripMs !== undefined) {
+      writer.uint32(33).double(message.roundTripMs);
+    }
+    if (message.streamsReplaced !== 0) {
+      writer.uint32(40).uint64(message.streamsReplaced);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LinkReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLinkReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.nodeId = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isUp = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.silenceMs = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.roundTripMs = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.streamsReplaced = longToNumber(reader.uint64());
             continue;
           }
         }

@@ -1,0 +1,52 @@
+import type { RaftCore } from "../../core/raft.js";
+import type { LogIndex } from "../../core/types.js";
+import type { ReplicaObserver } from "../ports.js";
+
+const STALL_MS = 5_000;
+const STALLED = `The node is behind the leader, and has received no entries for more than ${STALL_MS / 1000} s. Check the link between them, including its MTU.`;
+
+/** Detects a follower that hears heartbeats but gets no entries, such as behind a link that drops large packets. */
+export class ReplicationStall {
+  readonly #observer: Pick<ReplicaObserver, "notice">;
+  /** Where the node stood when it last made progress while behind, and since when in monotonic ms. */
+  #behind: { readonly position: string; readonly since: number } | undefined;
+  #watchedAt = 0;
+  #isStalled = false;
+
+  constructor(observer: Pick<ReplicaObserver, "notice">) {
+    this.#observer = observer;
+  }
+
+  get isBehind(): boolean {
+    return this.#behind !== undefined;
+  }
+
+  /** "" while the node is up to date or makes progress. */
+  get reason(): string {
+    return this.#isStalled ? STALLED : "";
+  }
+
+  /**
+   * Called periodically. A node with entries left to write or apply is only busy.
+   * @param committed the highest commit index that another member has reported
+   */
+  watch(
+    core: RaftCore,
+    now: number,
+    own: { readonly appliedIndex: LogIndex; readonly isFetching: boolean },
+    committed: LogIndex,
+  ): void {
+    const { commitIndex, lastIndex, durableIndex } = core;
+    const isBusy = own.isFetching || own.appliedIndex < commitIndex || durableIndex < lastIndex;
+    const position = `${commitIndex} ${lastIndex}`;
+    if (isBusy || commitIndex >= committed || core.roleName === "leader") this.#behind = undefined;
+    else if (this.#behind?.position !== position) this.#behind = { position, since: now };
+    // Use the previous call's time: after a pause, timers fire before the waiting entries are read.
+    const isOverdue = this.#behind !== undefined && this.#watchedAt - this.#behind.since >= STALL_MS;
+    this.#watchedAt = now;
+    // Without a leader, no entries are expected. But such a link loses its leader often, which must not restart the count.
+    const isStalled = isOverdue && (this.#isStalled || core.leader !== undefined);
+    if (isStalled && !this.#isStalled) this.#observer.notice("warn", STALLED);
+    this.#isStalled = isStalled;
+  }
+}
