@@ -49,8 +49,8 @@ export interface RunningNode {
   /** Replaces the API keys from the node's settings. */
   replaceKeys(keys: KeySettings): void;
   /**
-   * Shuts down gracefully: reports not ready, transfers leadership, finishes calls for up to `graceMs` and fails the
-   * rest, flushes the state, and closes listeners and stores.
+   * Shuts down gracefully: waits while the majority depends on this node, reports not ready, transfers leadership,
+   * finishes calls for up to `graceMs` and fails the rest, flushes the state, and closes listeners and stores.
    */
   stop(graceMs: number): Promise<void>;
 }
@@ -144,6 +144,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     backend,
     replaceKeys: (changed) => servers.access.replace(changed),
     stop: async (graceMs) => {
+      await host.waitUntilDispensable(config.shutdownWaitMs);
       if (config.shutdownDrainMs > 0) await inner.announceStop(config.shutdownDrainMs);
       stopping.abort();
       founding.stop();

@@ -178,7 +178,7 @@ async function runNode(version: string, saveCode?: () => void): Promise<void> {
     skip.push("SIGHUP");
     process.on("SIGHUP", () => logger.info("ignoring SIGHUP: this node is not attached to a terminal"));
   }
-  const delay = config.shutdownDrainMs + CLOSE_DEADLINE_MS;
+  const delay = config.shutdownWaitMs + config.shutdownDrainMs + CLOSE_DEADLINE_MS;
   closeWithGrace({ delay, logger: false, skip }, async ({ err, signal }) => {
     if (err !== undefined) fatal(err);
     logger.info({ signal }, "stopping");

@@ -206,6 +206,8 @@ export interface Config extends ShopConfig {
   readonly keepAliveTimeoutMs: number;
   /** How long a stopping node keeps serving while it reports that it is not ready. */
   readonly shutdownDrainMs: number;
+  /** How long a voter waits before that, at most, for the links between the other voters. */
+  readonly shutdownWaitMs: number;
   readonly requestDeadlineMs: number;
   /** The number of worker processes; "auto" depends on the machine. */
   readonly frontProcesses: number | "auto";
@@ -234,6 +236,8 @@ export interface Config extends ShopConfig {
 /** The configuration of a node whose id is known, either set or assigned by the cluster. */
 export type NodeConfig = Config & { readonly nodeId: number };
 
+/** With the 20 s that closing may take, a stop fits the usual grace period of 30 s. */
+const WAIT_AND_DRAIN_MS = 10_000;
 const millisecondsMax = 3_600_000;
 const mebibyte = 1_048_576;
 
@@ -280,6 +284,10 @@ const environmentSchema = Type.Object({
   // Longer than load balancers keep a connection (Google's 600 s, others less), so that none is closed under a request.
   KEEP_ALIVE_TIMEOUT_MS: integer(1000, millisecondsMax, 620_000),
   SHUTDOWN_DRAIN_MS: integer(0, millisecondsMax, 0),
+  SHUTDOWN_WAIT_MS: described(
+    Type.Optional(Type.Integer({ minimum: 0, maximum: millisecondsMax })),
+    `a whole number from 0 to ${millisecondsMax}`,
+  ),
   REQUEST_DEADLINE_MS: integer(1, millisecondsMax, 10_000),
   FRONT_PROCESSES: described(
     Type.String({ default: "auto", pattern: "^(auto|[0-9]|[1-5][0-9]|6[0-4])$" }),
@@ -498,6 +506,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     trustedProxies: parseProxies(variables.TRUSTED_PROXIES),
     keepAliveTimeoutMs: variables.KEEP_ALIVE_TIMEOUT_MS,
     shutdownDrainMs: variables.SHUTDOWN_DRAIN_MS,
+    shutdownWaitMs: variables.SHUTDOWN_WAIT_MS ?? Math.max(0, WAIT_AND_DRAIN_MS - variables.SHUTDOWN_DRAIN_MS),
     requestDeadlineMs: variables.REQUEST_DEADLINE_MS,
     frontProcesses: variables.FRONT_PROCESSES === "auto" ? "auto" : Number(variables.FRONT_PROCESSES),
     electionTimeoutMs: variables.ELECTION_TIMEOUT_MS,

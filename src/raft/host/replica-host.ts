@@ -3,6 +3,7 @@ import type { Administration } from "../../lib/administration.js";
 import { invariant } from "../../lib/assert.js";
 import { systemClock, systemRandomness, systemTimers } from "../../lib/system-clock.js";
 import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
+import { describePairs } from "../../lib/topology.js";
 import { clearDirectory, writeClaim } from "../data-dir/identity.js";
 import { replacedDataVeto } from "../data-dir/known-files.js";
 import { closeStores, directoriesOf, openStores } from "../data-dir/open-stores.js";
@@ -180,13 +181,31 @@ export class ReplicaHost {
     ];
   }
 
-  /** The optional first step of a stop: the node no longer asks to join, probes its peers or checks its files. */
+  /**
+   * The optional first step of a stop: tells the peers, and keeps serving while the other voters are up but couldn't form
+   * a majority among themselves.
+   */
+  async waitUntilDispensable(waitMs: number): Promise<void> {
+    const { replica } = this.#requireMounted();
+    const { logger } = this.#options;
+    const deadline = systemClock.monotonic() + waitMs;
+    const isNeeded = () => replica.bridgedPairs.length > 0;
+    const why = () =>
+      `the other voters have no majority without this node, because there is no link between ${describePairs(replica.bridgedPairs)}`;
+    replica.announceStop();
+    if (!isNeeded()) return;
+    logger.info(`waiting up to ${waitMs} ms before stopping: ${why()}`);
+    while (isNeeded() && systemClock.monotonic() < deadline) await pause(POLL_MS);
+    if (isNeeded()) logger.warn(`stopping although ${why()}`);
+  }
+
+  /** The optional second step: the node no longer asks to join, probes its peers or checks its files. */
   async stopTasks(): Promise<void> {
     await Promise.all((this.#tasks ?? []).map((task) => task.stop()));
   }
 
   /**
-   * The optional second step: takes no more commands, transfers leadership, and waits for pending calls.
+   * The optional third step: takes no more commands, transfers leadership, and waits for pending calls.
    * @param graceMs the limit for both waits
    * @param isIdle whether the program has no calls left
    */

@@ -98,7 +98,7 @@ t.test(
     await unlessEnded(() => messages.lastIndexOf("WATCHDOG=1") > messages.indexOf("READY=1"));
     node.kill("SIGTERM");
     t.same(await exited, [0, null], "the node exits cleanly", { output: await output });
-    await until(() => messages.includes("EXTEND_TIMEOUT_USEC=20001000"));
+    await until(() => messages.includes("EXTEND_TIMEOUT_USEC=30000000"));
 
     const final = Number(valuesOf("folio.service", "RestartPreventExitStatus"));
     t.same(

@@ -38,6 +38,7 @@ t.test("quotes, spaces and carriage returns around any variable's value are stri
     TRUSTED_PROXIES: "10.0.0.1,::1",
     KEEP_ALIVE_TIMEOUT_MS: "75000",
     REQUEST_DEADLINE_MS: "5000",
+    SHUTDOWN_WAIT_MS: "35000",
     SHUTDOWN_DRAIN_MS: "6000",
     FRONT_PROCESSES: "1",
     ELECTION_TIMEOUT_MS: "1000",
