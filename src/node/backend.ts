@@ -117,7 +117,7 @@ export class NodeBackend implements Backend {
 
   /** Seeds the settings before a draw that is part of a plugin's transaction. @throws OperatingFailure */
   prepareDraws(): void {
-    if (this.#isSeeding) throw new OperatingFailure("NOT_EXECUTED", SEEDING, 1000);
+    if (this.#isSeeding) throw this.#unseededFailure();
     this.#seedFirst();
   }
 
@@ -148,8 +148,13 @@ export class NodeBackend implements Backend {
     return this.#seedIsAwaited && !this.#seed.isApplied();
   }
 
+  /** A node that lost its disk has no seed either, and must not sound as if it only needed a moment. */
+  #unseededFailure(): OperatingFailure {
+    return new OperatingFailure("NOT_EXECUTED", this.#replica.view().refusal || SEEDING, 1000);
+  }
+
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
-    if (this.#isSeeding) return Promise.reject(new OperatingFailure("NOT_EXECUTED", SEEDING, 1000));
+    if (this.#isSeeding) return Promise.reject(this.#unseededFailure());
     this.#seedFirst();
     return this.#submit(command, options?.deadlineMs ?? this.#requestDeadlineMs);
   }

@@ -12,7 +12,7 @@ import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js"
 import { readyCluster, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 
 /** Builds the API's backend over a node of the virtual cluster. */
-function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false): NodeBackend {
+function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false, isSeeded = true): NodeBackend {
   if (replica === undefined) throw new Error(`node ${id} does not run`);
   const state = openMemoryStateStore({ disk: new MemoryDisk(), nodeId: id, storeId: "0".repeat(32) });
   const machine = new SequenceMachine(state);
@@ -35,8 +35,9 @@ function backendOf({ id, replica, time }: VirtualNode, isDiskFull = () => false)
         idempotencyRetentionMs: 1000,
         idempotencyKeysMax: 1000,
       },
-      isApplied: () => true,
+      isApplied: () => isSeeded,
     },
+    seedIsAwaited: true,
   });
 }
 
@@ -117,4 +118,20 @@ t.test("a node whose disk is almost full is not ready", async (t) => {
   const readiness = (freeBytesMin: number) => backendOf(cluster.leader, fullDiskCheck(".", freeBytesMin)).cluster();
   t.match(readiness(1), { ready: true });
   t.match(readiness(Number.MAX_SAFE_INTEGER), { ready: false, reason: /disk is almost full/ });
+});
+
+t.test("a node without its initial sequences rejects draws with the reason that /ready gives", async (t) => {
+  const cluster = await readyCluster(3);
+  const empty = cluster.joiner(4);
+  await empty.start();
+  for (const [node, expected] of [
+    [cluster.leader, /still creating its initial sequences/],
+    [empty, /Waiting for the cluster to add this node/],
+  ] as const) {
+    const backend = backendOf(node, undefined, false);
+    const failure = { code: "NOT_EXECUTED", message: backend.cluster().reason };
+    t.match(failure.message, expected);
+    t.throws(() => backend.prepareDraws(), failure);
+    await t.rejects(backend.propose({ kind: "draw" } as Command), failure);
+  }
 });
