@@ -42,12 +42,18 @@ export function outageVerdict(reports: readonly NodeReport[]): string | undefine
     return "Draws have stopped at these addresses: no node is serving. If a node has exited, its last log line says why.";
   }
   const sources = responding.map(({ address }) => address).join(", ");
-  // An empty node knows nothing of the others, which may well be serving.
-  const isOutside = responding.every(({ cluster }) => cluster.nodes.length === 0 && !cluster.healthy);
+  // An empty or removed node knows nothing of the others, which may well be serving.
+  const isOutside = responding.every(
+    ({ cluster }) => (cluster.nodes.length === 0 || isRemoved(cluster)) && !cluster.healthy,
+  );
   if (isOutside) return `Draws have stopped at ${sources}: no node there is a member of a cluster.`;
   if (!issuesNumbers(reports)) return `Draws have stopped: no node can issue numbers, according to ${sources}.`;
   if (responding.some(({ cluster }) => cluster.ready || hasUnheardMember(cluster, responding))) return undefined;
   return "No node is ready, so load balancers send no draws. Draws that reach a node directly still succeed.";
+}
+
+function isRemoved({ nodes, node_id: own }: Cluster): boolean {
+  return nodes.length > 0 && nodes.every(({ id }) => id !== own);
 }
 
 /** The causes of an outage, each once. No remedy needs a majority. */
@@ -113,7 +119,7 @@ function hasLeader({ leader_id: leader, refusal, healthy }: Cluster): boolean {
 }
 
 function checkMajority(reports: readonly FullReport[]): readonly Finding[] {
-  const views = reports.map(({ cluster }) => cluster);
+  const views = reports.map(({ cluster }) => cluster).filter((view) => !isRemoved(view));
   const votersOf = ({ nodes }: Cluster) => nodes.filter(({ kind }) => kind === "voter");
   const hasMajority = (view: Cluster) =>
     2 * votersOf(view).filter(({ reachable }) => reachable).length > votersOf(view).length;

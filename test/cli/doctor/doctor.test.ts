@@ -127,6 +127,13 @@ t.test("doctor only says that draws have stopped if the reports show it, also th
   t.match(problems([look({ ...well, healthy: false }), frozen]), [/no leader/, /^n3: status request failed/]);
 });
 
+t.test("doctor doesn't take a removed node's word that the whole cluster is down", async (t) => {
+  const nodes = [1, 2, 3].map((id) => member(id, { reachable: false }));
+  const removed = look({ ...well, node_id: 4, healthy: false, ready: false, refusal: "Removed.", nodes });
+  t.match(outageVerdict([removed]), "no node there is a member of a cluster");
+  t.match(problems([removed]), [/^node 4 .*Removed/]);
+});
+
 t.test("every doctor finding links to a runbook section that exists", async (t) => {
   const runbook = readFileSync("docs/operations/alerts.md", "utf8");
   const sources = readdirSync("src/admin/doctor").map((name) => readFileSync(join("src/admin/doctor", name), "utf8"));

@@ -98,19 +98,25 @@ export class ForeignClusters {
     );
   }
 
-  /** Why a node that its own cluster has removed can't rejoin; "" unless its peers only belong to other clusters. */
-  get strayReason(): string {
+  /** Why a node that its own cluster has removed can't rejoin; "" unless another cluster has taken that one's place. */
+  strayReason(configuration: Configuration | undefined): string {
     const own = this.#options.clusterId();
-    if (this.#foreignClustersText(own) === "" || [...this.#clusterIds.values()].includes(own)) return "";
+    if (this.#foreignClustersText(own) === "") return "";
+    // Nodes 4 and 5 that a scale-down removed still find their cluster's id at each other, but it has no majority left.
+    const voters = configuration?.members.filter(({ kind }) => kind === "voter") ?? [];
+    const replaced = voters.filter(({ address }) => (this.#clusterIds.get(address) || own) !== own);
+    const hasLostMajority = replaced.length > 0 && 2 * replaced.length >= voters.length;
+    if (!hasLostMajority && [...this.#clusterIds.values()].includes(own)) return "";
     return (
       `This node's data belongs to cluster ${own}, which has removed it, and its peers now belong to another cluster. ` +
-      "A restart doesn't help. To join that cluster, stop this node and start it with an empty data folder. With Compose, delete its volume."
+      "A restart doesn't help. To join that cluster, stop this node and start it with an empty data folder. " +
+      `In a container, delete the volume of node ${this.#options.nodeId}.`
     );
   }
 
   /** Only the log names the peers' addresses. */
-  logStray(): void {
-    const reason = this.strayReason;
+  logStray(configuration: Configuration | undefined): void {
+    const reason = this.strayReason(configuration);
     if (reason !== "") this.#notice("error", `${this.#foreignClustersText(this.#options.clusterId())}. ${reason}`);
   }
 

@@ -121,7 +121,8 @@ export class Membership {
   /** Why the node isn't a member or rejects calls, in a sentence; "" while it serves. */
   get reason(): string {
     const { reason } = this.#bootstrap;
-    if (reason !== "") return (this.#isRemoved && this.#foreignClusters.strayReason) || reason;
+    if (reason !== "")
+      return (this.#isRemoved && this.#foreignClusters.strayReason(this.#core?.configuration)) || reason;
     return this.#stopReason || this.#serviceState().reason;
   }
 
@@ -246,7 +247,7 @@ export class Membership {
   noteCluster(address: string, clusterId: string): void {
     this.#foreignClusters.noteCluster(address, clusterId);
     if (clusterId === "") return;
-    if (this.#isRemoved) this.#foreignClusters.logStray();
+    if (this.#isRemoved) this.#foreignClusters.logStray(this.#core?.configuration);
     const helloChanged = this.#identities.noteExistingCluster();
     this.#bootstrap.settle();
     if (helloChanged) this.#sendHelloToAll();

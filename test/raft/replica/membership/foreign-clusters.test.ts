@@ -356,3 +356,19 @@ t.test("a removed node whose peers belong to a new cluster names its foreign dat
   removed.replica?.noteCluster("node-8:7070", removed.replica.clusterId);
   t.match(removed.replica?.view().reason, /was removed from the cluster/, "its own cluster still exists");
 });
+
+t.test("two removed nodes don't take each other for their cluster once its voters belong to a new one", async (t) => {
+  const cluster = await readyCluster(5, { autoRejoin: true });
+  const removed = cluster.followers.slice(0, 2);
+  for (const { id } of removed) cluster.changed({ kind: "remove", nodeId: id });
+  cluster.time.advance(2000);
+  for (const node of cluster.nodes) await node.crash();
+  for (const node of removed) await node.start();
+  cluster.time.advance(2000);
+  for (const { id, replica } of removed) {
+    for (const other of cluster.nodes.filter((node) => node.id !== id)) {
+      replica?.noteCluster(other.address, removed.includes(other) ? replica.clusterId : "new");
+    }
+    t.match(replica?.view().reason, new RegExp(`A restart doesn't help.*delete the volume of node ${id}`));
+  }
+});
