@@ -4,10 +4,15 @@ groups:
     rules:
       # It starts from the targets of the last hour, so nodes that are down or no longer discovered count too. Nodes
       # before 0.12.0 have no draws_possible. Scraping and evaluating leave half a minute until two minutes are up.
+      # The second exception is for targets that only seem to be gone, because they have just been given one of these labels.
       - alert: FolioDrawsStopped
         expr: >-
           count by (cluster, namespace) (last_over_time(up{job="folio"}[1h]))
           unless on (cluster, namespace) (raft_node_ready{job="folio"} == 1 unless draws_possible{job="folio"} == 0)
+          unless on (cluster, namespace) (
+            (last_over_time(up{job="folio",cluster=""}[1h]) and on (instance, namespace) up{job="folio"}
+              or last_over_time(up{job="folio",cluster="",namespace=""}[1h]) and on (instance) up{job="folio"})
+            unless on (cluster, namespace) up{job="folio"})
           or absent_over_time(up{job="folio"}[1h])
         for: 90s
         labels: { severity: critical }

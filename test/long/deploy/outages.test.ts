@@ -103,6 +103,10 @@ t.test("a lost majority pages, and so does a cluster that is down, also beside a
     "targets that disappear count as down",
     "production",
   );
+  const unlabelled = [before, 60] as const;
+  await pagesNobody(t, [unlabelled, [named, 300]], "labelling a healthy cluster doesn't page");
+  await pages(t, [unlabelled, [down, 120]], "a cluster that is down pages under its new label", "production");
+  await pages(t, [unlabelled, [beside(await scrape(origins)), 120]], "an unlabelled one pages beside a labelled one");
   await pages(t, [[new Map(), 120]], "a Prometheus without any target pages");
 });
 
