@@ -1,6 +1,7 @@
 #!/bin/sh
 # Tasks that need more than one Compose command: docs/operations/containers.md#compose
 set -eu
+. "$(dirname "$0")/disasters.sh"
 
 usage() {
   cat <<'END'
@@ -22,11 +23,6 @@ Usage: cluster/compose.sh COMMAND
 
 Compose's own variables apply, such as COMPOSE_ENV_FILES and COMPOSE_PROJECT_NAME.
 END
-}
-
-fail() {
-  echo "compose.sh: $1" >&2
-  exit "${2:-1}"
 }
 
 compose() { docker compose --profile '*' "$@"; }
@@ -75,6 +71,8 @@ create_backups_volume() {
 
 upgrade() {
   [ -n "$(services 'folio-[0-9]+')" ] || fail "there is no cluster to upgrade: run docker compose up -d --wait"
+  [ -z "$(compose ps --quiet proxy)" ] || run_in proxy 'haproxy -c -f /usr/local/etc/haproxy/haproxy.cfg' </dev/null ||
+    fail "the proxy wouldn't start with these settings, so nothing was restarted"
   docker compose build
   healthy='' unhealthy=''
   for voter in $(voters); do
@@ -94,7 +92,9 @@ upgrade() {
   learners=$(compose ps --quiet learner | wc -l)
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
   # These only restart if their TLS settings or their key have changed.
-  for service in $(compose ps --format '{{.Service}}' proxy prometheus); do compose up -d --no-deps "$service"; done
+  for service in $(compose ps --format '{{.Service}}' proxy prometheus); do
+    compose up -d --no-deps --wait --wait-timeout 300 "$service" || fail "$service didn't start: see docker compose logs $service"
+  done
 }
 
 # Runs a shell command in a temporary container of a service.
@@ -102,17 +102,6 @@ run_in() {
   container=$1 && shift
   compose run --rm -T --no-deps --entrypoint sh "$container" -ec "$@"
 }
-
-# Like `folio restore --replace`, this keeps the old data, beside which no node creates a cluster. The signing key stays.
-SET_ASIDE='
-  for folder; do
-    cd "$folder"
-    aside=before-restore-$(date -u +%Y-%m-%dT%H-%M-%S.000Z)
-    for name in store-sales state state-* claim log restoring recovering; do
-      if [ -e "$name" ]; then mkdir -p "$aside" && mv "$name" "$aside"; fi
-    done
-  done
-  sync'
 
 # Stops everything that has a copy of the data. Monitoring, the proxy and the daily backups keep running.
 stop_nodes() {
@@ -123,14 +112,9 @@ stop_nodes() {
 
 # Ends the script if the nodes' data couldn't be replaced.
 give_up() {
-  case $2 in
-    # With these codes, `folio` has refused before it changed anything.
-    2 | 4)
-      [ -z "$running" ] || docker start $running >/dev/null
-      fail "nothing was $1, and the nodes that were running have been started again" "$2"
-      ;;
-    *) fail "the data could not be $1, and the nodes are stopped: fix the cause and run this again" "$2" ;;
-  esac
+  has_refused "$2" || fail "the data could not be $1, and the nodes are stopped: fix the cause and run this again" "$2"
+  [ -z "$running" ] || docker start $running >/dev/null
+  fail "nothing was $1, and the nodes that were running have been started again" "$2"
 }
 
 # Starts what stop_nodes has stopped, and the services of COMPOSE_PROFILES that have no container, as on a new machine.
@@ -150,22 +134,6 @@ start_new_cluster() {
   [ -z "$stores$missing" ] || compose up -d --no-deps $stores $missing
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
   echo "The cluster is $1."
-}
-
-# Sets $answer, unless --yes has.
-ask() {
-  if [ -z "$answer" ]; then
-    printf '%s Type "yes": ' "$1" >&2
-    read -r answer || true
-  fi
-}
-
-require_distance() {
-  hint=$1 && shift
-  case " $* " in
-    *' --safety-distance'[\ =]*) ;;
-    *) fail "add --safety-distance N: more than any sequence $hint" 2 ;;
-  esac
 }
 
 # Prefers the archive, unless it doesn't know the backups' cluster: then a new cluster has started since they were made.
@@ -244,29 +212,12 @@ restore() {
 # Where the `restore` service has a node's volume.
 folder_of() { if [ "$1" = 1 ]; then echo /data; else echo "/nodes/$1"; fi; }
 
-# What `folio recover` says about the nodes with these ids before it asks. Each line starts with the id.
-survey() {
-  run_in restore '
-    for id; do
-      folder=/nodes/$id
-      [ "$id" != 1 ] || folder=/data
-      [ -e "$folder/log" ] || continue
-      folio recover --new-cluster --data-dir "$folder" --node-id "$id" 2>&1 | grep -v "pass --yes" | sed "s/^/$id /"
-    done' sh "$@" </dev/null
-}
+survey() { run_in restore "$SURVEY" sh $(for id; do echo "$id" && folder_of "$id"; done) </dev/null; }
 
-# Sets $survivor to the id of the node with the newest log: the highest term, then the highest index.
-# A node whose state is suspect is only chosen if there is no other.
 choose_survivor() {
-  logs=$(echo "$surveys" | sed -n 's/^\([0-9]\) log ends at entry \([0-9]*\) of term \([0-9]*\).*/\3 \2 \1/p')
-  clusters=$(echo "$surveys" | sed -n 's/^[0-9] node .* in cluster \([0-9a-f]*\) .*/\1/p' | sort -u | wc -l)
-  for id in $(echo "$surveys" | sed -n 's/^\([0-9]\) .*may issue duplicate numbers.*/\1/p'); do
-    rest=$(echo "$logs" | grep -v " $id\$" || true)
-    [ -z "$rest" ] || logs=$rest
-  done
-  survivor=$(echo "$logs" | sort -k1,1n -k2,2n | tail -n 1 | cut -d ' ' -f 3)
-  echo "$surveys" | sed -nE 's/^([0-9]) (node .* in cluster|log ends|folio:)/folio-\1: \2/p'
-  if [ -n "$survivor" ] && [ "$clusters" -eq 1 ]; then return; fi
+  survivor=$(newest_log "$surveys")
+  summarize folio "$surveys"
+  if [ -n "$survivor" ] && [ "$(clusters_in "$surveys" | wc -l)" -eq 1 ]; then return; fi
   if echo "$surveys" | grep -q 'unset BACKUP_TO'; then
     echo "The archive can't be read. Fix that, or set BACKUP_TO= in .env to recover without it." >&2
   elif [ -z "$survivor" ]; then
@@ -304,9 +255,7 @@ recover() {
   trap 'give_up recovered 2' INT HUP TERM PIPE
   surveys=$(survey $candidates) || give_up recovered 2
   choose_survivor
-  if [ -z "$answer" ]; then echo && echo "$surveys" | sed -n "s/^$survivor //p"; fi
-  ask "This continues with only the data of folio-$survivor, and moves that of the other nodes aside."
-  [ "$answer" = yes ] || give_up recovered 2
+  confirm_survivor folio || give_up recovered 2
   trap - INT HUP TERM PIPE
   compose run --rm -T restore recover --new-cluster --data-dir "$(folder_of "$survivor")" --node-id "$survivor" \
     "$@" --yes --no-next-steps -o table </dev/null || give_up recovered $?

@@ -40,6 +40,7 @@ data:
   LOG_LEVEL: info
   OTHER_PEERS: folio-4.folio-peers:7070,folio-5.folio-peers:7070
   SHUTDOWN_DRAIN_MS: "5000"
+  SHUTDOWN_WAIT_MS: "35000"
 ---
 # How the nodes find each other, even before they are ready.
 apiVersion: v1
@@ -74,6 +75,8 @@ metadata:
 spec:
   serviceName: folio-peers
   replicas: 3
+  # Two replaced pods can't reach each other while DNS still has the old addresses of both.
+  minReadySeconds: 35
   # The first start needs all of them at once.
   podManagementPolicy: Parallel
   # folio-1 is node 1: ids begin with 1.
@@ -84,10 +87,10 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: voter }
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
-      annotations: { checksum/config: d457f27d239e9f96544cad69998fbd6d152611ec96892ff93b9f98d7a5ca38ce }
+      annotations: { checksum/config: 5d51c3e410ade5bfaa47939f74cf13fa7908bfca9de282a17a18de8c5cd4c205 }
     spec:
-      # Longer than a node takes to hand leadership over, drain and close.
-      terminationGracePeriodSeconds: 30
+      # Longer than a node takes to wait for the other voters, drain, hand leadership over and close.
+      terminationGracePeriodSeconds: 65
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -144,6 +147,10 @@ spec:
             - configMapRef: { name: folio }
             - secretRef: { name: folio, optional: true }
           env:
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Advice then names the commands for Kubernetes.
+            - { name: FOLIO_STATEFULSET, value: "$(POD_NAMESPACE)/folio" }
             # Required, so that open access is a choice: "" lets any client draw.
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: folio, key: API_KEYS } }

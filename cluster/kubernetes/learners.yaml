@@ -13,7 +13,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: learner }
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
-      annotations: { checksum/config: d457f27d239e9f96544cad69998fbd6d152611ec96892ff93b9f98d7a5ca38ce }
+      annotations: { checksum/config: 5d51c3e410ade5bfaa47939f74cf13fa7908bfca9de282a17a18de8c5cd4c205 }
     spec:
       # A learner leaves the cluster when it is stopped.
       terminationGracePeriodSeconds: 30
@@ -64,6 +64,10 @@ spec:
             - configMapRef: { name: folio }
             - secretRef: { name: folio, optional: true }
           env:
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Advice then names the commands for Kubernetes.
+            - { name: FOLIO_STATEFULSET, value: "$(POD_NAMESPACE)/folio" }
             # Required, so that open access is a choice: "" lets any client draw.
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: folio, key: API_KEYS } }

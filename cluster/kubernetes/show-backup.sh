@@ -11,4 +11,11 @@ trap 'exit 1' INT TERM
 echo "Reading the backup. If this takes long, see: kubectl describe $job" >&2
 until outcome=$(kubectl get $job -o 'jsonpath={.status.succeeded}/{.status.failed}') || exit 1; [ "$outcome" != / ]; do sleep 1; done
 kubectl logs $job
+namespace=${job% *}
+volumes=$(kubectl get pvc $namespace --selector "app.kubernetes.io/name=$release" -o 'jsonpath={.items[*].metadata.name}')
+[ -z "$volumes" ] || cat >&2 <<END
+
+Warning: the restore's next steps delete $volumes for good, with any numbers that the backup lacks.
+If a node has survived, first see what it has: $(dirname "$0")/recover.sh $release $namespace --safety-distance COUNT
+END
 [ "$outcome" = 1/ ]

@@ -43,3 +43,29 @@ t.test("only a Compose container rewords its log and its rejections", async (t) 
   createLogger({ level: "info", nodeId: 1, reword: adviceHere }, output).error({}, ROLLBACK);
   t.same(lines, [FOR_COMPOSE]);
 });
+
+t.test("a pod's advice names commands that work on its release", async (t) => {
+  process.env["FOLIO_STATEFULSET"] = "billing/numbers";
+  t.teardown(() => delete process.env["FOLIO_STATEFULSET"]);
+  const restore = "the chart's restore (docs/operations/containers.md#backups)";
+  const cases = [
+    [
+      "If so, stop all nodes, and run `folio recover --new-cluster --data-dir /data --node-id 3 --safety-distance <count>` on node 3.",
+      "If so, run `cluster/kubernetes/recover.sh numbers --namespace billing --safety-distance <count>`.",
+    ],
+    [ROLLBACK, `Stop any copy, and run ${restore} with \`--set restore.safetyDistance=auto\`.`],
+    [
+      "Run `folio restore s3://a/b --cluster 12ab --until-entry 7`, or `folio restore`.",
+      `Run ${restore} with \`--set restore.cluster=12ab,restore.untilEntry=7\`, or ${restore}.`,
+    ],
+    ["Run `folio archive <archive>`.", "Run `kubectl --namespace billing exec -it numbers-1 -- folio archive`."],
+    [
+      "In a container, delete the volume of node 4.",
+      "To do so, run `kubectl --namespace billing delete pvc/data-numbers-4 pod/numbers-4`.",
+    ],
+  ] as const;
+  for (const [plain, expected] of cases) {
+    t.equal(adviceHere(plain), expected);
+    t.equal(adviceHere(expected), expected);
+  }
+});

@@ -2,6 +2,8 @@
 image: folio:local
 # How many nodes vote: 3 or 5 (1 and 7 work too). Unset: 3, or as many as the older value `voters` lists.
 replicas: null
+# How long a rollout waits after each pod. Keep it above the time for which your DNS caches a pod's old address, usually 30 s.
+minReadySeconds: 35
 # Disk size and memory limit of each node.
 storage: 10Gi
 memory: 2Gi
@@ -11,6 +13,8 @@ settings:
   LOG_LEVEL: info
   # Services keep routing clients to a stopping pod for a few seconds.
   SHUTDOWN_DRAIN_MS: 5000
+  # Evictions ignore minReadySeconds, so a stopping voter also waits up to this long for the others to reach each other.
+  SHUTDOWN_WAIT_MS: 35000
 # The sequences of a new cluster, as text: --set-file sequences=sequences.yaml
 sequences: ""
 # true: nodes use TLS with each other, with certificates in the secrets RELEASE-node-1, -2, ... and -auto.

@@ -92,7 +92,7 @@ export async function surviveDisasters(t: Test, page: PageCommands): Promise<voi
     const application = new Application(readFileSync(join(folder, "certs/ca.crt"), "utf8"));
     application.start();
     try {
-      for (const step of [serve, drill, loseTwoVolumes, loseAllVolumes, growToFive]) {
+      for (const step of [serve, refuseBrokenProxy, drill, loseTwoVolumes, loseAllVolumes, growToFive]) {
         await step({ t, page, folder, terminal, application });
         noteVolumes();
       }
@@ -143,6 +143,16 @@ async function serve(setup: Setup): Promise<void> {
   } finally {
     client.close();
   }
+}
+
+async function refuseBrokenProxy({ t, folder, terminal }: Setup): Promise<void> {
+  const check = "docker compose run --rm -T --no-deps proxy haproxy -c -f /usr/local/etc/haproxy/haproxy.cfg";
+  t.match(await terminal.type(`TRUSTED_PROXIES=10.0.0.5,172.16.0.0/12 ${check}`), "Remove it from TRUSTED_PROXIES");
+  const path = "cluster/proxy/haproxy.cfg";
+  appendFileSync(join(folder, path), "  mistyped\n");
+  const upgrade = await terminal.attempt("cluster/compose.sh upgrade");
+  t.match(upgrade, { code: 1, output: /mistyped.*the proxy wouldn't start/s });
+  writeFileSync(join(folder, path), read(path));
 }
 
 async function drill(setup: Setup): Promise<void> {
@@ -199,6 +209,8 @@ async function loseTwoVolumes(setup: Setup): Promise<void> {
   t.ok([page.find(/ recover /), page.find(/ restore --safety/)].includes(advice), `the page has ${advice}`);
   await terminal.type(advice, "yes\n");
   await isWhole(setup, 3);
+  const [backup] = /(?<=in a container, run `)folio backup [^`]+/.exec(read("docs/operations/disasters.md")) ?? [];
+  await terminal.type(`docker compose exec folio-1 ${backup}`);
 }
 
 async function loseAllVolumes(setup: Setup): Promise<void> {

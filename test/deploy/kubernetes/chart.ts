@@ -108,6 +108,18 @@ t.test(
   },
 );
 
+t.test("rollouts and stopping voters outlast a DNS cache, also with an earlier chart's values", { skip }, async (t) => {
+  const has = (values: object, minReadySeconds: number, waitMs: string, terminationGracePeriodSeconds: number) =>
+    t.has(byName(render(values)), {
+      "StatefulSet folio": { spec: { minReadySeconds, template: { spec: { terminationGracePeriodSeconds } } } },
+      "ConfigMap folio": { data: { SHUTDOWN_WAIT_MS: waitMs } },
+    });
+  has({}, 35, "35000", 65);
+  // null removes a default, as `--reuse-values` does.
+  has({ minReadySeconds: null, settings: { SHUTDOWN_WAIT_MS: null } }, 35, "35000", 65);
+  has({ minReadySeconds: 0, settings: { SHUTDOWN_WAIT_MS: 65_000, SHUTDOWN_DRAIN_MS: "8000" } }, 0, "65000", 98);
+});
+
 t.test("changing the replica count doesn't restart existing nodes", { skip }, async (t) => {
   const [three, ...others] = [3, 1, 5, 7].map((replicas) => podsOf(render({ replicas })).map(({ pod }) => pod));
   t.same(others, [three, three, three]);

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,7 +9,7 @@ import { root } from "../../docs/page.js";
 import { appendLog } from "../../runner/node-logs.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 
-// Types the Kubernetes commands of docs/operations/containers.md into the cluster that KUBECONFIG names, in a new namespace.
+// Types the Kubernetes commands of docs/operations/containers.md into the cluster that KUBECONFIG names, in new namespaces.
 // FOLIO_TEST_IMAGE names Folio's image as that cluster pulls it.
 
 const page = new PageCommands("Kubernetes");
@@ -21,17 +21,22 @@ const SERVICE = ["folio"];
 const FIRST_PODS = THREE.map((id) => `folio-${id}.folio-peers`);
 /** Timeouts are long, because tests share the machine. */
 const VALUES =
-  "--set learners=1,settings.ELECTION_TIMEOUT_MS=2000,settings.HEARTBEAT_MS=200,settings.AUTO_CREATE=false " +
+  "--set settings.ELECTION_TIMEOUT_MS=2000,settings.HEARTBEAT_MS=200,settings.AUTO_CREATE=false " +
   "--set-file sequences=cluster/sequences.yaml";
 
 class Release {
   readonly t: Test;
   readonly terminal: Terminal;
+  readonly namespace: string;
 
   constructor(test: Test, namespace: string) {
     this.t = test;
+    this.namespace = namespace;
     const folder = mkdtempSync(join(tmpdir(), "folio-helm-"));
-    symlinkSync(join(root, "cluster"), join(folder, "cluster"));
+    cpSync(join(root, "cluster"), join(folder, "cluster"), { recursive: true });
+    // Otherwise the pods of two releases wouldn't fit on a machine with two cores.
+    const helpers = join(folder, "cluster/kubernetes/chart/templates/_helpers.tpl");
+    writeFileSync(helpers, readFileSync(helpers, "utf8").replace("cpu: 250m", "cpu: 125m"));
     const preamble = `export HELM_NAMESPACE=${namespace}
       kubectl() { command kubectl --namespace ${namespace} "$@"; }
       folio() { '${process.execPath}' '${cliEntry}' "$@"; }`;
@@ -46,7 +51,10 @@ class Release {
   async #keepPodLogs(): Promise<void> {
     const { output } = await this.terminal.attempt("kubectl get pods -o name");
     for (const pod of output.match(/(?<=^pod\/)\S+/gm) ?? []) {
-      appendLog(pod, (await this.terminal.attempt(`kubectl logs ${pod} --all-containers --tail=2000`)).output);
+      appendLog(
+        `${this.namespace}-${pod}`,
+        (await this.terminal.attempt(`kubectl logs ${pod} --all-containers --tail=2000`)).output,
+      );
     }
   }
 
@@ -78,9 +86,17 @@ class Release {
     await eventually(`folio-${id} is ready`, async () => (await this.terminal.attempt(command)).code === 0);
   }
 
-  async startLoad(): Promise<void> {
+  /** Node 1 is replaced last, so it then stops while the two others are new. */
+  async letFirstLead(): Promise<void> {
+    await eventually("node 1 leads", async () => {
+      await this.terminal.attempt("kubectl exec folio-1 -- folio members transfer 1");
+      return (await this.members()).leader_id === 1;
+    });
+  }
+
+  async startLoad(hosts: readonly string[]): Promise<void> {
     const source = readFileSync(fileURLToPath(new URL("load.js", import.meta.url)), "utf8");
-    const command = ["node", "--input-type=module", "--eval", source, ...SERVICE, ...FIRST_PODS];
+    const command = ["node", "--input-type=module", "--eval", source, ...hosts];
     const container = { name: "load", image: IMAGE, command, env: [{ name: "API_KEY", value: CLIENT_KEY }] };
     const spec = { restartPolicy: "Never", terminationGracePeriodSeconds: 1, containers: [container] };
     const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "load" }, spec };
@@ -123,16 +139,32 @@ async function install(release: Release): Promise<void> {
   await terminal.type(
     `kubectl apply --dry-run=server ${manifests.map((name) => `-f cluster/kubernetes/${name}.yaml`).join(" ")}`,
   );
-  await release.type(/image=IMAGE/, VALUES);
+  const notes = await release.type(/image=IMAGE/, `${VALUES} --set learners=1`);
+  release.t.match(notes, /has no backup.*backups.to=/s);
   await release.hasVoters(THREE);
-  await release.startLoad();
+  await release.startLoad([...SERVICE, ...FIRST_PODS]);
 }
 
-async function deleteLeader(release: Release): Promise<void> {
-  const { leader_id: leader } = await release.members();
+async function installWithTls(release: Release): Promise<void> {
+  for (const command of [/secret generic folio /, /^folio certs/, /^for node/]) await release.type(command);
+  await release.type(/image=IMAGE/, `${VALUES} --set tls=true,settings.TLS_DIR=/tls,settings.TLS_OPTIONAL=true`);
+  await release.hasVoters(THREE);
+  await release.startLoad(SERVICE);
+}
+
+/** Like `kubectl drain`, this evicts each pod as soon as the disruption budget allows it, whatever minReadySeconds says. */
+async function evictAll(release: Release): Promise<void> {
+  const { terminal, namespace } = release;
+  await release.letFirstLead();
   await release.underLoad(SERVICE, async () => {
-    await release.terminal.type(`kubectl delete pod folio-${leader}`);
-    await release.untilReady(leader);
+    for (const id of THREE.toReversed()) {
+      const before = await release.podIds([id]);
+      const eviction = JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name: `folio-${id}` } });
+      const evict = `kubectl create --raw /api/v1/namespaces/${namespace}/pods/folio-${id}/eviction -f -`;
+      await eventually(`folio-${id} is evicted`, async () => (await terminal.attempt(evict, eviction)).code === 0);
+      await eventually(`folio-${id} is new`, async () => (await release.podIds([id]).catch(() => before)) !== before);
+      await release.untilReady(id);
+    }
   });
   await release.hasVoters(THREE);
 }
@@ -184,6 +216,34 @@ async function loseVolume(release: Release): Promise<void> {
   await release.hasVoters(THREE);
 }
 
+/** The volumes of nodes 4 and 5 are still there, with data of the cluster that this replaces. */
+async function loseMajority(release: Release): Promise<void> {
+  const { t, terminal, namespace } = release;
+  const documented = page.find(/recover\.sh/).replace(" folio ", ` folio --namespace ${namespace} `);
+  const before = await release.podIds(THREE);
+  t.match(await terminal.attempt(`${documented} --yes`), { code: 2, output: "is serving" });
+  t.equal(await release.podIds(THREE), before, "a cluster that serves isn't touched");
+
+  await terminal.type("kubectl delete pvc/data-folio-1 pvc/data-folio-2 pod/folio-1 pod/folio-2");
+  let advice = "";
+  await eventually("a draw at an empty node gets the advice", async () => {
+    const latest = (await release.draws()).findLast((line) => line.startsWith(`${FIRST_PODS[0]} `));
+    advice = /`(cluster\/[^`]*)`/.exec(latest ?? "")?.[1]?.replace("<count>", "1000") ?? "";
+    return advice !== "";
+  });
+  t.equal(advice, documented);
+  t.match(await terminal.type(advice, "yes\n"), /What may be lost.*only the data of folio-3.*is recovered/s);
+  t.notMatch(await terminal.read("kubectl get pods,configmaps -o name"), "recovery", "it leaves nothing behind");
+  await release.underLoad(SERVICE, () => release.type(/replicas=5/));
+  await release.hasVoters([1, 2, 3, 4, 5]);
+  t.match(await terminal.read("kubectl exec folio-5 -- sh -c 'ls /data/before-restore-*'"), "log", "old data is kept");
+  t.match(
+    (await release.members()).nodes.filter(({ kind }) => kind === "learner"),
+    [{}],
+    "the learner is back",
+  );
+}
+
 const RESTORE = /^helm install .*restore=/;
 const REINSTALL = "helm install folio cluster/kubernetes/chart -f values.yaml";
 
@@ -193,11 +253,13 @@ async function backUpAndRestore(release: Release): Promise<void> {
     "helm upgrade folio cluster/kubernetes/chart --reuse-values --set storage=20Gi",
   );
   t.match(larger, { code: 1, output: "--cascade=orphan" }, "a size change is rejected with instructions for resizing");
-  await release.type(/backups.schedule/);
+  t.notMatch(await release.type(/backups.schedule/), "has no backup");
   await release.type(/create job/);
   await terminal.type("kubectl wait --for condition=Complete job/first-backup --timeout 300s");
   await release.type(/get values/);
-  const [file] = /folio-\w+\.backup/.exec(await release.type(/show-backup/)) ?? [];
+  const preview = await release.type(/show-backup/);
+  t.match(preview, "delete data-folio-1 data-folio-2 data-folio-3 for good");
+  const [file] = /folio-\w+\.backup/.exec(preview) ?? [];
   t.match(await terminal.attempt(`${page.find(/show-backup/)} --set restore.file=typo`), {
     code: 1,
     output: "/backups/typo does not exist",
@@ -234,12 +296,16 @@ async function startS3({ terminal }: Release): Promise<void> {
   });
 }
 
+async function rollOutArchive(release: Release): Promise<void> {
+  await startS3(release);
+  await release.type(/secret generic folio-s3/);
+  await release.letFirstLead();
+  await release.underLoad(SERVICE, () => release.type(/backups.to/, "--timeout 10m"));
+}
+
 /** The release's values still name the file of the last restore. */
 async function restoreFromArchive(release: Release): Promise<void> {
   const { t, terminal } = release;
-  await startS3(release);
-  await release.type(/secret generic folio-s3/);
-  await release.underLoad(SERVICE, () => release.type(/backups.to/, "--timeout 10m"));
   await release.type(/get values/);
   t.match(await release.type(/show-backup/), /s3:\/\/backups\/folio.*proposed_safety_distance/s);
   t.match(await release.type(/folio archive$/), "current");
@@ -255,8 +321,21 @@ async function restoreFromArchive(release: Release): Promise<void> {
   t.match(await release.type(RESTORE), "s3://backups/folio/");
   t.equal(await terminal.read("kubectl get job folio-upgrade --ignore-not-found"), "", "a leftover hook is deleted");
   await release.hasVoters(THREE);
+}
+
+async function runSteps(t: Test, steps: readonly ((release: Release) => Promise<void>)[]): Promise<void> {
+  const release = new Release(t, `folio-test-${randomBytes(4).toString("hex")}`);
+  await release.terminal.read(`kubectl create namespace ${release.namespace}`);
+  try {
+    for (const step of steps) await step(release);
+  } catch (error) {
+    const logs =
+      "kubectl logs --selector app.kubernetes.io/name --all-containers --prefix --ignore-errors --tail 10 | cut -c -300";
+    t.comment((await release.terminal.attempt(`kubectl get pods,pvc; ${logs}`)).output);
+    throw error;
+  }
   const counters = (await release.untilDrawing(SERVICE)).filter(isNumber).map((line) => line.split(" ")[1]);
-  t.equal(new Set(counters).size, counters.length, "no number was issued twice");
+  t.equal(new Set(counters).size, counters.length, `none of ${counters.length} numbers was issued twice`);
 }
 
 const isNamed = Boolean(process.env["KUBECONFIG"]);
@@ -265,25 +344,15 @@ const skip = isNamed || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left ou
 t.test("the documented Kubernetes steps work", { skip }, async (t) => {
   // Otherwise kubectl would take the user's default cluster.
   if (!isNamed) throw new Error("KUBECONFIG names no cluster");
-  const namespace = `folio-test-${randomBytes(4).toString("hex")}`;
-  const release = new Release(t, namespace);
-  await release.terminal.read(`kubectl create namespace ${namespace}`);
-  try {
-    for (const step of [
-      install,
-      deleteLeader,
-      upgrade,
-      growAndShrink,
-      loseVolume,
-      backUpAndRestore,
-      restoreFromArchive,
-    ])
-      await step(release);
-  } catch (error) {
-    const logs =
-      "kubectl logs --selector app.kubernetes.io/name --all-containers --prefix --ignore-errors --tail 10 | cut -c -300";
-    t.comment((await release.terminal.attempt(`kubectl get pods,pvc; ${logs}`)).output);
-    throw error;
-  }
+  // Side by side, because both mostly wait for DNS caches to expire.
+  t.jobs = 2;
+  await Promise.all([
+    t.test("upgrading, scaling and losing volumes", (t) =>
+      runSteps(t, [install, upgrade, growAndShrink, loseVolume, loseMajority]),
+    ),
+    t.test("evictions, a rollout and restores", (t) =>
+      runSteps(t, [installWithTls, evictAll, backUpAndRestore, rollOutArchive, restoreFromArchive]),
+    ),
+  ]);
   t.same(page.unused, [], "the test ran every command on the page");
 });

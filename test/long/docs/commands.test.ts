@@ -54,7 +54,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   },
   {
     page: "docs/operations/containers.md",
-    line: /^(helm|kubectl|for node|folio certs|cluster\/kubernetes\/show-backup.sh) /,
+    line: /^(helm|kubectl|for node|folio certs|cluster\/kubernetes\/(show-backup|recover).sh) /,
     test: "test/deploy/kubernetes/page.ts",
     word: "page.unused",
   },

@@ -29,7 +29,7 @@
 
 {{- /* The settings whose change restarts the pods. PEERS isn't one of them: running nodes know the members. */}}
 {{- define "folio.settings" }}
-{{- $settings := dict "OTHER_PEERS" (include "folio.addresses" (list . "4 5" 7070)) "AUTO_REJOIN" "true" }}
+{{- $settings := dict "OTHER_PEERS" (include "folio.addresses" (list . "4 5" 7070)) "AUTO_REJOIN" "true" "SHUTDOWN_WAIT_MS" "35000" }}
 {{- if .Values.settings.BACKUP_TO }}{{ fail "settings.BACKUP_TO is set; expected backups.to, which restores use too" }}{{ end }}
 {{- if .Values.sequences }}{{ $_ := set $settings "SEQUENCES_FILE" "/etc/folio/sequences.yaml" }}{{ end }}
 {{- range $name, $value := .Values.settings }}
@@ -114,6 +114,10 @@ env:
 {{- with .Values.backups.to }}
   - { name: BACKUP_TO, value: {{ quote . }} }
 {{- end }}
+  - name: POD_NAMESPACE
+    valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+  # Advice then names the commands for Kubernetes.
+  - { name: FOLIO_STATEFULSET, value: "$(POD_NAMESPACE)/{{ .Release.Name }}" }
   # Required, so that open access is a choice: "" lets any client draw.
   - name: API_KEYS
     valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }

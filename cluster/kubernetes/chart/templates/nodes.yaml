@@ -79,6 +79,8 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ include "folio.replicas" . }}
+  # Two replaced pods can't reach each other while DNS still has the old addresses of both.
+  minReadySeconds: {{ ternary 35 .Values.minReadySeconds (kindIs "invalid" .Values.minReadySeconds) | int }}
   # The first start needs all of them at once.
   podManagementPolicy: Parallel
   # folio-1 is node 1: ids begin with 1.
@@ -91,8 +93,9 @@ spec:
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
       annotations: { checksum/config: {{ include "folio.settings" . | sha256sum }} }
     spec:
-      # Longer than a node takes to hand leadership over, drain and close.
-      terminationGracePeriodSeconds: 30
+      {{- $settings := include "folio.settings" . | fromYaml }}
+      # Longer than a node takes to wait for the other voters, drain, hand leadership over and close.
+      terminationGracePeriodSeconds: {{ div (add $settings.SHUTDOWN_WAIT_MS $settings.SHUTDOWN_DRAIN_MS 25000) 1000 | max 30 }}
       {{- include "folio.pod" . | nindent 6 }}
       # Two nodes on one machine would fail together.
       affinity:

@@ -1,0 +1,69 @@
+# Sourced by compose.sh and kubernetes/recover.sh, so that both choose a survivor and set data aside in the same way.
+
+fail() {
+  printf '%s: %s\n' "${0##*/}" "$1" >&2
+  exit "${2:-1}"
+}
+
+# Sets $answer, unless --yes has.
+ask() {
+  if [ -z "$answer" ]; then
+    printf '%s Type "yes": ' "$1" >&2
+    read -r answer || true
+  fi
+}
+
+require_distance() {
+  hint=$1 && shift
+  case " $* " in
+    *' --safety-distance'[\ =]*) ;;
+    *) fail "add --safety-distance N: more than any sequence $hint" 2 ;;
+  esac
+}
+
+# With these exit codes, `folio` has refused before it changed anything.
+has_refused() { [ "$1" -eq 2 ] || [ "$1" -eq 4 ]; }
+
+# Like `folio restore --replace`, this keeps the old data, beside which no node creates a cluster. The signing key stays.
+SET_ASIDE='
+  for folder; do
+    cd "$folder"
+    aside=before-restore-$(date -u +%Y-%m-%dT%H-%M-%S.000Z)
+    for name in store-sales state state-* claim log restoring recovering; do
+      if [ -e "$name" ]; then mkdir -p "$aside" && mv "$name" "$aside"; fi
+    done
+  done
+  sync'
+
+# Takes pairs of an id and a folder, and prints what `folio recover` says about each before it asks. Lines start with the id:
+#   2 node 2, voter in cluster 770748d1… (members: 3)
+#   2 log ends at entry 812 of term 4; newest term known: 5
+SURVEY='
+  while [ $# -gt 0 ]; do
+    if [ -e "$2/log" ]; then
+      { folio recover --new-cluster --data-dir "$2" --node-id "$1" || [ $? -lt 126 ] || echo "was killed or did not start"; } 2>&1 |
+        grep -v "pass --yes" | sed "s/^/$1 /"
+    fi
+    shift 2
+  done'
+
+# summarize NAME SURVEYS
+summarize() { echo "$2" | sed -nE "s/^([0-9]) (node .* in cluster|log ends|folio:|was killed)/$1-\1: \2/p"; }
+
+clusters_in() { echo "$1" | sed -n 's/^[0-9] node .* in cluster \([0-9a-f]*\) .*/\1/p' | sort -u; }
+
+# The id of the surveyed node with the newest log: the highest term, then the highest index, then the lowest id.
+# A node whose state is suspect is only chosen if there is no other.
+newest_log() {
+  logs=$(echo "$1" | sed -n 's/^\([0-9]\) log ends at entry \([0-9]*\) of term \([0-9]*\).*/\3 \2 \1/p')
+  suspects=$(echo "$1" | sed -n 's/^\([0-9]\) .*may issue duplicate numbers.*/\1/p' | tr -d '\n')
+  sound=$(echo "$logs" | sed "/ [0$suspects]\$/d")
+  echo "${sound:-$logs}" | sort -k1,1nr -k2,2nr -k3,3n | sed -n '1s/.* //p'
+}
+
+# Shows what may be lost with $survivor, and asks. Takes the nodes' name without the id.
+confirm_survivor() {
+  if [ -z "$answer" ]; then echo && echo "$surveys" | sed -n "s/^$survivor //p"; fi
+  ask "This continues with only the data of $1-$survivor, and moves that of the other nodes aside."
+  [ "$answer" = yes ]
+}

@@ -1,0 +1,20 @@
+#!/bin/sh
+# Stands in for kubectl in recover.test.ts. It answers from the files in the current folder, and appends each change to `changes`.
+id=$(echo "$*" | sed -n 's/.*folio-recovery-\([0-9]\).*/\1/p')
+case $* in
+  *'{.metadata.namespace}') echo billing ;;
+  *'{.spec.replicas}') cat replicas ;;
+  *'annotations.folio-replicas}') cat annotation ;;
+  *' annotate --overwrite '*) echo "$*" | sed 's/.*=//' >annotation ;;
+  *' get pvc '*deletionTimestamp*) cat deleting ;;
+  *' get pvc '*) ls | sed -n 's/^survey-\(.\)/data-folio-\1 Bound/p' ;;
+  *' get pods '*nodeName*) cat stuck ;;
+  *' create configmap '*) mkdir lock ;;
+  *' delete configmap/'*) rmdir lock ;;
+  *' patch statefulset/'*) echo "$*" | sed 's/.*"replicas":\([0-9]\).*/\1/' | tee replicas | sed 's/^/scale /' >>changes ;;
+  *' -f -'*) cat ;;
+  *' wait '*) [ "$id" != "$(cat unmountable)" ] ;;
+  *' -- folio recover '*) echo "recover $id" >>changes && exit "$(cat code)" ;;
+  *' exec '*before-restore*) echo "aside $id" >>changes ;;
+  *' exec '*) sed "s/^/$id /" "survey-$id" ;;
+esac

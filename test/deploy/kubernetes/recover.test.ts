@@ -1,0 +1,79 @@
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { root } from "../../docs/page.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { Terminal } from "../terminal.js";
+
+// The decisions of recover.sh, in cases that would each take minutes to set up. page.ts runs it in a real cluster.
+
+const RECOVER = "cluster/kubernetes/recover.sh folio --safety-distance 10 --timeout 0";
+const DEFAULTS = { replicas: "3", code: "0", annotation: "", deleting: "", stuck: "", unmountable: "" };
+
+const log = (term: number, index: number, cluster = "aa") =>
+  `node N, voter in cluster ${cluster} (members: 3)\nlog ends at entry ${index} of term ${term}; newest term known: 9\n`;
+
+/** @param volumes what `folio recover` says about the volumes of nodes 1, 2, … */
+function release(t: Test, volumes: readonly string[], state: Partial<typeof DEFAULTS> = {}) {
+  const folder = temporaryFolder(t);
+  symlinkSync(join(root, "cluster"), join(folder, "cluster"));
+  symlinkSync(join(root, "test/deploy/kubernetes/fake-kubectl.sh"), join(folder, "kubectl"));
+  const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+  for (const [name, text] of Object.entries({ ...DEFAULTS, ...state })) write(name, text);
+  for (const [place, text] of volumes.entries()) write(`survey-${place + 1}`, text);
+  const run = async (line = RECOVER, answer = "yes") => {
+    write("changes", "");
+    const result = await new Terminal(t, folder, "PATH=$PWD:$PATH").attempt(line, `${answer}\n`);
+    return { ...result, changes: readFileSync(join(folder, "changes"), "utf8").split("\n").filter(Boolean) };
+  };
+  return { run, write, lock: join(folder, "lock") };
+}
+
+t.test("it takes the current cluster's newest log, and moves all other data aside", async (t) => {
+  const { run } = release(t, [log(2, 900), log(10, 100), log(10, 99), log(50, 5000, "bb"), log(1, 10)]);
+  const changes = ["scale 0", "recover 2", "aside 1", "aside 3", "aside 4", "aside 5", "scale 3"];
+  t.match(await run(), { code: 0, changes });
+  t.equal((await run(`${RECOVER} folio-3`)).changes[1], "recover 3", "a named pod is taken instead");
+  const suspect = release(t, [`${log(2, 20)}- so it may issue duplicate numbers\n`, log(2, 10), "folio: damaged\n"]);
+  t.equal((await suspect.run()).changes[1], "recover 2", "suspect and damaged data are passed over");
+});
+
+t.test("when in doubt, it changes no data and starts the nodes again", async (t) => {
+  const one = log(2, 10);
+  const cases = [
+    [/folio-2 on the machine b.*Don't force-delete/s, [one], { stuck: "folio-2 on the machine b" }],
+    [/delete pvc\/data-folio-2/, [one, one], { unmountable: "2" }],
+    [/still uses data-folio-2/, [one, "folio: /data is in use: stop the node\n"]],
+    [/data-folio-2 could not be read/, [one, "was killed or did not start\n"]],
+    [/archive can't be read/, [one, "folio: unset BACKUP_TO\n"]],
+    [/different clusters/, [one, log(3, 20, "bb")]],
+    [/no usable data/, ["", "", "", one]],
+    [/folio-4, but statefulset\/folio has only 3 pods/, [one, "", "", log(2, 11)]],
+  ] as const;
+  const unchanged = { code: 2, changes: ["scale 0", "scale 3"] };
+  for (const [output, volumes, state] of cases)
+    t.match(await release(t, volumes, state).run(), { ...unchanged, output });
+  t.match(await release(t, [one]).run(RECOVER, "no"), { ...unchanged, output: "Nothing was recovered" });
+});
+
+t.test("it stops no pod for invalid options, beside another run, or if that would delete a volume", async (t) => {
+  const { run, write, lock } = release(t, [log(2, 10)]);
+  t.match(await run("cluster/kubernetes/recover.sh folio"), { code: 2, changes: [], output: "add --safety-distance" });
+  t.match(await run(`${RECOVER} --safety-distance=auto`), { code: 2, changes: [], output: "expected a whole number" });
+  mkdirSync(lock);
+  t.match(await run(), { code: 4, changes: [], output: "another recovery" });
+  t.ok(existsSync(lock), "the other run keeps its lock");
+  write("deleting", "data-folio-1 2026-01-01T00:00:00Z\n");
+  t.match(await run(), { code: 2, changes: [], output: "data-folio-1 is being deleted" });
+});
+
+t.test("after a failure halfway, the nodes stay stopped until the printed command has finished", async (t) => {
+  const { run, write } = release(t, [log(2, 9), log(2, 10)], { code: "1", replicas: "5" });
+  const failed = await run();
+  t.match(failed, { code: 1, changes: ["scale 0", "recover 2"] });
+  write("code", "0");
+  write("survey-2", log(3, 11, "bb"));
+  const resume = failed.output.split("and run: ").at(-1);
+  t.match(await run(resume, "no"), { code: 2, changes: ["scale 0"] });
+  t.match(await run(resume), { code: 0, changes: ["scale 0", "recover 2", "aside 1", "scale 5"] });
+});
