@@ -22,11 +22,11 @@ import {
   tenantCopy,
   versionRefusal,
 } from "../definition-checks/validate.js";
-import { renewSkipForFirstList } from "../draws/skips.js";
+import { renewSkipForFirstRanges } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
 import { isRefused, type Refused, refused } from "../refusal.js";
-import { listUnused, type UnusedNumbers } from "../slots/added-ranges.js";
+import { recordUnused, type UnusedNumbers } from "../slots/added-ranges.js";
 import { prefixRefusal } from "../state/draw-request.js";
 import type { Ledger, Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
@@ -122,7 +122,7 @@ function define(
     const refusal = sequence && amend(state, sequence, next, context.rules);
     if (refusal !== undefined) return refusal;
     put(state, target, context);
-    if (current !== undefined) renewSkipForFirstList(state, current, next, context.time);
+    if (current !== undefined) renewSkipForFirstRanges(state, current, next, context.time);
   }
   if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
   if (isNewFormat) state.putFormatChange(next);
@@ -130,7 +130,7 @@ function define(
     target.ledger.overlapAllowedIndex = context.index;
     state.putLedger(target);
   }
-  const unused = isSameValue(current?.ranges, next.ranges) ? undefined : listUnused(state, target, context);
+  const unused = isSameValue(current?.ranges, next.ranges) ? undefined : recordUnused(state, target, context);
   return {
     kind: "configured",
     definition: target.definition,

@@ -12,7 +12,7 @@ import {
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
-import { SKIP_FIELDS, skipDetails, skipOf, skippedRange } from "../draws/skips.js";
+import { SKIP_FIELDS, skipDetails, skipOf, withSkip } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
@@ -131,24 +131,23 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
       skipped,
     },
     draw,
-  ) => ({
-    period,
-    epoch,
-    // The cast is safe, because encoding doesn't modify it.
-    ranges: ranges as { first: number; last: number }[],
-    definitionVersion: definition.version,
-    replayOf: replayed ? messageId : "",
-    replayTime: replayed ? time : 0,
-    created,
-    scopeKey: definition.scope === "global" ? "" : scopeKeyOf(definition.scope, scope),
-    date: replayed && !isSameDay(date, dateOf(definition, draw.documentDate, time)) ? formatCivilDate(date) : "",
-    scope: isSameScope(scope, draw.scope) ? undefined : scope,
-    reused: reused as LastChange[],
-    skipped: skippedRange(skipped),
-    isSkipListed: skipped?.isListed,
-    skippedEnd: skipped?.end,
-    movedFrom: skipped?.movedFrom,
-  }),
+  ) =>
+    withSkip(skipped, {
+      period,
+      epoch,
+      // The cast is safe, because encoding doesn't modify it.
+      ranges: ranges as { first: number; last: number }[],
+      definitionVersion: definition.version,
+      replayOf: replayed ? messageId : "",
+      replayTime: replayed ? time : 0,
+      created,
+      scopeKey: definition.scope === "global" ? "" : scopeKeyOf(definition.scope, scope),
+      date: replayed && !isSameDay(date, dateOf(definition, draw.documentDate, time)) ? formatCivilDate(date) : "",
+      scope: isSameScope(scope, draw.scope) ? undefined : scope,
+      reused: reused as LastChange[],
+      skipped: undefined,
+      skippedEnd: undefined,
+    }),
   fromRecord: (record, draw, place, history) => {
     const { period, epoch, ranges, replayOf, replayTime, created, definitionVersion, scope = draw.scope } = record;
     const definition = history.definitionVersion(draw.prefix, definitionVersion);

@@ -21,7 +21,7 @@ import {
 import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
 import { ownRangeRefusal } from "../draws/ranges.js";
 import { dateOf, resolveDrawTarget, seriesFloor } from "../draws/select-series.js";
-import { notGrantedIn } from "../draws/skips.js";
+import { notGrantedIn } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
@@ -203,7 +203,16 @@ function importNumbers(
   // After Folio's own draws all imports are fills, so `takenUntil` never covers a number that was drawn.
   const fresh = found !== undefined && hasDrawn(found) ? undefined : unreached;
   if (fresh !== undefined) {
-    const allocation: Allocation = { sequence, created: false, place, found, floor, reuse: undefined, fresh };
+    const allocation: Allocation = {
+      sequence,
+      created: false,
+      place,
+      found,
+      floor,
+      reuse: undefined,
+      fresh,
+      isImport: true,
+    };
     takeNumbers(state, allocation, { prefix, count: sizeOf(fresh), contiguous: true, scope, documentDate }, context);
   }
   const series = state.series(prefix, place.period, place.scopeKey);

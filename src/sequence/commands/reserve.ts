@@ -12,7 +12,7 @@ import {
   takeNumbers,
 } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
-import { SKIP_FIELDS, skipDetails, skipOf, skippedRange } from "../draws/skips.js";
+import { SKIP_FIELDS, skipDetails, skipOf, withSkip } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import type { EarlierDraw } from "../retries/earlier-draw.js";
@@ -72,7 +72,8 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const violation = late ? undefined : profiledReserveRefusal(allocation.sequence.definition);
   if (violation !== undefined) return violation;
   const full =
-    keyLimitRefusal(state, idempotencyKey, context) ?? (late ? undefined : noRoom(state, allocation, count, context));
+    keyLimitRefusal(state, idempotencyKey, context) ??
+    (late ? undefined : reservedLimitRefusal(state, allocation, count, context));
   if (full !== undefined) return full;
   const freeAt = context.steadyTime + limitMs;
   const numbers = late
@@ -100,7 +101,10 @@ function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): 
   return `${count} ${limitMs}${late ? " late" : ""}${JSON.stringify(texts)}`;
 }
 
-/** Callers with a key neither choose nor see the time limit: it is a setting, which may change between two attempts. */
+/**
+ * Compares two fingerprints without their time limits, so "3 60000[…]" matches "3 90000[…]". A call with a key gets its
+ * limit from a setting. If that changes before a retry, the caller has still sent the same request.
+ */
 function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, rules: Rules): boolean {
   const compared = (text: string) => (rules.heldKeys ? text.replace(/ \d+/, "") : text);
   return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
@@ -125,7 +129,7 @@ function reserveRefusal({ count, documentDate, late, limitMs, ...rest }: Reserve
 }
 
 /** Each reserved number may become its own range in the pool, which every draw may look at. */
-function noRoom(
+function reservedLimitRefusal(
   state: SequenceState,
   { sequence, place, found }: Allocation,
   count: number,
@@ -216,22 +220,21 @@ export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
     messageId,
     time,
     skipped,
-  }) => ({
-    period,
-    epoch,
-    ranges: [...ranges],
-    definitionVersion: definition.version,
-    created,
-    scopeKey: late ? "" : scopeKeyOf(definition.scope, scope),
-    reused: [...reused],
-    skipped: skippedRange(skipped),
-    isSkipListed: skipped?.isListed,
-    skippedEnd: skipped?.end,
-    movedFrom: skipped?.movedFrom,
-    scope: presentScope(scope),
-    replayOf: replayed ? messageId : "",
-    replayTime: replayed ? time : 0,
-  }),
+  }) =>
+    withSkip(skipped, {
+      period,
+      epoch,
+      ranges: [...ranges],
+      definitionVersion: definition.version,
+      created,
+      scopeKey: late ? "" : scopeKeyOf(definition.scope, scope),
+      reused: [...reused],
+      skipped: undefined,
+      skippedEnd: undefined,
+      scope: presentScope(scope),
+      replayOf: replayed ? messageId : "",
+      replayTime: replayed ? time : 0,
+    }),
   fromRecord: (record, { prefix, documentDate, count, late, limitMs }, place, history) => {
     const definition = history.definitionVersion(prefix, record.definitionVersion);
     const { period, epoch, ranges, created, reused, scope = EMPTY_SCOPE, replayOf } = record;

@@ -13,7 +13,8 @@ import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
 import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
-import { notGrantedIn, waiveSkipIfForced } from "../draws/skips.js";
+import { notGrantedIn } from "../draws/skip-records.js";
+import { waiveSkipIfForced } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
@@ -108,7 +109,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (state.sequence(prefix) === undefined) createSequence(state, sequence, context.rules);
   const series = found ?? state.newSeries(prefix, period, scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
-  if (definition.scope !== "global") series.hasEqualText = context.rules.normalizesTexts;
+  if (definition.scope !== "global") series.hasPassedSpellings = context.rules.normalizesTexts;
   const reached = Math.min(series.current, newValue);
   giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);

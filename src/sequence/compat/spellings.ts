@@ -31,7 +31,7 @@ export function highestOfOtherSpellings(
   rules: Rules,
 ): number {
   const [field] = seriesFields(definition.scope);
-  if (field === undefined || !rules.normalizesTexts || found?.hasEqualText === true) return NO_FLOOR;
+  if (field === undefined || !rules.normalizesTexts || found?.hasPassedSpellings === true) return NO_FLOOR;
   let reached = NO_FLOOR;
   for (const text of otherSpellings(scope[field], given.scope[field], given.decomposed?.[field])) {
     const scopeKey = scopeKeyOf(definition.scope, { ...scope, [field]: text });

@@ -12,8 +12,8 @@ import {
 import { invalid, type Refused, refused } from "../refusal.js";
 import { snakeCase } from "../text.js";
 
-/** Checks a list of ranges on its own. */
-export function rangeListRefusal(ranges: GrantedRanges): Refused | undefined {
+/** Checks the ranges on their own. */
+export function rangesRefusal(ranges: GrantedRanges): Refused | undefined {
   if (ranges.length > RANGES_MAX) return invalid("ranges", "tooManyRanges", { max: RANGES_MAX });
   let before: GrantedRange | undefined;
   for (const range of ranges) {
@@ -34,8 +34,8 @@ export function rangeListRefusal(ranges: GrantedRanges): Refused | undefined {
 }
 
 /**
- * Makes the four settings of a single range show the span of the list, and checks the other settings against it.
- * @param base the definition before the change. A caller may send its span back, even with a new list.
+ * Makes the four settings of a single range show the span of all, and checks the other settings against it.
+ * @param base the definition before the change. A caller may send its span back, even with new ranges.
  */
 export function withSpan(base: Definition, next: Definition, change: DefinitionChange): Definition | Refused {
   const span = spanOf(next.ranges);
@@ -55,7 +55,7 @@ export function withSpan(base: Definition, next: Definition, change: DefinitionC
   return { ...next, ...span, ranges };
 }
 
-/** Rejects a list without the counter's own range, unless that is used up. Its unused numbers would count as never granted. */
+/** Rejects ranges that lack the counter's own, unless that is used up. Its unused numbers would count as never granted. */
 export function rangeInUseRefusal(current: Definition, next: Definition, counter: number): Refused | undefined {
   if (next.ranges.length === 0 || rangeHolding(next.ranges, counter) !== undefined) return undefined;
   const inUse = rangeHolding(current.ranges.length === 0 ? [current] : current.ranges, counter);

@@ -25,7 +25,7 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf } from "../tenants.js";
 import { isPrefix, isPrintable } from "../text.js";
-import { rangeListRefusal, withSpan } from "./ranges.js";
+import { rangesRefusal, withSpan } from "./ranges.js";
 
 /** A tenant's first version of a `perTenant` definition; undefined if the prefix has no tenant, or there is none. */
 export function tenantCopy(state: SequenceState, prefix: string, time: number): Definition | undefined {
@@ -139,7 +139,7 @@ function settingRefusal(change: DefinitionChange, rules: Rules): Refused | undef
     const refusal = value === undefined ? undefined : valueRefusal(name, value, rules);
     if (refusal !== undefined) return refusal;
   }
-  return zoneRefusal(change) ?? rangeListRefusal(change.ranges ?? []);
+  return zoneRefusal(change) ?? rangesRefusal(change.ranges ?? []);
 }
 
 function valueRefusal(name: SettingName, value: SettingValue, rules: Rules): Refused | undefined {

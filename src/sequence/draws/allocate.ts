@@ -45,7 +45,7 @@ import {
   seriesFloor,
   validityRefusal,
 } from "./select-series.js";
-import { markRestored, type PendingSkip, skipBeforeDraw } from "./skips.js";
+import { assertSkipped, markRestored, type PendingSkip, skipBeforeDraw } from "./skips.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -69,6 +69,8 @@ export interface Allocation {
   readonly pending?: PendingSkip | undefined;
   /** All slots before them that the draw skips: the pending ones, and those up to the next range. */
   readonly skipped?: DrawSkip | undefined;
+  /** The numbers were issued already, so nothing is skipped for them. */
+  readonly isImport?: true;
 }
 
 type Draft = { -readonly [Name in keyof Allocation]: Allocation[Name] };
@@ -160,8 +162,7 @@ function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): Number
   const first = nextCounter(definition, skipped?.last ?? found?.current, floor);
   const room = first === undefined ? 0 : roomFrom(definition, first);
   if (first !== undefined && room >= left) return { first, last: first + (left - 1) * step };
-  if (skipped !== undefined && !skipped.isListed)
-    return refused("EXHAUSTED", "", "distanceTooLong", { prefix, maximum });
+  if (skipped?.cause === "restore") return refused("EXHAUSTED", "", "distanceTooLong", { prefix, maximum });
   return exhausted(wanted, maximum, room + wanted.count - left);
 }
 
@@ -170,7 +171,7 @@ function freshInRange(draft: Draft, { prefix, count }: NormalizedRequest, time: 
   const { sequence, place, found, floor, reuse, skipped } = draft;
   const { definition } = sequence;
   const next = nextCounter(definition, skipped?.last ?? found?.current, floor);
-  if (next === undefined && skipped !== undefined && !skipped.isListed) {
+  if (next === undefined && skipped?.cause === "restore") {
     return refused("EXHAUSTED", "", "distancePastRanges", { prefix });
   }
   // Released numbers tie the whole request to their range.
@@ -182,7 +183,8 @@ function freshInRange(draft: Draft, { prefix, count }: NormalizedRequest, time: 
   const reused = reuse?.count ?? 0;
   const room = Math.max(0, maximum - first + 1) + reused;
   if (room < count) return refused("EXHAUSTED", "count", "tooFewInRange", { prefix, start, maximum, room, count });
-  if (next !== undefined && next < first) draft.skipped = { first: next, ...skipped, last: first - 1, movedFrom: next };
+  if (next !== undefined && next < first)
+    draft.skipped = { first: next, cause: "nextRange", ...skipped, last: first - 1, movedFrom: next };
   return { first, last: first + (count - reused - 1) };
 }
 
@@ -200,6 +202,7 @@ export function takeNumbers(
   const { sequence, place, pending, skipped, reuse } = allocation;
   const series = openSeries(state, allocation, context.rules);
   if (pending !== undefined) skipPending(state, allocation, series, context);
+  if (allocation.fresh !== undefined && !allocation.isImport) assertSkipped(state, series, allocation.fresh.first);
   if (skipped !== undefined) {
     state.indexSlot(series, skipped.first, context.index);
     dateSkipped(state, series, skipped, { day: place.day, definition: sequence.definition, rules: context.rules });
@@ -220,7 +223,7 @@ function openSeries(state: SequenceState, allocation: Allocation, rules: Rules):
   if (created) createSequence(state, sequence, rules);
   const series = found ?? state.newSeries(definition.prefix, place.period, place.scopeKey);
   applyFloor(series, floor, ledger.floor.generation);
-  if (definition.scope !== "global") series.hasEqualText = rules.normalizesTexts;
+  if (definition.scope !== "global") series.hasPassedSpellings = rules.normalizesTexts;
   return series;
 }
 
@@ -229,7 +232,7 @@ function skipPending(state: SequenceState, allocation: Allocation, series: Serie
   const { pending, fresh } = allocation;
   const skipped = pending?.range;
   invariant(fresh !== undefined, "a draw that skips must have fresh numbers");
-  if (!skipped?.isListed) {
+  if (pending?.cause === "restore") {
     markRestored(series, (skipped ?? fresh).first, context.index);
     freezePool(state, series, context.steadyTime);
   }

@@ -17,7 +17,7 @@ import { futureRefusal, hasDrawn } from "./import-rules.js";
 import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
 
 // An import takes many commands, and may stop after any of them. So its first one notes where the list ends in each
-// series. A draw skips past that end (commands/restore.ts), and the rest of the list then fills the skipped slots.
+// series. A draw skips past that end (skips.ts), and the rest of the list then fills the skipped slots.
 
 /** The list's last number in one series. */
 export interface LastListed {

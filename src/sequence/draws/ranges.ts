@@ -83,7 +83,7 @@ export function rangeToDrawFrom(
   return rangeDateRefusal(prefix, range, date) ?? range;
 }
 
-/** For each list, how many numbers can still be used on a day, from each range on. Every draw asks, so they are added up once. */
+/** For each definition, how many numbers can still be used on a day, from each range on. Every draw asks, so they are added up once. */
 const usableTotals = new WeakMap<GrantedRanges, { readonly day: string; readonly totals: readonly number[] }>();
 
 /** How many numbers from `first` on are in ranges that haven't expired by this day. */

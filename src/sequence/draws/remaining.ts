@@ -41,7 +41,7 @@ export function rangeUse(
   countReusable?: () => number,
 ): RangeUse | undefined {
   const { start, maximum, ranges } = definition;
-  // With a list, a draw moves up to the first range on its own.
+  // With ranges, a draw moves up to the first range on its own.
   const passed = ranges.length === 0 ? last : Math.max(last, start - 1);
   const end =
     appearance === undefined
@@ -55,7 +55,7 @@ export function rangeUse(
   return { left, all, usedShare, isEnding: left < all * WARNING_SHARE, isLimitedByProfile: end < maximum };
 }
 
-/** Ranges that are used up don't count towards the total, or a long list would always seem to be ending. */
+/** Ranges that are used up don't count towards the total, or a sequence with many would always seem to be ending. */
 function countUpTo(definition: Definition, last: number, end: number, time: number) {
   const { start, step, ranges } = definition;
   if (ranges.length === 0)

@@ -60,7 +60,7 @@ export function findNumber(state: SequenceState, named: NumberRef, rules: Rules)
     return refused("NOT_FOUND", "counter", isGap ? "skippedNumber" : "neverDrawn", { name });
   }
   const { mark } = slot;
-  if (mark !== undefined && isOthers(mark, named.messageId)) {
+  if (mark !== undefined && belongsToOtherDraw(mark, named.messageId)) {
     return refused("CONFLICT", "messageId", "drawnAgain", { name, messageId: messageIdOf(mark.drawnBy) });
   }
   const date = parseCivilDate(named.date ?? "");
@@ -108,7 +108,8 @@ export function settleNumber(
   return { ...settlement, repeated: false, ...change };
 }
 
-function isOthers(mark: SlotMark, messageId: string): boolean {
+/** Whether the caller names another draw than the one that has the number now, as after a release and a reuse. */
+function belongsToOtherDraw(mark: SlotMark, messageId: string): boolean {
   if (messageId === "" || isSamePosition(mark.drawnBy, FIRST_DRAW)) return false;
   return messageIdOf(mark.drawnBy) !== messageId;
 }

@@ -4,7 +4,7 @@ import type { History } from "../command-kind.js";
 import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
-import { skipOf, skippedRange } from "../draws/skips.js";
+import { skipOf, withSkip } from "../draws/skip-records.js";
 import type { LastChange } from "../slots/slots.js";
 import type { DrawSkip, NumberRange } from "../state/series.js";
 
@@ -35,19 +35,17 @@ export interface Written {
 }
 
 export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
-  return {
+  return withSkip(settlement.skipped, {
     ...settlement,
-    skipped: skippedRange(settlement.skipped),
-    isSkipListed: settlement.skipped?.isListed,
-    skippedEnd: settlement.skipped?.end,
-    movedFrom: settlement.skipped?.movedFrom,
+    skipped: undefined,
+    skippedEnd: undefined,
     isClosed: settlement.isClosed === true,
     ranges: [...ranges],
     earlier: [...earlier],
     definitionVersion: written?.definition.version ?? 0,
     date: written === undefined ? "" : formatCivilDate(written.date),
     scope: written && presentScope(written.scope),
-  };
+  });
 }
 
 export function settlementOf(record: SettledRecord, history: History): Settlement {

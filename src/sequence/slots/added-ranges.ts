@@ -17,8 +17,8 @@ export interface UnusedNumbers {
   readonly documentDate?: string | undefined;
 }
 
-/** Call it after the ranges have changed. It turns granted numbers below the counter into gaps, unless they are drawn or listed. */
-export function listUnused(
+/** Call it after the ranges have changed. It turns granted numbers below the counter into gaps, unless they are drawn or gaps already. */
+export function recordUnused(
   state: SequenceState,
   sequence: Sequence,
   { index, ordinal, time, rules }: CommandContext,

@@ -46,7 +46,7 @@ export interface Series {
   /** The generation of the last floor that it applied (ledger.ts). */
   floorGeneration: number;
   /** It has passed the series of other spellings of its scope (compat/spellings.ts). */
-  hasEqualText: boolean;
+  hasPassedSpellings: boolean;
   /** The entry of the last draw; 0 before the first. */
   lastIndex: number;
   /** How many ranges this epoch's pool has (pool.ts). Draws skip the pool if this is 0. */
@@ -63,7 +63,7 @@ export interface Series {
   wasRestored: boolean;
   /** Counters from this one on were skipped by the latest restore, or drawn after it; undefined if that is unknown. */
   firstAfterRestore: number | undefined;
-  /** The entry in which this epoch last skipped a whole safety distance (commands/restore.ts); 0 if it never did. */
+  /** The entry in which this epoch last skipped a whole safety distance (draws/skips.ts); 0 if it never did. */
   restoredIndex: number;
   /** Set by an import that hasn't reached the end of its list (draws/list-ends.ts). */
   listEnd: ListEnd | undefined;
@@ -91,9 +91,9 @@ export interface EndNote {
 
 /** The slots that a draw skipped before its own numbers. */
 export interface DrawSkip extends NumberRange {
-  /** They belong to an unfinished import, and not to a restore's safety distance. */
-  readonly isListed?: boolean | undefined;
-  /** The end of that import, if it has a note. */
+  /** A restore's safety distance, the rest of an unfinished import, or only the move to the next granted range. */
+  readonly cause: "restore" | "import" | "nextRange";
+  /** The end of the import, if it has a note. */
   readonly end?: ListEnd | undefined;
   /** From this counter on, they were skipped to reach the next range, and are either expired or were never granted. */
   readonly movedFrom?: number | undefined;
@@ -147,7 +147,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     lastDay: undefined,
     recentDays: NO_DAYS,
     floorGeneration: 0,
-    hasEqualText: false,
+    hasPassedSpellings: false,
     lastIndex: 0,
     pooled: 0,
     gaps: 0,

@@ -112,7 +112,12 @@ export function decodeClosings(bytes: Uint8Array | undefined): readonly Closing[
 }
 
 export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array {
-  const stored = { ...series, segment: series.run, sealedSegments: series.sealedRuns };
+  const stored = {
+    ...series,
+    segment: series.run,
+    sealedSegments: series.sealedRuns,
+    hasEqualText: series.hasPassedSpellings,
+  };
   return StoredSeries.encode(stored as typeof stored & { recentDays: DayCount[] }, writer).finish();
 }
 
@@ -136,7 +141,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     lastDay: stored.lastDay,
     recentDays: stored.recentDays.length === 0 ? NO_DAYS : stored.recentDays,
     floorGeneration: stored.floorGeneration,
-    hasEqualText: stored.hasEqualText,
+    hasPassedSpellings: stored.hasEqualText,
     lastIndex: stored.lastIndex,
     pooled: stored.pooled,
     gaps: stored.gaps,

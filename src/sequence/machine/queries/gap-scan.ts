@@ -304,7 +304,11 @@ export class GapScan {
     const last = isBelowRuns ? hole.last : reached;
     if (Math.max(from, hole.first) > last) return;
     const passed = await this.#lives.skippedIn(series, { ...hole, last });
-    if (passed.length === 0 && !this.#hasUngranted(series, hole) && (await this.#lives.isOlder(series.prefix))) {
+    if (
+      passed.length === 0 &&
+      !this.#hasUngranted(series, hole) &&
+      (await this.#lives.mayHaveUnindexedResets(series.prefix))
+    ) {
       const skipped = skippedBefore(next, before ?? this.#start(series));
       if (skipped !== undefined) yield* skippedFrom(skipped, from);
     }

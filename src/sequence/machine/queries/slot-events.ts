@@ -23,7 +23,7 @@ export interface SlotEvent {
   /** The previous change of each slot that the command didn't draw for the first time. */
   readonly earlier: readonly LastChange[];
   /** The slots that the command skipped. */
-  readonly skipped: (SlotRange & DrawSkip) | undefined;
+  readonly skipped: (SlotRange & Pick<DrawSkip, "end">) | undefined;
 }
 
 export interface DrawnNumbers {

@@ -3,7 +3,7 @@ import { eachRow, type StateRange, type StateRow, type StateStore, scanRows } fr
 import { type CivilDate, parseCivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
 import type { ScopeValues } from "../../definition/template/template.js";
-import { IMPORT_REASON } from "../../draws/skips.js";
+import { SKIP_REASONS } from "../../draws/skip-records.js";
 import type { NumberSlot } from "../../format/parse.js";
 import { type Rules, rulesAt } from "../../levels.js";
 import type { AuditRecord, FoundNumber } from "../../query.js";
@@ -46,7 +46,7 @@ export interface SlotUse {
   readonly freeAt: number;
 }
 
-/** Slots that a command skipped, or granted too late. */
+/** Slots that a command skipped, or whose range it added after the counter had passed them. */
 export interface SkippedSlots extends SlotRange {
   readonly record: AuditRecord;
 }
@@ -55,7 +55,10 @@ export interface SkippedSlots extends SlotRange {
 const EPOCHS_MAX = 100;
 /** Only this many of a number's newest changes are shown. */
 const CHANGES_MAX = 200;
-/** In an ended epoch, a mark is found behind at most this many rows of other runs. */
+/**
+ * How many rows to search backwards for a slot's state in an ended epoch. An old fill of 10, 20 and 30 is stored under 10.
+ * If another run has 15, its row comes first on the way back from 30.
+ */
 const SPANNED_RUNS_MAX = 10;
 const BEFORE_ALL: ChangePosition = { index: 0, ordinal: 0 };
 const ROWS_PER_SCAN = 100;
@@ -84,8 +87,9 @@ export class SlotHistory {
   }
 
   /**
-   * Lists a slot's uses, oldest first. @param most keeps only this many of the newest @throws StorageFailure when the
-   * state cannot be read
+   * Lists a slot's uses, oldest first.
+   * @param most keeps only this many of the newest
+   * @throws StorageFailure when the state cannot be read
    */
   async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotUse[]> {
     const uses: SlotUse[] = [];
@@ -118,16 +122,16 @@ export class SlotHistory {
    */
   async skippedIn(series: Series, hole: NumberRange): Promise<readonly SkippedSlots[]> {
     const passed: SkippedSlots[] = [];
-    for (const { record, skipped, isOlderReset } of await this.#movesIn(series, hole)) {
+    for (const { record, skipped, isOldReset } of await this.#movesIn(series, hole)) {
       let { first } = hole;
-      if (isOlderReset) first = Math.max(first, skipped === undefined ? 0 : keepOtherSteps(passed, skipped, record));
+      if (isOldReset) first = Math.max(first, skipped === undefined ? 0 : mergeOldReset(passed, skipped, record));
       else if (record.kind === "reset") {
-        // Its record repeats what earlier resets skipped, so only the part above the old value is new.
+        // After number 4, resets to 10 and to 20 record 5-10 and 5-20. Only the part above the old value, 11-20, is new.
         const { oldValue = 0, newValue = 0 } = record;
         undoAbove(passed, Math.min(oldValue, newValue), record);
         first = Math.max(first, oldValue + 1);
       }
-      // Slots beyond the hole stay for now, so that a later reset is seen to go back over them.
+      // Resets to 20 and back to 10 leave the hole 5-10. Keep 5-20 for now, so that `undoAbove` sees the second one cut it.
       const slots = skipped && within(skipped, { first, last: skipped.last });
       const unused = (record.unused ?? []).flatMap((range) => within({ ...range, step: 1 }, hole) ?? []);
       const parts: readonly SkippedPart[] = slots === undefined ? unused : skippedParts(slots, record);
@@ -143,28 +147,28 @@ export class SlotHistory {
   }
 
   /**
-   * The record that explains skipped slots. A draw that skipped for an import didn't cause the gap: the import did. What is
-   * left once it has finished are the holes in its list.
+   * The record that explains skipped slots. If an import of 1 to 500 stops at 300, the next draw skips 301 to 500. That gap
+   * is the import's, not the draw's. Once 500 is imported, what remains are holes in the list, with the import's own reason.
    */
   async causeOf(series: Series, passing: AuditRecord): Promise<AuditRecord> {
     const end = (await this.#entries.at(positionOf(passing.messageId)))?.skipped?.end;
     const noting = end?.note && (await this.#entries.at(positionOf(end.note.messageId)))?.record;
     if (end === undefined || noting === undefined || passing.reason === EXPIRED_REASON) return passing;
     const isFinished = isImportedSlot(this.#machine.tables, series, end.counter);
-    return { ...noting, time: passing.time, ...(!isFinished && { reason: IMPORT_REASON }) };
+    return { ...noting, time: passing.time, ...(!isFinished && { reason: SKIP_REASONS.import }) };
   }
 
   /** Lists the commands that skipped slots of the hole or went back over them, oldest first. */
   async #movesIn(series: Series, hole: NumberRange) {
     const { prefix } = series;
-    const moves: (SlotEvent & { readonly isOlderReset?: true })[] = [];
+    const moves: (SlotEvent & { readonly isOldReset?: true })[] = [];
     const rows = await this.#slotRows(series, hole);
     for (const index of new Set(rows.map(({ value }) => StoredSlotIndex.decode(value).index))) {
       for (const event of await this.#entries.naming(index, prefix, "skipped", hole)) {
         const { kind, period, scopeKey, epoch } = event.record;
         if (period !== series.period || scopeKey !== series.scopeKey || epoch !== series.epoch) continue;
         if (kind !== "reset") moves.push(event);
-        else if (!this.#rulesOfEntry(prefix, index).indexesEveryReset) moves.push({ ...event, isOlderReset: true });
+        else if (!this.#rulesOfEntry(prefix, index).indexesEveryReset) moves.push({ ...event, isOldReset: true });
       }
     }
     const resets = { ...resetRange(series, hole.first), limit: ROWS_PER_SCAN };
@@ -208,16 +212,16 @@ export class SlotHistory {
   }
 
   /** Whether the sequence has records from before `indexesResets`, whose resets aren't indexed by slot. */
-  async isOlder(prefix: string): Promise<boolean> {
+  async mayHaveUnindexedResets(prefix: string): Promise<boolean> {
     const range = { ...auditRange(prefix, { first: 0, last: Number.MAX_SAFE_INTEGER - 1 }), limit: 1 };
     const [row] = await scanRows(this.#state, range);
     return row !== undefined && row.value.length === 0;
   }
 
   /**
-   * Lists the entries that may have drawn the slot first, ascending. Counters ascend within an epoch. An entry has only
-   * one row for a series, under the first number that it drew, even if a reset in that entry began a new epoch. So the
-   * last row before each epoch is a candidate too.
+   * Lists the entries that may have drawn the slot first, ascending. In each epoch, that is the entry of the last row up
+   * to the counter. But an old entry that drew 90, forced a reset to 0 and drew 1 has only one row, under 90 in the earlier
+   * epoch. So each epoch's last row is a candidate too.
    */
   async #entriesOf(prefix: string, { period, scopeKey, counter }: NumberSlot): Promise<readonly number[]> {
     const series = { prefix, period, scopeKey };
@@ -244,8 +248,8 @@ export class SlotHistory {
   }
 
   /**
-   * Lists the entry of the epoch's last row up to the counter. A reset that was undone leaves its row behind, and a batch may have
-   * drawn across it, so the row before a reset's is a candidate too.
+   * Lists the entry of the epoch's last row up to the counter. A reset that was undone leaves its row behind, say at 8.
+   * If a batch then draws 5 to 12, the last row up to 9 is the reset's. So the row before a reset's is a candidate too.
    */
   async #nearestEntries(
     series: Pick<Series, "prefix" | "period" | "scopeKey">,
@@ -295,7 +299,7 @@ export class SlotHistory {
       events.push(event);
       if (event.taking !== undefined) draws++;
       place = rangeWith(event.earlier, counter) ?? BEFORE_ALL;
-      // A draw that is also the last change has a mark only if there is more to record than "issued".
+      // The changes can lead back to the first draw itself, as for a reserved number. The caller has that one already.
       isFirst = event.taking !== undefined && place.index === 0;
     }
     if (isFirst) events.pop();
@@ -325,11 +329,12 @@ export class SlotHistory {
 }
 
 /**
- * Before `indexesEveryReset`, a reset's slot row could replace an earlier one. Its record repeats what the earlier resets
- * skipped, but with the step and start of its own time. If those have changed, the earlier slots that are still known stay.
+ * Before `indexesEveryReset`, a reset's slot row could replace an earlier one. So its record, which repeats what the
+ * earlier resets skipped, may be the only trace of them, and counts in full. But it uses the step of its own time: after a
+ * reset that skipped 5 to 10, one to 20 with a step of 2 records 6, 8, … 20. Then 5 to 10 stay, and it only adds 12 to 20.
  * @returns the first counter that the command adds
  */
-function keepOtherSteps(passed: SkippedSlots[], { first, step }: SlotRange, record: AuditRecord): number {
+function mergeOldReset(passed: SkippedSlots[], { first, step }: SlotRange, record: AuditRecord): number {
   const { oldValue = 0, newValue = 0 } = record;
   const before = passed.at(-1);
   if (before === undefined) return 0;
