@@ -58,6 +58,8 @@ export interface StateStore {
    * Until it is loaded, lookups go to the disk.
    */
   loadFilter(): void;
+  /** False while the key filter knows that no document's id is a UUID in capitals, on disk or in the overlay. */
+  readonly mayHaveCapitalUuids?: boolean;
   /** Overlay first, then a flush in flight, then disk (synchronously). */
   get(key: string): Uint8Array | undefined;
   put(key: string, value: Uint8Array): void;

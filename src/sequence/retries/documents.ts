@@ -30,7 +30,7 @@ export function currentRecord(
   rules: Rules,
 ): IdempotencyRecord | undefined {
   let current = own;
-  for (const text of otherCases(draw.documentRef, rules)) {
+  for (const text of otherCases(draw.documentRef, rules, state.mayHaveCapitalUuids())) {
     const other = state.documentDraw(draw.prefix, text);
     if (other === undefined) continue;
     const hasNumbers = (record: IdempotencyRecord) => !isForgotten(state, draw, toEarlierDraw(record), rules);

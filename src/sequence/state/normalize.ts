@@ -105,9 +105,9 @@ export function isSameDocument(one: string, other: string, rules: Rules): boolea
 }
 
 /** The spellings that a lookup tries after the exact one: a UUID in lower case, then in capitals. */
-export function otherCases(documentRef: string, rules: Rules): readonly string[] {
+export function otherCases(documentRef: string, rules: Rules, mayHaveCapitals = true): readonly string[] {
   const kinds = rules.uuidsIgnoreCase ? uuidDigits(documentRef) : 0;
-  if (!(kinds & UPPER)) return kinds & LOWER ? [documentRef.toUpperCase()] : NO_SPELLINGS;
+  if (!(kinds & UPPER)) return kinds & LOWER && mayHaveCapitals ? [documentRef.toUpperCase()] : NO_SPELLINGS;
   return kinds & LOWER ? [documentRef.toLowerCase(), documentRef.toUpperCase()] : [documentRef.toLowerCase()];
 }
 

@@ -131,6 +131,8 @@ export interface SequenceState {
   keyUsage(): KeyUsage;
   putKeyUsage(usage: KeyUsage): void;
   documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined;
+  /** If false, `documentDraw` finds no UUID in capitals. Nodes differ in this, so it may only save a lookup. */
+  mayHaveCapitalUuids(): boolean;
   putDocumentDraw(prefix: string, documentRef: string, record: IdempotencyRecord): void;
 
   /** The newest entry that set the cluster's time back, or 0. The times of later entries ascend. */

@@ -2,15 +2,18 @@ import { invariant } from "../../../lib/assert.js";
 import type { StateRange, StateView } from "../state-store.js";
 
 /** The rows of idempotency keys and of documents. Nearly every draw looks one up and doesn't find it. */
-const FILTERED_PREFIXES = ["m1/k/", "m1/r/"];
+const [KEYS, DOCUMENTS] = ["m1/k/", "m1/r/"];
+const FILTERED_PREFIXES = [KEYS, DOCUMENTS];
 
 /** The filter's size on a node: 16 bits for each of 16 million keys, at which one lookup in 750 still reaches the disk. */
 export const FILTER_BYTES = 32 * 1024 * 1024;
 
 /** A key sets one bit in each word of one block, so a lookup touches one cache line. */
 const BLOCK_WORDS = 8;
-/** A new UUID is looked up in both letter cases. They share a block, so the second lookup needs no access to main memory. */
+/** A new UUID may be looked up in both letter cases. They share a block, so the second lookup needs no access to main memory. */
 const LOWER_CASE_BIT = 0x20;
+const CAPITAL_A = 0x41;
+const UUID_LENGTH = 36;
 /** Rows read per turn of the event loop while the filter loads. */
 const PAGE_BYTES = 64 * 1024;
 
@@ -18,6 +21,20 @@ type OpenView = (range: Pick<StateRange, "gte" | "lt">) => StateView;
 
 function isFiltered(key: string): boolean {
   for (const prefix of FILTERED_PREFIXES) if (key.startsWith(prefix)) return true;
+  return false;
+}
+
+/**
+ * True for every key whose last part is a UUID in capitals, and for a few others. It only checks the length, one dash and the
+ * last letter, because every row that is written passes here.
+ */
+function endsInCapitalUuid(key: string): boolean {
+  const start = key.length - UUID_LENGTH;
+  if (start < 1 || key[start - 1] !== "/" || key[start + 8] !== "-") return false;
+  for (let at = key.length - 1; at >= start; at--) {
+    const code = key.charCodeAt(at);
+    if (code >= CAPITAL_A) return (code & LOWER_CASE_BIT) === 0;
+  }
   return false;
 }
 
@@ -79,6 +96,7 @@ export class KeyFilter {
   #keysAdded = 0;
   /** Deleted keys stay in a Bloom filter, so it is loaded again after this many additions. */
   #reloadAt = 0;
+  #hasSeenCapitalUuid = false;
 
   constructor(bytes: number) {
     this.#bytes = bytes;
@@ -89,6 +107,15 @@ export class KeyFilter {
     if (!isFiltered(key)) return false;
     if (this.#state === "unused") this.#state = "wanted";
     return this.#state === "complete" && this.#bloom?.visit(key, false) === false;
+  }
+
+  get mayHaveCapitalUuids(): boolean {
+    return this.#state !== "complete" || this.#hasSeenCapitalUuid;
+  }
+
+  /** Must see each key when it enters the overlay, since a lookup that is skipped would miss the overlay too. */
+  noteLetterCase(key: string): void {
+    this.#hasSeenCapitalUuid ||= endsInCapitalUuid(key) && key.startsWith(DOCUMENTS);
   }
 
   add(key: string): void {
@@ -133,7 +160,10 @@ export class KeyFilter {
       // After a failure all lookups go to the disk, which reports the damage to the caller that needs the row.
       if (failure !== undefined) this.close();
       if (this.#state !== "loading") return;
-      for (const { key } of rows) this.add(key);
+      for (const { key } of rows) {
+        this.noteLetterCase(key);
+        this.add(key);
+      }
       if (rows.length === 0) this.#views.shift()?.close();
       this.#loadPage();
     });

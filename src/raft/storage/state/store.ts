@@ -68,6 +68,10 @@ export class OverlayStateStore implements StateStore {
     return this.#flushing;
   }
 
+  get mayHaveCapitalUuids(): boolean {
+    return this.#filter.mayHaveCapitalUuids;
+  }
+
   loadFilter(): void {
     this.#filter.load((range) => this.openView(range));
   }
@@ -84,6 +88,7 @@ export class OverlayStateStore implements StateStore {
 
   put(key: string, value: Uint8Array): void {
     this.#checkChange(key);
+    this.#filter.noteLetterCase(key);
     this.#active.put(key, value);
   }
 

@@ -102,7 +102,7 @@ const POOLS_KEPT = 200;
 const FORMATS_KEPT = 256;
 const NOTHING = new Uint8Array(0);
 
-type Rows = Pick<StateStore, "get" | "put" | "delete">;
+type Rows = Pick<StateStore, "get" | "put" | "delete" | "mayHaveCapitalUuids">;
 
 /** All tenants share these two rows. */
 const [SUSPENDED, NOT_SUSPENDED] = [{ isSuspended: true }, { isSuspended: false }] as const;
@@ -453,6 +453,10 @@ export class SequenceTables implements SequenceState {
   documentDraw(prefix: string, documentRef: string): IdempotencyRecord | undefined {
     const bytes = this.#state.get(documentKey(prefix, documentRef));
     return bytes && decodeIdempotencyRecord(bytes);
+  }
+
+  mayHaveCapitalUuids(): boolean {
+    return this.#state.mayHaveCapitalUuids ?? true;
   }
 
   putDocumentDraw(prefix: string, documentRef: string, record: IdempotencyRecord): void {

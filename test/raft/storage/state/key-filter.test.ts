@@ -7,7 +7,11 @@ import type { StateBuilder } from "../../../../src/raft/storage/state-store.js";
 import { documentKey } from "../../../../src/sequence/machine/codec/row-keys.js";
 import { put, STORE_ID, textOf } from "../fixtures.js";
 
-const KEYS = Array.from({ length: 24 }, (_, n) => (n % 3 === 0 ? `m1/k//next/a/${n}` : documentKey("INV", `${n}`)));
+const CAPITAL_UUID = documentKey("INV", "A0000000-0000-4000-8000-000000000001");
+const KEYS = [
+  CAPITAL_UUID,
+  ...Array.from({ length: 24 }, (_, n) => (n % 3 === 0 ? `m1/k//next/a/${n}` : documentKey("INV", `${n}`))),
+];
 
 type Step =
   | { readonly kind: "put" | "delete" | "install"; readonly keys: readonly string[] }
@@ -42,6 +46,8 @@ class Model {
     else if ("loadsAtStart" in step) this.#crash(step.kind === "crashAfterWrite", step.loadsAtStart);
     const wrong = KEYS.find((key) => (this.#store.get(key) !== undefined) !== this.#present.has(key));
     if (wrong !== undefined) throw new Error(`${wrong} should be ${this.#present.has(wrong) ? "present" : "absent"}`);
+    if (this.#present.has(CAPITAL_UUID) && !this.#store.mayHaveCapitalUuids)
+      throw new Error("a UUID in capitals was missed");
   }
 
   #open(generation: number) {
@@ -149,6 +155,21 @@ t.test("a key filter preloaded at startup is used for the first lookup, unless a
     t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
     await store.close();
   }
+});
+
+t.test("the key filter notices any UUID in capitals, and none in lower case", async () => {
+  const property = fc.property(
+    fc.uuid().filter((id) => /[a-f]/.test(id)),
+    (id) => {
+      const filter = new KeyFilter(64);
+      filter.load(() => ({ next: (_, done) => done(undefined, []), close: () => {} }));
+      filter.noteLetterCase(documentKey("acme:INV", id));
+      const before = filter.mayHaveCapitalUuids;
+      filter.noteLetterCase(documentKey("acme:INV", id.toUpperCase()));
+      return !before && filter.mayHaveCapitalUuids;
+    },
+  );
+  fc.assert(property);
 });
 
 t.test("at 16 bits per key, the false positive rate is below 1 in 500, and deleted keys are dropped", async (t) => {
