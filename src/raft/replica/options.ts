@@ -165,6 +165,8 @@ export const LIMITS = {
   digestsKept: 256,
   /** How long callers wait for a majority to confirm this node's state, before they are rejected. */
   doubtPauseMs: 1_000,
+  /** How long a voter that could break a tie waits before it asks for another digest of the rows. */
+  tieBreakRetryMs: 10_000,
   /** The rate limit for hashing rows in the background. */
   rowsDigestBytesPerSecond: 16_777_216,
   /** Draws wait while a page of rows is decoded and hashed. */

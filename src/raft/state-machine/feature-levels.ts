@@ -23,6 +23,8 @@ export const LOG_LEVELS = {
   linksDigest: 9,
   /** Digests of all rows get rarer as the log grows (replica/health/rows-digest.ts). */
   rarerRowsDigests: 12,
+  /** While digests of the rows are tied, each registration starts a new one (replica/health/README.md). */
+  tieBreakingDigests: 13,
 } as const;
 
 export function logSupports(level: number, feature: keyof typeof LOG_LEVELS): boolean {

@@ -68,6 +68,8 @@ type Parts = readonly [TaggedCommand, ...TaggedCommand[]];
  * machines and the journal. Its only inputs are entries.
  */
 export class ReplicatedState {
+  /** The newest entry with a registration, even a repeated one, that this process has applied. */
+  registrationIndex: LogIndex = 0;
   readonly #state: StateStore;
   readonly #machines: ReadonlyMap<number, Machine>;
   readonly #newestLevel: number;
@@ -369,6 +371,7 @@ export class ReplicatedState {
     const { configuration, sessions } = this.#header;
     // Before the first configuration there are no members to check against; no cluster has registrations there.
     if (configuration !== undefined && !isMemberStore(configuration.members, registration)) return NOTHING;
+    this.registrationIndex = index;
     const session = sessions.register({ index, ...registration });
     if (registration.nonce === own.nonce) own.registered(session);
     return session === index ? ACTED : NOTHING;

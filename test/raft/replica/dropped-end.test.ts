@@ -380,3 +380,11 @@ t.test("an election that had to wait for a late status goes ahead as soon as tha
     t.ok(hasLeader(cluster), `late: ${late}`);
   }
 });
+
+t.test("a flagged node names the missing voter even while its archive keeps callers out", async (t) => {
+  const { cluster, flagged, lagging, holder } = await loseLastDraw("torn");
+  await start(flagged, ...lagging);
+  flagged.replica?.setGate("archive", { scope: "writes", reason: "It has not caught up.", isStale: true });
+  cluster.time.advance(1000);
+  t.match(reasonOf(flagged), new RegExp(`Start node ${holder.id}.* It has not caught up`));
+});

@@ -88,7 +88,11 @@ export class Health implements ApplyObserver {
 
   applied(entry: AppliedEntry): boolean {
     this.#check.applied(entry.index);
-    return this.#rows.isDue(entry);
+    return this.#rows.isDue(entry, this.#check);
+  }
+
+  digestRequestDue(now: number): boolean {
+    return this.#rows.requestDue(now, this.#check);
   }
 
   flushing(): void {
@@ -268,8 +272,11 @@ export class Health implements ApplyObserver {
     if (this.#remedy !== "") return `${this.#lostMajorityReason()} ${this.#remedy}`;
     const { core, reason } = this.#membership;
     if (reason !== "" || core === undefined) return reason;
-    if (gate.rejection !== "") return gate.rejection;
-    if (core.leader === undefined && !isHandover(core)) return this.#noLeaderReason(core);
+    const noLeader = core.leader === undefined && !isHandover(core) ? this.#noLeaderReason(core) : "";
+    // What prevents an election comes first: without a leader, a node can't catch up with its archive, for example.
+    if (gate.rejection !== "")
+      return noLeader === NO_LEADER ? gate.rejection : `${noLeader} ${gate.rejection}`.trimStart();
+    if (noLeader !== "") return noLeader;
     // A voter would start an election, but a learner keeps naming its last leader.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id))
       return "The node has not heard from the leader recently.";

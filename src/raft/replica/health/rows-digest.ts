@@ -8,12 +8,15 @@ import type { ReplicaContext } from "../lifecycle.js";
 import { DEFAULTS, LIMITS } from "../options.js";
 import type { AppliedEntry } from "../storage/applier.js";
 import { ByteRateLimiter } from "../timers.js";
+import type { StateCheck } from "./state-check.js";
 
 /** The journal is skipped: it is a hash chain, and the entries digest already covers its head. */
 const JOURNAL = { gte: "j/", lt: "j0" } as const;
 /** Keys are printable ASCII. */
 const [FIRST_KEY, AFTER_LAST_KEY] = ['"', "\x7f"];
 const HASH_BYTES = 16;
+
+type Tie = Pick<StateCheck, "isTied" | "canBreakTie">;
 
 interface Range {
   readonly gte: string;
@@ -29,6 +32,8 @@ export class RowsDigest {
   readonly #local: readonly Range[];
   #views: StateView[] = [];
   #isStopped = false;
+  /** When this node last hashed or asked for a digest, in monotonic ms. */
+  #busyAt = Number.NEGATIVE_INFINITY;
 
   constructor(context: ReplicaContext, taken: (digest: StateDigest) => void) {
     this.#context = context;
@@ -38,11 +43,25 @@ export class RowsDigest {
   }
 
   /** Whether every node hashes its rows at this entry. One that is still hashing earlier rows skips it. */
-  isDue({ index, previousTime }: AppliedEntry): boolean {
+  isDue({ index, previousTime }: AppliedEntry, tie: Tie): boolean {
     const { options, replicated } = this.#context;
     const interval = options.rowsDigestIntervalEntries;
     const isCounted = interval === undefined ? isScheduled(index, replicated.level) : index % interval === 0;
-    return (isCounted || isNextDay(previousTime, replicated.time)) && this.#views.length === 0;
+    const breaksTie = index === replicated.registrationIndex && this.#breaksTies && (tie.isTied || tie.canBreakTie);
+    return (isCounted || breaksTie || isNextDay(previousTime, replicated.time)) && this.#views.length === 0;
+  }
+
+  /** If an older version sat out, this node could only differ from the wrong one, and would stop serving too. */
+  get #breaksTies(): boolean {
+    return logSupports(this.#context.replicated.level, "tieBreakingDigests");
+  }
+
+  /** Whether this node should repeat its registration now, so that it and the tied nodes hash their rows at that entry. */
+  requestDue(now: number, tie: Tie): boolean {
+    if (this.#views.length > 0) this.#busyAt = now;
+    if (now - this.#busyAt < LIMITS.tieBreakRetryMs || !tie.canBreakTie || !this.#breaksTies) return false;
+    this.#busyAt = now;
+    return true;
   }
 
   /** The state store holds exactly the state at `index`, with no flush in flight. */

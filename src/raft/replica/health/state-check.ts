@@ -53,6 +53,8 @@ export class StateCheck {
   readonly #newestKept: Partial<Record<Kind, Digest>> = {};
   readonly #undecided: Record<Kind, readonly Difference[]> = { entries: [], rows: [] };
   readonly #outPeers = new Set<NodeId>();
+  /** The newest digest of the rows of each peer that may be tied: it isn't ready, and that digest isn't confirmed. */
+  readonly #unconfirmedRows = new Map<NodeId, Digest>();
   /** When the current doubt began, in monotonic ms. */
   #doubtSince: number | undefined;
   /** The reason that the gate was last closed with; "" while it is open. */
@@ -149,7 +151,7 @@ export class StateCheck {
   }
 
   /** Compares a member's digests. */
-  heard(peer: NodeId, { stateDigest, rowsDigest, stateReport }: PeerStatus): void {
+  heard(peer: NodeId, { stateDigest, rowsDigest, stateReport, ready }: PeerStatus): void {
     if (stateReport?.out === true) this.#outPeers.add(peer);
     else this.#outPeers.delete(peer);
     const compare = (what: Kind, digest: StateDigest | undefined) => {
@@ -163,6 +165,9 @@ export class StateCheck {
     compare("entries", stateDigest);
     compare("entries", stateReport?.applied);
     compare("rows", rowsDigest);
+    if (!ready && rowsDigest && stateReport?.out === false && stateReport.rows.confirmedIndex < rowsDigest.index) {
+      this.#unconfirmedRows.set(peer, { index: rowsDigest.index, hash: toHex(rowsDigest.hash) });
+    } else this.#unconfirmedRows.delete(peer);
     this.judge();
   }
 
@@ -170,6 +175,26 @@ export class StateCheck {
   retain(members: readonly NodeId[]): void {
     for (const what of KINDS) this.#comparisons[what].retain(members);
     for (const peer of this.#outPeers) if (!members.includes(peer)) this.#outPeers.delete(peer);
+    for (const peer of this.#unconfirmedRows.keys()) if (!members.includes(peer)) this.#unconfirmedRows.delete(peer);
+  }
+
+  /** This node's rows differ from another voter's, and no majority has decided. */
+  get isTied(): boolean {
+    return !this.isOut && this.#undecided.rows.length > 0;
+  }
+
+  /** Two other voters are tied over a digest of the rows that this node missed, and its own would count. */
+  get canBreakTie(): boolean {
+    if (this.#unconfirmedRows.size < 2 || this.isOut) return false;
+    const { self, voters, copiedIndex } = this.#electorate("rows");
+    if (!voters.includes(self) || copiedIndex > 0) return false;
+    const { confirmedIndex } = this.#comparisons.rows.confirmation;
+    const { applied } = this.#context.replicated;
+    const open = voters
+      .flatMap((voter) => this.#unconfirmedRows.get(voter) ?? [])
+      .filter(({ index }) => index > confirmedIndex && index <= applied.index);
+    // Their indexes may differ too: one may have hashed at a registration that the other applied before it knew of the tie.
+    return open.some(({ hash }) => hash !== open[0]?.hash) && open.some(({ index }) => !this.#kept.rows.has(index));
   }
 
   #electorate(what: Kind): Electorate {

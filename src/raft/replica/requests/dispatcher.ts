@@ -332,6 +332,7 @@ export class SessionKeeper {
   readonly #group: Uint8Array;
   readonly #repeatMs: number;
   #session = 0;
+  #isRepeatDue = false;
   #sentAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: {
@@ -383,9 +384,15 @@ export class SessionKeeper {
     this.#sentAt = Number.NEGATIVE_INFINITY;
   }
 
+  /** Sends the registration again, although its session is open. Apply ignores such a repeat. */
+  repeatOnce(): void {
+    this.#isRepeatDue = true;
+  }
+
   /** The encoded group to send now; undefined if there is a session, or a registration is in flight. */
   registrationDue(now: number): Uint8Array | undefined {
-    if (this.#session !== 0 || now - this.#sentAt < this.#repeatMs) return undefined;
+    if ((this.#session !== 0 && !this.#isRepeatDue) || now - this.#sentAt < this.#repeatMs) return undefined;
+    this.#isRepeatDue = false;
     this.#sentAt = now;
     return this.#group;
   }

@@ -10,7 +10,7 @@ import { Dispatcher, SessionKeeper } from "./dispatcher.js";
 import { Proposals, type ProposedCommand, type Waiter } from "./proposals.js";
 import { Reads, type ReadWaiter } from "./reads.js";
 
-type HealthChecks = Pick<Health, "commandFailed" | "forbidsStamp">;
+type HealthChecks = Pick<Health, "commandFailed" | "digestRequestDue" | "forbidsStamp">;
 
 /** Carries commands and reads from their callers to the log and back, as far as the gate allows. */
 export class Requests {
@@ -200,6 +200,7 @@ export class Requests {
     const { core } = this.#membership;
     this.#proposals.expire(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
     this.#reads.expire(now);
+    if (this.hasSession && this.#health.digestRequestDue(now)) this.#sessions.repeatOnce();
   }
 
   failAll(reason: string): void {
