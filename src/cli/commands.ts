@@ -11,6 +11,7 @@ import { verifyCommand } from "./audit/verify.js";
 import { clockCommand } from "./cluster/clock.js";
 import { keysCommand } from "./cluster/keys.js";
 import { membersCommand } from "./cluster/members.js";
+import { changeSettingsCommand } from "./cluster/settings.js";
 import { completionCommand } from "./completion/completion.js";
 import { giveUpImportCommand } from "./import/give-up.js";
 import { loadLazyCommands } from "./lazy-commands.js";
@@ -63,6 +64,7 @@ export async function folioProgram(version: string, args: readonly string[]): Pr
     membersCommand(),
     keysCommand(),
     clockCommand(),
+    changeSettingsCommand(),
     endSkippingCommand(),
     demoCommand(),
     completionCommand(),

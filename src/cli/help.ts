@@ -22,7 +22,7 @@ More commands:
   Sequences  apply, tenants, reset, import, give-up-import, reconcile
   Closing    report, close, periods, summary, correct-date
   Auditing   audit, events, validate, export, checkpoints, verify
-  Nodes      node, keys, certs, clock, repair, debug
+  Nodes      node, keys, certs, clock, change-settings, repair, debug
   Recovery   backup, archive, restore, recover, end-skipping, start-afresh
   Other      stock, demo, completion
 

@@ -5,6 +5,7 @@ export const DECLARED_ROUTES = {
   addMember: "POST /cluster/members",
   addTenant: "POST /tenants/:tenant",
   changeKey: "POST /keys/:name",
+  changeSettings: "POST /cluster/settings",
   closePeriod: "POST /periods/:prefix/close",
   confirm: "POST /confirm",
   confirmReservation: "POST /reservations/:id/confirm",

@@ -42,6 +42,7 @@ export const CLUSTER_KINDS = [
   "restoreNoted",
   "skippingEnded",
   "tenantChanged",
+  "settingsChanged",
   COMMAND_FAILED,
 ] as const satisfies readonly AuditKind[];
 

@@ -2,6 +2,7 @@ import { invariant } from "../lib/assert.js";
 import type { CommandContext } from "./apply-context.js";
 import type { AuditFields, CommandKind, CommandMessage } from "./command-kind.js";
 import { CHANGE_KEY } from "./commands/change-key.js";
+import { CHANGE_SETTINGS } from "./commands/change-settings.js";
 import { CHANGE_TENANT } from "./commands/change-tenant.js";
 import { CLOSE_PERIOD } from "./commands/close-period.js";
 import { CONFIGURE } from "./commands/configure.js";
@@ -66,6 +67,7 @@ export const COMMANDS = {
   explain: EXPLAIN,
   correctDate: CORRECT_DATE,
   changeTenant: CHANGE_TENANT,
+  changeSettings: CHANGE_SETTINGS,
 } satisfies { readonly [Name in CommandMessage["$case"]]: KindNamed<Name> };
 
 /** Checks that a command kind is listed under its own name. */

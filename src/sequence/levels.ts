@@ -141,6 +141,9 @@ const SINCE = {
   recordsListEnds: 12,
   /** A definition can list its granted ranges (draws/ranges.ts). */
   ranges: 12,
+
+  /** An administrator can change AUTO_CREATE and IDEMPOTENCY_KEYS_MAX. */
+  settingsChanges: 13,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -261,6 +261,8 @@ export const MESSAGES = {
   keyNeedsSite: "the API key {name} is restricted to site {sites}, but the request has no site",
   keyOtherSite: "the API key {name} is restricted to site {sites}, and can't change site {site}",
   invalidRetention: "the retention of idempotency keys must be between 1 millisecond and 366 days",
+  keysMaxInUse: "idempotency_keys_max must be above the number of keys in use, which is {count}, or every new key would be rejected",
+  notSeeded: "the cluster is still being created: try again",
   invalidKeysMax: "idempotencyKeysMax must be an integer from 0 to {max}",
   futureBackup: "log entry {index} doesn't exist yet, so this is not a backup of this cluster",
 } as const;

@@ -62,8 +62,14 @@ const FOCUSED = [
   "promised-rest",
 ];
 
+function familyOf(bug: string) {
+  if (bug.startsWith("range-")) return "ranges";
+  if (bug.startsWith("settings-")) return "settings";
+  return FOCUSED.includes(bug) ? "focused" : "general";
+}
+
 for (const mutant of RULE_MUTANTS) {
-  const family = mutant.bug.startsWith("range-") ? "ranges" : FOCUSED.includes(mutant.bug) ? "focused" : "general";
+  const family = familyOf(mutant.bug);
   t.test(`the model-based test fails when ${mutant.name}`, async (t) => {
     let life = FROM[mutant.bug] ?? 0;
     const failure = await withMutatedModule(mutant, "test/sequence/model/run.js", (mutated: ModelModule) =>

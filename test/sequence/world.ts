@@ -19,6 +19,7 @@ import type {
   ScopeValues,
   Void,
 } from "../../src/sequence/command.js";
+import type { ChangeSettings } from "../../src/sequence/commands/change-settings.js";
 import type { DefinitionChange } from "../../src/sequence/definition/definition.js";
 import { numberRenderer } from "../../src/sequence/format/render.js";
 import { encodeCommand } from "../../src/sequence/machine/codec/commands.js";
@@ -329,4 +330,8 @@ export class World {
   #open(): StateStore {
     return openMemoryStateStore({ disk: this.#disk, nodeId: 1, storeId: "0".repeat(32) });
   }
+}
+
+export function changeSettings(settings: Pick<ChangeSettings, "autoCreate" | "idempotencyKeysMax">): ChangeSettings {
+  return { kind: "changeSettings", provenance: NOBODY, ...settings, reason: "growth" };
 }

@@ -28,7 +28,7 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
     const failure = await playLives({
       seed,
       count: LIVES_PER_SEED,
-      family: seed % 8 === 0 ? "ranges" : seed % 8 === 4 ? "focused" : "general",
+      family: familyOf(seed),
       shrinks: true,
       onLife: ({ books }) => {
         total.lives++;
@@ -45,4 +45,10 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
   print(`seeds ${first} to ${last}: ${total.lives} lives, ${total.commands} commands, ${total.failures} failed`);
   print(`${total.open} of ${total.verdicts} verdicts accepted either outcome`);
   return total.failures === 0 ? 0 : 1;
+}
+
+function familyOf(seed: number) {
+  if (seed % 8 === 0) return "ranges";
+  if (seed % 8 === 4) return "focused";
+  return seed % 16 === 2 ? "settings" : "general";
 }

@@ -147,6 +147,8 @@ export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   new_value: "The new counter value; the next number drawn is this value plus the sequence's step",
   set_to: "Same as new_value",
   force: "Proceed even if issued numbers could be issued again",
+  auto_create: "Whether the first draw of an unknown prefix creates its sequence",
+  idempotency_keys_max: "How many idempotency keys are remembered; more than are in use",
   expected_version: "Proceed only if the definition's current version matches this value",
   create_if_not_exists: "Create the sequence if it doesn't exist",
   mode: "soft: only administrators can draw; hard: closed to all callers, permanently; open: all callers can draw again",

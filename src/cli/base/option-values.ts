@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "commander";
+import { KEYS_MAX } from "../../sequence/state/settings.js";
 
 /** Parsers for option and argument values. They reject input that the server might misinterpret. */
 
@@ -32,6 +33,10 @@ export function nodeId(text: string): number {
 
 export function days(text: string): number {
   return integer(text, 1, 3650);
+}
+
+export function keysMax(text: string): number {
+  return integer(text, 1, KEYS_MAX);
 }
 
 export function safetyDistance(text: string): number {

@@ -39,6 +39,7 @@ export const CSV_COLUMNS = {
   closing: ["message", "period", "mode", "first_day", "last_day"],
   correctedDate: ["full_number", "old_document_date", "document_date", "changed", "warnings"],
   key: ["name", "role", "prefixes", "sites", "calls_per_minute", "key", "warning"],
+  settingsChanged: ["message", "auto_create", "idempotency_keys_max"],
   clock: ["message", "previous_time", "time"],
   backup: [
     ...["file", "server", "cluster_id", "node_id", "index", "term", "time", "version", "rows", "bytes"],

@@ -57,6 +57,8 @@ export function describeAction(record: AuditEntry): string {
       return "cluster restored";
     case "skippingEnded":
       return "new series no longer skip the restore's safety distance";
+    case "settingsChanged":
+      return "cluster settings changed";
     case "clockSetBack":
       return "clock set back";
     default:

@@ -11,6 +11,9 @@ export interface Settings {
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
   readonly zoneTransitions: readonly ZoneTransition[];
+  /** When ChangeSettings last set each value, ms; absent while it is the seed's. */
+  readonly autoCreateChangedAt?: number | undefined;
+  readonly idempotencyKeysMaxChangedAt?: number | undefined;
 }
 
 export const RETENTION_MS_MAX = 366 * 24 * HOUR_MS;

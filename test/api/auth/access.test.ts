@@ -26,6 +26,7 @@ const ADMIN_CALLS: readonly InjectOptions[] = [
   { method: "POST", url: "/api/v1/cluster/members/4/trust" },
   { method: "DELETE", url: "/api/v1/cluster/members/4" },
   { method: "POST", url: "/api/v1/cluster/leader", payload: {} },
+  { method: "POST", url: "/api/v1/cluster/settings", payload: { auto_create: true, reason: "x" } },
   { method: "POST", url: "/api/v1/cluster/clock", payload: { reason: "x" } },
   { url: "/api/v1/cluster/backup" },
 ];

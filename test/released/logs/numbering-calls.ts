@@ -535,6 +535,8 @@ export class NumberingCalls {
       { ...settings, provenance },
       { ...settings, provenance, ...FAR_EAST },
       { kind: "setClockBack", provenance, reason: "the clocks ran fast" },
+      { kind: "changeSettings", provenance, autoCreate: random.chance(0.7), reason: "typos" },
+      { kind: "changeSettings", provenance, idempotencyKeysMax: random.pick([1, 5, 1000]), reason: "growth" },
       { kind: "noteBackup", provenance, index: 1, bytes: 1 },
       { kind: "noteMember", provenance, action: "promote", nodeId: 4, address: "" },
       { kind: "noteRestore", provenance, predecessors: ["old"], skip, reason: "a restore" },

@@ -119,6 +119,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     keepsDeleted: optional(flag),
   }),
   delete: fc.record({ prefix, reason: text, force: flag, expectedVersion: optional(number) }),
+  changeSettings: fc.record({ autoCreate: optional(flag), idempotencyKeysMax: optional(number), reason: text }),
   setClockBack: fc.record({ reason: text }),
   reserve: fc.record({
     prefix,

@@ -12,6 +12,7 @@ import { DAY_MS, periodName } from "./ledger/calendar.js";
 import { lacksScope, numberFormat, scopeName } from "./ledger/formats.js";
 import {
   CHANGES,
+  CLUSTER_SETTINGS,
   COUNTING,
   FAR_EAST_ZONE,
   FIELDS,
@@ -321,7 +322,7 @@ const TENANT_STEPS = {
   delete: { ...SEQUENCE_STEPS.delete, weight: 2 },
 };
 
-/** Only the lives of focused-lives.ts have these. */
+/** Only the lives of focused-lives.ts and settings-lives.ts have these. */
 export const FOCUSED_STEPS = {
   limit: kind(1, { change: pick(...LIMITS), ifAbsent: pick(false), version }, configureOf),
   importForDrawn: kind(2, { back: recent }, ({ back }, fields, scene) =>
@@ -330,6 +331,7 @@ export const FOCUSED_STEPS = {
   giveUpImport: kind(6, { back: recent, isStale: rarely(false, true) }, ({ back, isStale }, fields, scene) =>
     giveUpImport(scene, requestOf(fields, scene), back, isStale),
   ),
+  changeSettings: kind(16, CLUSTER_SETTINGS, (settings) => build.changeSettings(settings)),
 };
 const ALL_STEPS: typeof STEPS = { ...STEPS, ...TENANT_STEPS, ...FOCUSED_STEPS };
 

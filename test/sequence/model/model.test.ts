@@ -10,6 +10,7 @@ import { CHANGES, FORMATS, PROFILED, RANGE_LISTS, SHARING } from "./values.js";
 const LIVES = 40;
 const RANGE_LIVES = 10;
 const FOCUSED_LIVES = 16;
+const SETTINGS_LIVES = 6;
 
 /** What the lives did successfully: the kinds of commands and queries, and whether any went through REST. */
 const produced = new Set<string>();
@@ -41,6 +42,13 @@ t.test("histories with UUIDs, unfinished imports, check digits and limits match 
 
 t.test("histories of sequences with granted ranges match the reference model", async (t) => {
   t.equal(await playLives({ seed: 1, count: RANGE_LIVES, family: "ranges", shrinks: true }), undefined);
+});
+
+t.test("histories in which the cluster's settings change match the reference model", async (t) => {
+  t.equal(
+    await playLives({ seed: 1, count: SETTINGS_LIVES, family: "settings", shrinks: true, onLife: note }),
+    undefined,
+  );
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {

@@ -7,6 +7,13 @@ function mutant(bug: string, name: string, file: string, find: string, replace: 
 /** Faults that the numbering rules once had, and others that they could have. The model must find each. */
 export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
+    "settings-no-room",
+    "the maximum of keys is lowered to the number in use",
+    "commands/change-settings",
+    "wanted > count",
+    "wanted >= count",
+  ),
+  mutant(
     "redated-key",
     "a key looks for its document's numbers in the period of the retry's date",
     "retries/keys",

@@ -130,6 +130,8 @@ function importRequest(given: Extract<Command, { readonly kind: "takeOver" }>, b
   const sequence = books.sequenceOrNew(prefix);
   const { settings, version } = sequence;
   const date = given.documentDate || books.today(sequence);
+  // This request names no ends, but a retry may repeat a command from before the life used REST.
+  if (given.ends !== undefined) return undefined;
   if (behind !== undefined || !isDate(date) || lacksScope(settings, given.scope)) return undefined;
   const isDateAssumed = given.isDateAssumed || given.documentDate === "";
   const documentDate = isDateAssumed ? lastDayLike(settings, date) : date;

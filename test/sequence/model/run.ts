@@ -5,6 +5,7 @@ import { type Life, lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 import { rangeLives } from "./range-lives.js";
 import { RestDriver } from "./rest.js";
+import { settingsLives } from "./settings-lives.js";
 
 /** About two in three lives start at an older level, which rises in the middle. */
 const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 12, 11, 10, 9, 8, 7, 6, 5, 3];
@@ -13,7 +14,7 @@ const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 12, 11, 
 const REST = new RestDriver();
 
 /** A new step reshuffles all lives of its family, including those in which the mutants are known to show. */
-const FAMILIES = { general: lives, focused: focusedLives, ranges: rangeLives };
+const FAMILIES = { general: lives, focused: focusedLives, ranges: rangeLives, settings: settingsLives };
 export type Family = keyof typeof FAMILIES;
 
 export interface LivesOptions {

@@ -176,3 +176,9 @@ export const RANGE_CHANGES: readonly DefinitionChange[] = [
   { template: "{PREFIX}{YYYY}-{SEQ:3}", resetRule: "yearly" },
   { resetRule: "never" },
 ];
+
+/** The maximums are near the number of keys that a short life uses. */
+export const CLUSTER_SETTINGS = {
+  autoCreate: pick(undefined, true, false),
+  idempotencyKeysMax: pick(undefined, 1, 2, 3, 4, 6, 1000, 1000),
+};

@@ -22,7 +22,7 @@ import {
 } from "./books.js";
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { judgeConfigure } from "./definitions.js";
-import { judgeDraw, judgeReserve } from "./draws.js";
+import { judgeDraw, judgeReserve, keysInUse } from "./draws.js";
 import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
 import { judgeGiveUp, judgeImport } from "./imports.js";
 import {
@@ -64,6 +64,7 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
   delete: judgeDelete,
   closePeriod: judgeClosePeriod,
   seedSettings: judgeSeed,
+  changeSettings: judgeSettings,
   explain: judgeExplain,
   changeKey: judgeKey,
   changeTenant: (books, call) => {
@@ -146,6 +147,21 @@ function judgeSeed(books: Books, call: CallOf<"seedSettings">): void {
   const must: Reasons = { "VALIDATION_ERROR: keys would never be remembered": retentionMs < 1 };
   if (!books.wasAccepted(call, must) || books.cluster.isSeeded) return;
   books.cluster = { isSeeded: true, autoCreate, retentionMs, keysMax, timeZone };
+}
+
+function judgeSettings(books: Books, call: CallOf<"changeSettings">): void {
+  const { cluster } = books;
+  const { autoCreate = cluster.autoCreate, idempotencyKeysMax: keysMax = cluster.keysMax } = call.command;
+  const keys = keysInUse(books);
+  const isFilledBy = ({ length }: typeof keys) => keysMax < cluster.keysMax && keysMax <= length;
+  const must: Reasons = {
+    "NOT_EXECUTED: the cluster has no settings yet": !cluster.isSeeded,
+    "CONFLICT: the keys in use leave no room": isFilledBy(keys.filter(({ isUncertain }) => !isUncertain)),
+  };
+  if (!books.wasAccepted(call, must, { "CONFLICT: an older level's keys may leave no room": isFilledBy(keys) })) return;
+  expectSame(call, "previous AUTO_CREATE", Object(call.result).previousAutoCreate, cluster.autoCreate);
+  expectSame(call, "previous maximum", Object(call.result).previousIdempotencyKeysMax, cluster.keysMax);
+  books.cluster = { ...cluster, autoCreate, keysMax };
 }
 
 function judgeKey(books: Books, call: CallOf<"changeKey">): void {

@@ -21,6 +21,11 @@ const HOUR_MS = 3_600_000;
 
 const hourOf = (time: number) => time - (time % HOUR_MS);
 
+/** The keys that count towards the limit. Those that expired in the current hour still do. */
+export function keysInUse({ countedKeys, steadyTime }: Books): readonly KeyUse[] {
+  return [...countedKeys].filter(({ expiresAt }) => hourOf(expiresAt) >= hourOf(steadyTime));
+}
+
 /** What the ledger knows about a call's idempotency key. */
 export class Key {
   readonly #books: Books;
@@ -91,15 +96,9 @@ export class Key {
     return this.#lane !== undefined && this.#books.level >= LANE_LEVEL;
   }
 
-  /** The keys that count towards the limit. Those that expired in the current hour still do. */
-  get #counted(): readonly KeyUse[] {
-    const { countedKeys, steadyTime } = this.#books;
-    return [...countedKeys].filter(({ expiresAt }) => hourOf(expiresAt) >= hourOf(steadyTime));
-  }
-
   /** Whether the key needs room, and there is none. */
   get #lacksRoom(): "yes" | "no" | "maybe" {
-    const counted = this.#counted;
+    const counted = keysInUse(this.#books);
     const { keysMax } = this.#books.cluster;
     if (!this.isGiven || counted.length < keysMax) return "no";
     if (this.isUncertain) return "maybe";

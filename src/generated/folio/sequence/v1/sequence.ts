@@ -30,6 +30,7 @@ export interface Command {
     | { $case: "endSkipping"; value: EndSkipping }
     | { $case: "explain"; value: Explain }
     | { $case: "changeTenant"; value: ChangeTenant }
+    | { $case: "changeSettings"; value: ChangeSettings }
     | undefined;
 }
 
@@ -429,6 +430,13 @@ export interface KeyLimits {
   callsPerMinute: number;
 }
 
+/** Level 13: changes settings of the cluster. An absent one keeps its value. */
+export interface ChangeSettings {
+  autoCreate?: boolean | undefined;
+  idempotencyKeysMax?: number | undefined;
+  reason: string;
+}
+
 /** A command's result, as the journal stores it. */
 export interface Result {
   body:
@@ -454,7 +462,13 @@ export interface Result {
     | { $case: "skippingEnded"; value: SkippingEnded }
     | { $case: "explained"; value: Explained }
     | { $case: "tenantChanged"; value: TenantChanged }
+    | { $case: "settingsChanged"; value: SettingsChanged }
     | undefined;
+}
+
+export interface SettingsChanged {
+  previousAutoCreate: boolean;
+  previousIdempotencyKeysMax: number;
 }
 
 export interface Range {
@@ -1030,6 +1044,9 @@ export interface StoredSettings {
   idempotencyKeysMax: number;
   timeZone: string;
   zoneTransitions: ZoneTransition[];
+  /** Level 13: when ChangeSettings last set each value, ms since the epoch. */
+  autoCreateChangedAt?: number | undefined;
+  idempotencyKeysMaxChangedAt?: number | undefined;
 }
 
 /** All clients that have API keys, with their keys. */
@@ -1279,6 +1296,9 @@ export const Command: MessageFns<Command> = {
       case "changeTenant":
         ChangeTenant.encode(message.body.value, writer.uint32(1122).fork()).join();
         break;
+      case "changeSettings":
+        ChangeSettings.encode(message.body.value, writer.uint32(1202).fork()).join();
+        break;
     }
     return writer;
   },
@@ -1470,6 +1490,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "changeTenant", value: ChangeTenant.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.body = { $case: "changeSettings", value: ChangeSettings.decode(reader, reader.uint32()) };
             continue;
           }
         }
@@ -4841,6 +4869,74 @@ export const KeyLimits: MessageFns<KeyLimits> = {
   },
 };
 
+function createBaseChangeSettings(): ChangeSettings {
+  return { autoCreate: undefined, idempotencyKeysMax: undefined, reason: "" };
+}
+
+export const ChangeSettings: MessageFns<ChangeSettings> = {
+  encode(message: ChangeSettings, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.autoCreate !== undefined) {
+      writer.uint32(8).bool(message.autoCreate);
+    }
+    if (message.idempotencyKeysMax !== undefined) {
+      writer.uint32(16).uint64(message.idempotencyKeysMax);
+    }
+    if (message.reason !== "") {
+      writer.uint32(26).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangeSettings {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangeSettings();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.autoCreate = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.idempotencyKeysMax = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseResult(): Result {
   return { body: undefined };
 }
@@ -4913,6 +5009,9 @@ export const Result: MessageFns<Result> = {
         break;
       case "tenantChanged":
         TenantChanged.encode(message.body.value, writer.uint32(1122).fork()).join();
+        break;
+      case "settingsChanged":
+        SettingsChanged.encode(message.body.value, writer.uint32(1202).fork()).join();
         break;
     }
     return writer;
@@ -5105,6 +5204,71 @@ export const Result: MessageFns<Result> = {
             }
 
             message.body = { $case: "tenantChanged", value: TenantChanged.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.body = { $case: "settingsChanged", value: SettingsChanged.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSettingsChanged(): SettingsChanged {
+  return { previousAutoCreate: false, previousIdempotencyKeysMax: 0 };
+}
+
+export const SettingsChanged: MessageFns<SettingsChanged> = {
+  encode(message: SettingsChanged, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.previousAutoCreate !== false) {
+      writer.uint32(8).bool(message.previousAutoCreate);
+    }
+    if (message.previousIdempotencyKeysMax !== 0) {
+      writer.uint32(16).uint64(message.previousIdempotencyKeysMax);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SettingsChanged {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSettingsChanged();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.previousAutoCreate = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.previousIdempotencyKeysMax = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -9827,7 +9991,15 @@ export const LaneTurn: MessageFns<LaneTurn> = {
 };
 
 function createBaseStoredSettings(): StoredSettings {
-  return { autoCreate: false, idempotencyRetentionMs: 0, idempotencyKeysMax: 0, timeZone: "", zoneTransitions: [] };
+  return {
+    autoCreate: false,
+    idempotencyRetentionMs: 0,
+    idempotencyKeysMax: 0,
+    timeZone: "",
+    zoneTransitions: [],
+    autoCreateChangedAt: undefined,
+    idempotencyKeysMaxChangedAt: undefined,
+  };
 }
 
 export const StoredSettings: MessageFns<StoredSettings> = {
@@ -9846,6 +10018,12 @@ export const StoredSettings: MessageFns<StoredSettings> = {
     }
     for (const v of message.zoneTransitions) {
       ZoneTransition.encode(v!, writer.uint32(170).fork()).join();
+    }
+    if (message.autoCreateChangedAt !== undefined) {
+      writer.uint32(240).uint64(message.autoCreateChangedAt);
+    }
+    if (message.idempotencyKeysMaxChangedAt !== undefined) {
+      writer.uint32(248).uint64(message.idempotencyKeysMaxChangedAt);
     }
     return writer;
   },
@@ -9901,6 +10079,22 @@ export const StoredSettings: MessageFns<StoredSettings> = {
             }
 
             message.zoneTransitions.push(ZoneTransition.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 30: {
+            if (tag !== 240) {
+              break;
+            }
+
+            message.autoCreateChangedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 31: {
+            if (tag !== 248) {
+              break;
+            }
+
+            message.idempotencyKeysMaxChangedAt = longToNumber(reader.uint64());
             continue;
           }
         }

@@ -1,0 +1,43 @@
+import { Type } from "typebox";
+import { KEYS_MAX } from "../../sequence/state/settings.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { flagField, integer, reasonField } from "../schema/fields.js";
+import { invalidField } from "../schema/problem.js";
+import { authorProperties } from "../schema/requests.js";
+
+export const CHANGE_SETTINGS = defineEndpoint({
+  name: "changeSettings",
+  route: "POST /cluster/settings",
+  access: "administrator",
+  tag: "administration",
+  summary: "Change AUTO_CREATE or IDEMPOTENCY_KEYS_MAX of the running cluster",
+  request: {
+    auto_create: Type.Optional(flagField),
+    idempotency_keys_max: Type.Optional(integer(1, KEYS_MAX)),
+    reason: reasonField,
+    ...authorProperties,
+  },
+  response: Type.Object({ message: Type.String(), auto_create: Type.Boolean(), idempotency_keys_max: Type.Integer() }),
+  example: {
+    request: { auto_create: false, reason: "all sequences are defined" },
+    response: describeSettings(false, 5_000_000),
+  },
+  handler: async ({ auto_create: autoCreate, idempotency_keys_max: idempotencyKeysMax, reason }, { propose }) => {
+    if (autoCreate === undefined && idempotencyKeysMax === undefined) {
+      throw invalidField("auto_create", "given, unless idempotency_keys_max is");
+    }
+    const done = await propose({ kind: "changeSettings", autoCreate, idempotencyKeysMax, reason }, "settingsChanged");
+    return describeSettings(
+      autoCreate ?? done.previousAutoCreate,
+      idempotencyKeysMax ?? done.previousIdempotencyKeysMax,
+    );
+  },
+});
+
+function describeSettings(autoCreate: boolean, keysMax: number) {
+  return {
+    message: `the cluster now uses AUTO_CREATE=${autoCreate} and IDEMPOTENCY_KEYS_MAX=${keysMax}`,
+    auto_create: autoCreate,
+    idempotency_keys_max: keysMax,
+  };
+}

@@ -1,0 +1,92 @@
+import type { CommandContext } from "../apply-context.js";
+import type { CommandKind } from "../command-kind.js";
+import { invalid, type Refused, refused } from "../refusal.js";
+import { keysAt } from "../state/idempotency-record.js";
+import type { Provenance } from "../state/provenance.js";
+import { KEYS_MAX } from "../state/settings.js";
+import type { SequenceState } from "../state/state.js";
+import { CLUSTER } from "../text.js";
+
+/** Changes settings that the cluster took from the environment when it was created. An absent one keeps its value. */
+export interface ChangeSettings {
+  readonly kind: "changeSettings";
+  readonly provenance: Provenance;
+  readonly autoCreate?: boolean | undefined;
+  readonly idempotencyKeysMax?: number | undefined;
+  readonly reason: string;
+}
+
+export interface SettingsChanged {
+  readonly kind: "settingsChanged";
+  readonly previousAutoCreate: boolean;
+  readonly previousIdempotencyKeysMax: number;
+}
+
+function applyChange(
+  state: SequenceState,
+  command: ChangeSettings,
+  context: CommandContext,
+): SettingsChanged | Refused {
+  const { autoCreate, idempotencyKeysMax } = command;
+  const settings = state.settings();
+  // The row marks the cluster as seeded, so writing it here would lose the seed's time zone and initial sequences.
+  if (settings === undefined) return refused("NOT_EXECUTED", "", "notSeeded");
+  const refusal = keysMaxRefusal(state, idempotencyKeysMax, settings.idempotencyKeysMax, context);
+  if (refusal !== undefined) return refusal;
+  state.putSettings({
+    ...settings,
+    ...(autoCreate !== undefined && { autoCreate, autoCreateChangedAt: context.time }),
+    ...(idempotencyKeysMax !== undefined && { idempotencyKeysMax, idempotencyKeysMaxChangedAt: context.time }),
+  });
+  state.indexAudit(CLUSTER, context.index);
+  return {
+    kind: "settingsChanged",
+    previousAutoCreate: settings.autoCreate,
+    previousIdempotencyKeysMax: settings.idempotencyKeysMax,
+  };
+}
+
+/**
+ * No key is dropped to fit a lower maximum, because its retry would draw a second number. So a maximum that leaves no
+ * room would reject every new key until enough have expired.
+ */
+function keysMaxRefusal(
+  state: SequenceState,
+  wanted: number | undefined,
+  current: number,
+  { steadyTime }: CommandContext,
+): Refused | undefined {
+  if (wanted === undefined) return undefined;
+  if (wanted > KEYS_MAX) return invalid("idempotencyKeysMax", "invalidKeysMax", { max: KEYS_MAX });
+  const count = keysAt(state.keyUsage(), steadyTime);
+  if (wanted >= current || wanted > count) return undefined;
+  return refused("CONFLICT", "idempotencyKeysMax", "keysMaxInUse", { count });
+}
+
+const AUDIT_FIELDS = { change: "settings", reason: "text" } as const;
+
+export const CHANGE_SETTINGS: CommandKind<ChangeSettings, SettingsChanged, typeof AUDIT_FIELDS> = {
+  result: "settingsChanged",
+  needs: "settingsChanges",
+  toMessage: (command) => command,
+  fromMessage: ({ autoCreate, idempotencyKeysMax, reason }, provenance) => ({
+    kind: "changeSettings",
+    provenance,
+    autoCreate,
+    idempotencyKeysMax,
+    reason,
+  }),
+  apply: applyChange,
+  toRecord: (done) => done,
+  fromRecord: (record) => ({ kind: "settingsChanged", ...record }),
+  audit: {
+    fields: AUDIT_FIELDS,
+    detailsOf: ({ previousAutoCreate, previousIdempotencyKeysMax }, { autoCreate, idempotencyKeysMax, reason }) => ({
+      change: {
+        ...(autoCreate !== undefined && { previousAutoCreate, autoCreate }),
+        ...(idempotencyKeysMax !== undefined && { previousIdempotencyKeysMax, idempotencyKeysMax }),
+      },
+      reason,
+    }),
+  },
+};

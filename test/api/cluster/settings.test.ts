@@ -1,0 +1,77 @@
+import t, { type Test } from "tap";
+import { DAY_MS } from "../../../src/lib/time.js";
+import { changeSettings, seed, World } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+
+async function start(t: Test, world = new World()) {
+  world.apply(seed({ autoCreate: true, keysMax: 3, retentionMs: DAY_MS }));
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+  const post = (url: string, payload: object, headers = {}) =>
+    call(app, { method: "POST", url: `/api/v1${url}`, headers: { ...ADMIN, ...headers }, payload });
+  return {
+    world,
+    change: (settings: object) => post("/cluster/settings", { reason: "growth", ...settings }),
+    draw: (prefix: string, key?: string) => post("/next", { prefix }, key && { "idempotency-key": key }),
+    records: async () =>
+      (await call(app, { method: "GET", url: "/api/v1/audit?kind=cluster", headers: ADMIN })).body["records"],
+  };
+}
+
+t.test("AUTO_CREATE can be turned off and on, and each change has a record", async (t) => {
+  const { change, draw, records } = await start(t);
+  await draw("INV");
+  t.match(await change({ auto_create: false }), { status: 200, body: { auto_create: false, idempotency_keys_max: 3 } });
+  t.match(await draw("IVN"), { status: 404 });
+  t.match(await draw("INV"), { body: { counter: 2 } }, "a sequence that a draw created keeps working");
+  t.match(await change({ idempotency_keys_max: 9 }), { body: { auto_create: false, idempotency_keys_max: 9 } });
+  t.match(await records(), [
+    { kind: "settingsChanged", reason: "growth", change: { previous_auto_create: true, auto_create: false } },
+    { change: { previous_idempotency_keys_max: 3, idempotency_keys_max: 9, auto_create: undefined } },
+  ]);
+  await change({ auto_create: true });
+  t.match(await draw("PO"), { status: 200 });
+});
+
+t.test("the maximum of keys can be raised, and lowered as long as it leaves room", async (t) => {
+  const { world, change, draw } = await start(t);
+  for (const key of ["a", "b", "c"]) await draw("INV", key);
+  t.match(await draw("INV", "d"), { status: 503 });
+  t.match(await change({ idempotency_keys_max: 3 }), { status: 200 }, "repeating the value is harmless");
+  await change({ idempotency_keys_max: 100 });
+  t.match(await draw("INV", "d"), { body: { counter: 4 } });
+  t.match(await change({ idempotency_keys_max: 4, auto_create: false }), { status: 409, body: { detail: /is 4,/ } });
+  t.match(await change({ idempotency_keys_max: 5 }), { status: 200, body: { auto_create: true } });
+  t.match([await draw("INV", "e"), await draw("INV", "f")], [{ status: 200 }, { status: 503 }]);
+  t.match(await draw("INV", "a"), { body: { counter: 1 } }, "a retry keeps its number");
+  world.time += 2 * DAY_MS;
+  t.match(await change({ idempotency_keys_max: 1 }), { status: 200 }, "expired keys don't count");
+});
+
+t.test("an invalid change names its field", async (t) => {
+  const { change, records } = await start(t);
+  for (const [settings, field] of [
+    [{}, "auto_create"],
+    [{ auto_create: "false" }, "auto_create"],
+    [{ idempotency_keys_max: 0 }, "idempotency_keys_max"],
+    [{ idempotency_keys_max: 1_000_000_001 }, "idempotency_keys_max"],
+    [{ time_zone: "UTC" }, "time_zone"],
+    [{ auto_create: false, reason: "" }, "reason"],
+  ] as const) {
+    t.match(await change(settings), { status: 400, body: { errors: [{ field }] } }, field);
+  }
+  t.same(await records(), []);
+});
+
+t.test("a change waits for the seed and for level 13, and a late seed doesn't undo it", async (t) => {
+  const world = new World();
+  const early = world.apply(changeSettings({ autoCreate: false }));
+  t.match(early, { code: "NOT_EXECUTED" });
+  const { change, draw } = await start(t, world);
+  world.level = 12;
+  t.match(await change({ auto_create: false }), { status: 503 });
+  world.level = 13;
+  await change({ auto_create: false });
+  world.apply(seed({ autoCreate: true }));
+  t.match(await draw("INV"), { status: 404 });
+});
