@@ -10,8 +10,11 @@ import { type Api, isUnsupported } from "../calls.js";
 import { type Closing, closingOf } from "../closings.js";
 import { FORBIDDEN, unless } from "../errors.js";
 import type { Body } from "../responses.js";
+import { abridge } from "../spreadsheet/rows.js";
+import type { Finding } from "./findings.js";
+import { findConfirmed } from "./issued-numbers.js";
 import type { ListedSequence } from "./read-files.js";
-import type { Finding, Reconciliation } from "./reconcile.js";
+import type { Reconciliation } from "./reconcile.js";
 
 /** The most numbers for each kind of advice. */
 const SHOWN_MAX = 10;
@@ -46,17 +49,28 @@ export async function dateAdvice(
   const { redraws, refusals } = await planRedraws(client, formats, moved);
   const isComplete =
     corrections.length === wrong.length && findings.every(({ kind }) => kind === "date" || kind === "absent");
+  const confirmed = await findConfirmed(client, prefix, wrong);
   return [
+    ...reusedIdWarning(confirmed),
     // These come first, because a corrected date can move a chronological series past theirs.
     ...section(
       "These numbers are from a different series than their dates in the list. If the dates are right, void each number, and give its document a new one:",
       redraws,
     ),
     ...section("If the dates in the list are right, correct them in Folio:", corrections),
-    ...(isImportable && isComplete
+    ...(isImportable && isComplete && confirmed.length === 0
       ? ["To correct them all at once, import the list (`folio import` with --write)."]
       : []),
     ...section("These dates can't be corrected in Folio now:", [...blocked, ...refusals]),
+  ];
+}
+
+/** A confirmed document is rarely redated. More often a new row got an old id, and with it the old number. */
+function reusedIdWarning(confirmed: readonly Finding[]): readonly string[] {
+  if (confirmed.length === 0) return [];
+  const numbers = abridge(confirmed.map(({ firstFullNumber }) => firstFullNumber));
+  return [
+    `Warning: ${numbers} ${confirmed.length === 1 ? "was" : "were"} confirmed with another date. Your application may have reused an id, for example after a restore, so that two documents share a number. If so, don't correct or void that number: draw for the newer document with a new id.`,
   ];
 }
 

@@ -6,9 +6,10 @@ import { FORBIDDEN, unless } from "../errors.js";
 import { localDayReader } from "../number-lists/local-day.js";
 import { first, items, PAGE, pages } from "../pages.js";
 import type { AuditEntry, Gap } from "../responses.js";
+import type { Ended, Finding, Issue } from "./findings.js";
 import type { ImportPlan } from "./plan.js";
 import type { DocumentUse, JoinedList, ListedSequence } from "./read-files.js";
-import { type Ended, type Finding, type Issue, Reconciliation, slotId } from "./reconcile.js";
+import { Reconciliation, slotId } from "./reconcile.js";
 import { readUnfinished } from "./unfinished.js";
 
 /** How the draws of a sequence or pattern bear on reading its list. */
@@ -58,23 +59,56 @@ export async function addIssuedNumbers(
   }
   if (reconciliation.needsDates) await addCorrections(trail, reconciliation);
   if (mayHaveReused) await addReuses(trail, reconciliation);
-  // A reservation's audit record doesn't name its numbers, but its event does.
+  for await (const issue of reservedIssues(client, trail, { prefix, to: asOf }, toIssue)) reconciliation.issue(issue);
+  for (const kind of ["drawn", "takenOver"] as const) {
+    for await (const record of trail.records(kind)) reconciliation.issue(toIssue(record));
+  }
+  reconciliation.settleDates();
+  reconciliation.settleDocuments();
+}
+
+/** A reservation's audit record doesn't name its numbers, but its event does. Their document is in the confirmation. */
+async function* reservedIssues(
+  client: Api,
+  trail: Trail,
+  filter: { readonly prefix: string; readonly to: string | undefined },
+  toIssue: (record: AuditEntry) => Issue,
+): AsyncGenerator<Issue> {
+  let documentOf: Awaited<ReturnType<typeof readReservedDocuments>> | undefined;
   for (const kind of (["reserved", "confirmed"] as const).filter(trail.mayHave)) {
-    for await (const event of items(client, "listEvents", { prefix, kind, to: asOf, expand: true })) {
+    for await (const event of items(client, "listEvents", { ...filter, kind, expand: true })) {
       for (const { counter, full_number: fullNumber } of event.numbers ?? []) {
+        documentOf ??= await readReservedDocuments(trail);
+        // The parts of a large event add a third number to its id.
+        const documentRef = event.document_ref || documentOf(event.message_id.split("-", 2).join("-"), counter);
         const single = {
           ranges: [{ first: counter, last: counter }],
           firstFullNumber: fullNumber,
           lastFullNumber: fullNumber,
         };
-        reconciliation.issue({ ...toIssue(event), ...single, count: 1, isConfirmation: kind === "confirmed" });
+        yield { ...toIssue(event), ...single, count: 1, documentRef, isConfirmation: kind === "confirmed" };
       }
     }
   }
-  for (const kind of ["drawn", "takenOver"] as const) {
-    for await (const record of trail.records(kind)) reconciliation.issue(toIssue(record));
+}
+
+/** A reservation's numbers may be confirmed one by one, each for its own document, and then the rest at once. */
+async function readReservedDocuments(trail: Trail) {
+  const singles = new Map<string, string>();
+  const rests = new Map<string, Pick<Issue, "ranges" | "documentRef">>();
+  for await (const record of trail.records("confirmed")) {
+    const { ranges, documentRef } = parseIssue(record);
+    if (!record.reservation || documentRef === "") continue;
+    const counter = ranges[0]?.first;
+    if (counter === ranges.at(-1)?.last) singles.set(`${record.reservation}/${counter}`, documentRef);
+    else rests.set(record.reservation, { ranges, documentRef });
   }
-  reconciliation.settleDates();
+  return (reservation: string, counter: number): string => {
+    const single = singles.get(`${reservation}/${counter}`);
+    if (single !== undefined) return single;
+    const rest = rests.get(reservation);
+    return rest?.ranges.some(({ first, last }) => first <= counter && counter <= last) ? rest.documentRef : "";
+  };
 }
 
 type Trail = Awaited<ReturnType<typeof openTrail>>;
@@ -185,6 +219,34 @@ export async function findCorrections(
   return reconciliation
     .findings()
     .filter(({ kind, firstFullNumber }) => kind === "date" && correctable.has(firstFullNumber));
+}
+
+/** The findings about dates whose numbers were confirmed for a document. */
+export async function findConfirmed(client: Api, prefix: string, findings: readonly Finding[]) {
+  const open = new Map(
+    findings.flatMap((one) =>
+      one.issue && !one.issue.isImported ? [[slotId(one.issue, one.issue.counter), one]] : [],
+    ),
+  );
+  const confirmed = new Set<Finding>();
+  for await (const record of open.size === 0 ? [] : items(client, "listRecords", { prefix, kind: "confirmed" })) {
+    const confirmation = parseIssue(record);
+    for (const { first, last } of confirmation.ranges) {
+      for (const finding of findingsIn(open, confirmation, first, last)) {
+        if (finding.issue?.documentRef || confirmation.documentRef) confirmed.add(finding);
+      }
+    }
+  }
+  return findings.filter((finding) => confirmed.has(finding));
+}
+
+/** A confirmation doesn't say its step, so a wide range is searched from the findings' side. */
+function findingsIn(bySlot: ReadonlyMap<string, Finding>, series: Issue, first: number, last: number) {
+  const counters =
+    last - first < bySlot.size
+      ? Array.from({ length: last - first + 1 }, (_, index) => first + index)
+      : [...bySlot.values()].flatMap(({ issue }) => issue?.counter ?? []).filter((at) => at >= first && at <= last);
+  return counters.flatMap((counter) => bySlot.get(slotId(series, counter)) ?? []);
 }
 
 function parseIssue(record: AuditEntry): Issue {

@@ -136,8 +136,13 @@ function similarScopes(series: readonly SeriesList[]): readonly (readonly string
   return [...byPlainName.values()].filter(({ size }) => size > 1).map((scopes) => [...scopes]);
 }
 
+/** "2025, SIN"; "" if the sequence has one counter. */
+export function seriesName({ period, scopeKey }: Pick<SeriesList, "period" | "scopeKey">, separator = ", "): string {
+  return [period, scopeName(scopeKey)].filter((text) => text !== "").join(separator);
+}
+
 /** Extracts "SIN" from the scope key "site=SIN". */
-export function scopeName(scopeKey: string): string {
+function scopeName(scopeKey: string): string {
   return scopeKey.slice(scopeKey.indexOf("=") + 1);
 }
 

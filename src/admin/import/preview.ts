@@ -1,12 +1,16 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import { countUngranted } from "../../sequence/definition/ranges.js";
-import type { ListRole, NumberList } from "../number-lists/number-list.js";
+import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/suspicious-ids.js";
+import type { ListRole, NumberList, TableSource } from "../number-lists/number-list.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { abridge } from "../spreadsheet/rows.js";
+import type { Finding } from "./findings.js";
 import type { Repeated, SeriesList } from "./group-by-series.js";
-import { type ImportPlan, scopeName } from "./plan.js";
-import type { JoinedList } from "./read-files.js";
-import type { Finding, Reconciliation } from "./reconcile.js";
+import { isUnusualUuid } from "./id-spellings.js";
+import { type ImportPlan, seriesName } from "./plan.js";
+import { documentColumns, type JoinedList } from "./read-files.js";
+import type { Reconciliation } from "./reconcile.js";
+import type { RoundedId } from "./rounded-ids.js";
 import type { Counts } from "./send.js";
 
 /** The most lines for each kind of remark. */
@@ -57,7 +61,7 @@ export function describeSeries({
   dateConflicts,
   missing,
 }: SeriesList): string {
-  const series = [period, scopeName(scopeKey)].filter((text) => text !== "").join(", ");
+  const series = seriesName({ period, scopeKey });
   const counts = [
     { count: twice.length, what: "twice" },
     { count: disputed.length, what: "for several documents" },
@@ -88,17 +92,47 @@ export function undatedLines({ series }: ImportPlan, today: string): readonly st
 }
 
 /** Says what importing the documents means, or why they are left out. */
-export function documentLines({ shared }: ImportPlan, { files }: JoinedList): readonly string[] {
-  const names = [...new Set(files.flatMap(({ columns }) => columns.document ?? []))].join(", ");
+export function documentLines({ shared, runs }: ImportPlan, list: JoinedList): readonly string[] {
+  const names = documentColumns(list).join(", ");
   if (names === "") return [];
   if (shared === undefined) {
     return [
       "A later draw for one of these documents returns its imported number. Pass --no-documents to import only the numbers.",
+      ...idWarnings(runs),
     ];
   }
   return [
     `documents are ignored: column ${names} is not unique (${shared.documentRef} has ${shared.fullNumbers.join(" and ")}); choose another with --document-column`,
   ];
+}
+
+/** One warning for each kind of id that a later draw may not find, or may find by mistake. */
+export function idWarnings(runs: ImportPlan["runs"]): readonly string[] {
+  const kinds = runs.map(({ documentRef }) => (documentRef === "" ? undefined : suspiciousId(documentRef)));
+  const suspicious = Object.entries(SUSPICIOUS_IDS).flatMap(([kind, what]) => {
+    const found = runs.filter((_, index) => kinds[index] === kind);
+    if (found[0] === undefined) return [];
+    const { documentRef, fullNumber } = found[0];
+    const more = found.length === 1 ? "" : ` (${found.length} such ids in all)`;
+    return `Warning: the id ${JSON.stringify(documentRef.slice(0, 80))} of ${fullNumber} looks like ${what}${more}. A draw for the document's real id would get a second number, so check the export.`;
+  });
+  return [...suspicious, ...spellingWarnings(runs)];
+}
+
+function spellingWarnings(runs: ImportPlan["runs"]): readonly string[] {
+  const unusual = runs.find(({ documentRef }) => isUnusualUuid(documentRef));
+  if (unusual === undefined) return [];
+  return [
+    `Warning: ids such as ${unusual.documentRef} look like UUIDs in an unusual spelling. Draws must use exactly this spelling, or they get a second number. If yours send the usual 8-4-4-4-12 digits, export the ids that way.`,
+  ];
+}
+
+export function roundedLines(rounded: readonly RoundedId[]): readonly string[] {
+  return firstFew(
+    rounded,
+    ({ fullNumber, listed, stored }) =>
+      `Warning: ${fullNumber} was imported with the rounded id ${stored}, and keeps it. A draw for ${listed} would get a second number.`,
+  );
 }
 
 /**
@@ -135,10 +169,10 @@ export function describeDates({ kind, date, listedDates }: Finding): string {
 }
 
 /** Says why a comparison left out the list's documents, if it did. */
-export function documentNotes({ hasOtherDocuments }: Reconciliation, { columns }: NumberList): readonly string[] {
-  if (!hasOtherDocuments || columns.document === undefined) return [];
+export function documentNotes({ hasOtherDocuments }: Reconciliation, list: JoinedList): readonly string[] {
+  if (!hasOtherDocuments) return [];
   return [
-    `Column ${columns.document} was not compared, because few of its values match Folio's documents. Select it with --document-column to compare it anyway.`,
+    `Column ${documentColumns(list).join(", ")} was not compared, because few of its values match Folio's documents. Select it with --document-column to compare it anyway.`,
   ];
 }
 
@@ -170,6 +204,22 @@ export function correctionLines(corrections: readonly Finding[]): readonly strin
   );
 }
 
+const DAY_MS = 86_400_000;
+
+/** An import that is meant to bring back lost numbers also redates the others. */
+export function correctionWarnings(corrections: readonly Finding[], timeZone: string): readonly string[] {
+  if (corrections.length === 0) return [];
+  const shifted = corrections.filter(
+    ({ date, listedDates: [listed = ""] }) => Math.abs(Date.parse(listed) - Date.parse(date)) === DAY_MS,
+  ).length;
+  const subject = corrections.length === 1 ? "date of 1 number" : `dates of ${corrections.length} numbers`;
+  const cause =
+    shifted === 0
+      ? "If Folio's dates are right, correct the list first."
+      : `${shifted} ${shifted === 1 ? "moves" : "move"} by one day, so the list may use another time zone. If so, export it again with dates in ${timeZone}, or with timestamps that have an offset.`;
+  return [`Warning: this import changes the ${subject} that Folio already has. ${cause}`];
+}
+
 function firstFew<Item>(all: readonly Item[], show: (item: Item) => string): readonly string[] {
   const shown = all.slice(0, SHOWN_MAX).map(show);
   return all.length > SHOWN_MAX ? [...shown, `  … and ${all.length - SHOWN_MAX} more: see -o json`] : shown;
@@ -184,27 +234,44 @@ export function sourceLines({ files, notes }: JoinedList): readonly string[] {
 }
 
 function fileLines(list: NumberList): readonly string[] {
-  const { assumedEncoding, sheets, hasCounters, columns } = list;
+  const { assumedEncoding, sheets, tables } = list;
   const read = sheets
     .filter(({ isRead }) => isRead)
     .map(({ name, isHidden }) => (isHidden ? `${name} (hidden)` : name));
   const unread = sheets.filter(({ isRead }) => !isRead).map(({ name }) => name);
-  const scopes = (["site", "partition", "type"] as const).filter((role) => hasCounters && role in columns);
+  // Sheets that are read from the same columns share their lines.
+  const layouts = new Map<string, TableSource[]>();
+  for (const table of tables) {
+    const key = JSON.stringify([table.columns, table.countColumn]);
+    layouts.set(key, [...(layouts.get(key) ?? []), table]);
+  }
   return [
     assumedEncoding !== undefined && encodingHint(assumedEncoding),
-    roleLine(list, hasCounters ? "counter" : "number", "numbers"),
-    roleLine(list, "date", "dates"),
-    roleLine(list, "document", "documents"),
-    list.needsSeries ? roleLine(list, "series", "series") : "series: read from each full number",
-    columns.tenant !== undefined && `tenants: column ${columns.tenant}`,
-    ...scopes.map((role) => `${role}s: column ${columns[role]}`),
+    ...[...layouts.values()].flatMap((alike) => {
+      const label = layouts.size > 1 ? `${alike.map(({ sheet }) => sheet).join(", ")}: ` : "";
+      return tableLines(alike[0] as TableSource).map((line) => label + line);
+    }),
     read.length > 0 && `sheets: ${read.join(", ")}`,
     unread.length > 0 && `ignored sheets: ${unread.join(", ")}; select sheets with --sheet`,
   ].filter((line) => line !== false);
 }
 
+function tableLines(table: TableSource): readonly string[] {
+  const { hasCounters, needsSeries, columns, countColumn } = table;
+  const scopes = (["site", "partition", "type"] as const).filter((role) => hasCounters && role in columns);
+  return [
+    roleLine(table, hasCounters ? "counter" : "number", "numbers"),
+    countColumn !== undefined && `numbers per row: column ${countColumn}`,
+    roleLine(table, "date", "dates"),
+    roleLine(table, "document", "documents"),
+    needsSeries ? roleLine(table, "series", "series") : "series: read from each full number",
+    columns.tenant !== undefined && `tenants: column ${columns.tenant}`,
+    ...scopes.map((role) => `${role}s: column ${columns[role]}`),
+  ].filter((line) => line !== false);
+}
+
 /** "dates: column Date (2025-01-07, 2025-01-09); use --date-column to select Due date" */
-function roleLine({ columns, examples, alternatives }: NumberList, role: ListRole, label: string): string {
+function roleLine({ columns, examples, alternatives }: TableSource, role: ListRole, label: string): string {
   const range = label === "numbers" && columns.last !== undefined ? ` to ${columns.last}` : "";
   const found =
     role in columns ? `column ${columns[role]}${range} (${examples[role]?.join(", ") || "empty"})` : "no column";

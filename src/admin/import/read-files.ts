@@ -5,7 +5,13 @@ import { numberRenderer } from "../../sequence/format/render.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
 import type { SequenceFormats } from "../format-history.js";
 import { COLUMN_ROLES, type ColumnRole } from "../number-lists/column-names.js";
-import { type ListOptions, type NumberList, readNumberList } from "../number-lists/number-list.js";
+import {
+  type ListOptions,
+  type NumberList,
+  readNumberList,
+  type SpareColumn,
+  type TableSource,
+} from "../number-lists/number-list.js";
 import { type Answer, ListQuestion } from "../number-lists/question.js";
 import type { RowOptions } from "../number-lists/row-filter.js";
 import { ListError } from "../spreadsheet/errors.js";
@@ -150,4 +156,22 @@ export function fileNames({ files }: JoinedList): string {
 /** Whether the list's documents are known to be ids rather than free text in a column such as Reference. */
 export function hasDocumentIds({ columns }: NumberList, { documentColumn }: ReadOptions): boolean {
   return documentColumn !== undefined || columns.document === "document_ref";
+}
+
+/** The names of the document columns in all files and sheets. */
+export function documentColumns({ files }: JoinedList): readonly string[] {
+  return [...new Set(files.flatMap(({ tables }) => tables.flatMap(({ columns }) => columns.document ?? [])))];
+}
+
+/** Describes the list with the columns in which a comparison found Folio's documents. */
+export function withDocumentColumns(list: JoinedList, found: ReadonlyMap<TableSource, SpareColumn>): JoinedList {
+  const update = (table: TableSource): TableSource => {
+    const column = found.get(table);
+    if (column === undefined) return table;
+    const { document: _, ...alternatives } = table.alternatives;
+    const columns = { ...table.columns, document: column.name };
+    return { ...table, columns, examples: { ...table.examples, document: column.examples }, alternatives };
+  };
+  const files = list.files.map((file) => ({ ...file, tables: file.tables.map(update) }));
+  return { ...list, ...files[0]?.tables[0], files };
 }

@@ -1,98 +1,31 @@
-import { type Days, dayText } from "../../sequence/definition/closed-periods.js";
+import type { Days } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
-import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
-import { foldedDocument } from "../../sequence/state/normalize.js";
 import type { DateReading } from "../number-lists/date-column.js";
 import { isEnding } from "../number-lists/folio-export.js";
-import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
+import type { ListedNumber, NumberList, SpareColumn, TableSource } from "../number-lists/number-list.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
-import { createPlacer, hasNumber, normalizeText, rendererAt } from "./match-numbers.js";
-
-/** The numbers that one command issued. */
-export interface Issue {
-  readonly period: string;
-  readonly scopeKey: string;
-  /** Counters start again in each epoch. */
-  readonly epoch: number;
-  readonly ranges: readonly { readonly first: number; readonly last: number }[];
-  readonly firstFullNumber: string;
-  readonly lastFullNumber: string;
-  readonly count: number;
-  /** "" if none was given. */
-  readonly documentRef: string;
-  readonly scope?: ScopeValues;
-  /** RFC 3339. */
-  readonly time: string;
-  readonly messageId: string;
-  /** The document's date as YYYY-MM-DD, which defaults to the day of the record. Absent if dates don't matter. */
-  readonly date?: string;
-  /** The numbers were imported without a date, so no period's list is expected to have them. */
-  readonly isUndated?: boolean;
-  readonly isImported?: boolean;
-  /** The numbers keep the date of their reservation. */
-  readonly isConfirmation?: boolean;
-}
-
-/** Numbers that no document carries: released, void, or only reserved. */
-export interface Ended {
-  readonly period: string;
-  readonly scopeKey: string;
-  /** undefined from an older node, which only lists the current epoch. */
-  readonly epoch: number | undefined;
-  readonly first: number;
-  readonly last: number;
-  readonly reason: string;
-  /** RFC 3339. */
-  readonly time: string;
-}
-
-/** The kinds of findings, with the phrase for each. */
-export const FINDING_TEXTS = {
-  absent: "missing from the list",
-  unknown: "never issued",
-  ended: "released or void in Folio, but present in the list",
-  twice: "listed for several documents",
-  document: "issued for a different document",
-  void: "void in the list, but not in Folio",
-  date: "with a different date",
-  ambiguous: "counter of several numbers",
-} as const;
-
-/** A document's date, and when it was recorded. */
-interface Dating {
-  readonly date: string;
-  readonly time: string;
-}
-
-export interface Finding {
-  readonly kind: keyof typeof FINDING_TEXTS;
-  readonly firstFullNumber: string;
-  readonly lastFullNumber: string;
-  readonly count: number;
-  /** The list's lines with the number; none if it is absent. */
-  readonly lines: readonly Line[];
-  readonly listedDocuments: readonly string[];
-  readonly listedDates: readonly string[];
-  /** The number's latest issue, if the finding is about the date. */
-  readonly issue?: Issue | undefined;
-  /** The document's date in Folio; "" unless the finding is about the date. */
-  readonly date: string;
-  readonly documentRef: string;
-  /** When the number was issued; "" if it never was. */
-  readonly time: string;
-  /** Why the number cannot be one of the sequence, or was given up; "" if unknown. */
-  readonly reason: string;
-}
+import { Coverage, type Omission } from "./coverage.js";
+import type { Dating, Ended, Finding, Issue } from "./findings.js";
+import {
+  type Agreement,
+  addDocument,
+  agreement,
+  comparedForm,
+  type Documented,
+  isIssuedForDocument,
+  recogniseDocuments,
+} from "./listed-documents.js";
+import { createPlacer, hasNumber, rendererAt } from "./match-numbers.js";
 
 export interface ReconciliationOptions {
   /** Always compare the documents. Otherwise they are only compared if most of them match Folio's. */
   readonly hasDocumentIds?: boolean;
   /** Leaves out numbers that the sequence would never write. */
   readonly skipsOthers?: boolean;
-  /** Numbers of other days need not be in the list. */
+  /** The list should have all numbers of these days, and needs no others. */
   readonly days?: Days | undefined;
 }
 
@@ -102,11 +35,9 @@ interface Use {
   readonly messageId: string;
 }
 
-interface Listed {
+interface Listed extends Documented {
   readonly fullNumber: string;
   readonly lines: Line[];
-  /** As listed, by the form in which they are compared. */
-  readonly documents: Map<string, string>;
   readonly dates: Set<string>;
   readonly reason: string;
   isIssued: boolean;
@@ -120,8 +51,7 @@ interface Listed {
   readonly expected: Set<string> | undefined;
   /** The date of the number's latest issue. */
   dating?: Dating & Pick<Finding, "issue">;
-  /** The document that the number was issued for, if the list doesn't name it. */
-  other: Pick<Issue, "documentRef" | "time"> | undefined;
+  agreement: Agreement | undefined;
 }
 
 /** A row's date, before the order of day and month is known. */
@@ -148,8 +78,12 @@ export class Reconciliation {
   readonly #readers: readonly (readonly [Definition, ReturnType<typeof placeReader>])[];
   readonly #listed: Listed[] = [];
   readonly #byNumber = new Map<string, Listed>();
-  readonly #periods = { first: "\uffff", last: "" };
-  readonly #scopeKeys = new Set<string>();
+  readonly #coverage: Coverage;
+  readonly #list: Pick<NumberList, "each">;
+  /** The numbers of each row, in the list's order. */
+  readonly #rows: (readonly Listed[])[] = [];
+  #hasSpareColumns = false;
+  #recognised: ReadonlyMap<TableSource, SpareColumn> = new Map();
   readonly #absent: Absent[] = [];
   /** The numbers that were given up, by series and ascending. */
   readonly #ended = new Map<string, Ended[]>();
@@ -165,7 +99,7 @@ export class Reconciliation {
   #othersLeftOut = 0;
   #isImportable = true;
   /** How often the documents match where both sides name one. */
-  readonly #documents = { agreeing: 0, differing: 0 };
+  readonly #documents: Record<Agreement, number> = { same: 0, uuid: 0, rounded: 0, different: 0 };
 
   /**
    * @param formats the sequence's definitions, newest first, since its format may have changed
@@ -177,6 +111,8 @@ export class Reconciliation {
     options: ReconciliationOptions = {},
   ) {
     this.#options = options;
+    this.#coverage = new Coverage(options.days);
+    this.#list = list;
     this.#formats = formats;
     this.#readers = formats.map((format) => [format, placeReader(format)]);
     this.#read(list);
@@ -189,6 +125,30 @@ export class Reconciliation {
   /** How many issued numbers the list has or should have. */
   get numbersIssued(): number {
     return this.#issued;
+  }
+
+  /** The issued numbers that the list neither has nor should have. */
+  get omissions(): readonly Omission[] {
+    return this.#coverage.omissions;
+  }
+
+  /** The document columns that were found by their values. */
+  get recognised(): ReadonlyMap<TableSource, SpareColumn> {
+    return this.#recognised;
+  }
+
+  /** Folio has documents for the listed numbers, but the list's columns don't seem to. */
+  get lacksDocuments(): boolean {
+    const isCompared = Object.values(this.#documents).some((count) => count > 0);
+    return this.#hasSpareColumns && !isCompared && this.#listed.some(isIssuedForDocument);
+  }
+
+  /** How many ids have another form in the list than in Folio, by cause. */
+  get respelt(): readonly { readonly count: number; readonly example: Finding }[] {
+    return (["uuid", "rounded"] as const).flatMap((cause) => {
+      const first = this.#listed.find((entry) => entry.agreement === cause);
+      return first === undefined ? [] : { count: this.#documents[cause], example: toFinding("document", first) };
+    });
   }
 
   /** Rows with numbers that the sequence would never write. */
@@ -222,13 +182,20 @@ export class Reconciliation {
   }
 
   get #comparesDocuments(): boolean {
-    const { agreeing, differing } = this.#documents;
-    return this.#options.hasDocumentIds === true || agreeing >= differing;
+    const { same, uuid, rounded, different } = this.#documents;
+    return this.#options.hasDocumentIds === true || same + uuid + rounded >= different;
+  }
+
+  /** If most ids have another form, the export probably changed them, unless its column is known to hold them as they are sent. */
+  #hasOtherDocument({ agreement }: Listed): boolean {
+    if (agreement === undefined || agreement === "same") return false;
+    const { same, uuid, rounded } = this.#documents;
+    return agreement === "different" || this.#options.hasDocumentIds === true || same >= uuid + rounded;
   }
 
   /** The first number that the list has for each of these documents. */
   listedNumbersOf(documentRefs: readonly string[]): ReadonlyMap<string, string> {
-    const wanted = new Map(documentRefs.map((given) => [foldedDocument(normalizeText(given)), given]));
+    const wanted = new Map(documentRefs.map((given) => [comparedForm(given), given]));
     const found = new Map<string, string>();
     for (const { documents, fullNumber, isVoid } of wanted.size > 0 && this.#comparesDocuments ? this.#listed : []) {
       for (const document of isVoid ? [] : documents.keys()) {
@@ -294,32 +261,52 @@ export class Reconciliation {
     // An earlier correction was for the document that had the number before it was released.
     const isCorrected = correction !== undefined && correction.time >= drawn.time;
     const issue = isCorrected ? { ...drawn, date: correction.date, isUndated: false } : drawn;
-    if (listed === undefined && !this.#expects(issue, fullNumber)) return;
-    this.#issued += 1;
     if (listed === undefined) {
-      this.#addAbsent(issue, counter, fullNumber);
+      const series = this.#readSeries(fullNumber) ?? issue;
+      const exemption = this.#coverage.exemption(series, issue);
+      if (exemption === undefined) this.#addAbsent(issue, counter, fullNumber);
+      else this.#coverage.omit(series, exemption);
       return;
     }
-    this.#match(listed, issue);
+    this.#match(listed, issue, counter);
     if (isLater(issue, listed.inUse)) listed.inUse = { fullNumber, messageId: issue.messageId };
     if (listed.expected !== undefined && this.#expects(issue, fullNumber)) listed.expected.add(fullNumber);
   }
 
-  /** Notes that a listed number was issued. If a forced reset issued it twice, either document is right. */
-  #match(listed: Listed, issue: Issue): void {
+  /** Notes that a listed number was issued. */
+  #match(listed: Listed, issue: Issue, counter: number): void {
+    this.#issued += 1;
     const { documentRef, time, date, isConfirmation, isImported } = issue;
     if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) {
       // Keeping every issue of a long list would take too much memory.
-      listed.dating = listed.dates.size === 1 && !listed.dates.has(date) ? { date, time, issue } : { date, time };
+      listed.dating =
+        listed.dates.size === 1 && !listed.dates.has(date)
+          ? { date, time, issue: { ...issue, counter } }
+          : { date, time };
     }
-    const isFirst = listed.inUse === undefined;
     listed.isIssued = true;
     const isCompared = documentRef !== "" && listed.documents.size > 0;
-    const isSame = !isCompared || listed.documents.has(foldedDocument(normalizeText(documentRef)));
+    const isSame = !isCompared || listed.documents.has(comparedForm(documentRef));
     this.#isImportable &&= isSame && (isCompared || isImported === true);
-    if (isCompared) this.#documents[isSame ? "agreeing" : "differing"] += 1;
-    if (isSame) listed.other = undefined;
-    else if (isFirst || listed.other !== undefined) listed.other = { documentRef, time };
+    if (listed.documents.size > 0 || this.#hasSpareColumns)
+      listed.issuedFor = listed.issuedFor.concat({ documentRef, time });
+  }
+
+  /** Compares the documents, from the column of each sheet that has Folio's. Call this once, after the last issue. */
+  settleDocuments(): void {
+    const isOpen = (entry: Listed) => isIssuedForDocument(entry) && agreement(entry) !== "same";
+    if (this.#hasSpareColumns && this.#listed.some(isOpen)) {
+      this.#recognised = recogniseDocuments((visit) => {
+        let index = 0;
+        this.#list.each((row) => {
+          for (const listed of this.#rows[index++] ?? []) visit(row, listed);
+        });
+      });
+    }
+    for (const entry of this.#listed) {
+      entry.agreement = agreement(entry);
+      if (entry.agreement !== undefined) this.#documents[entry.agreement] += 1;
+    }
   }
 
   /** Reads each file's ambiguous dates in the order that matches the most of Folio's. Call this after the last issue. */
@@ -363,7 +350,7 @@ export class Reconciliation {
         .map((entry) => toFinding("void", entry)),
       ...this.#listed.filter(isTwice).map((entry) => toFinding("twice", entry)),
       ...this.#listed
-        .filter(({ other }) => hasDocuments && other !== undefined)
+        .filter((entry) => hasDocuments && this.#hasOtherDocument(entry))
         .map((entry) => toFinding("document", entry)),
       ...this.#listed
         .filter(({ dates, dating }) => dates.size === 1 && dating !== undefined && !dates.has(dating.date))
@@ -379,25 +366,27 @@ export class Reconciliation {
 
   #read(list: Pick<NumberList, "each" | "hasCounters">): void {
     const placers = this.#formats.map((format) => createPlacer(format, list.hasCounters));
-    list.each((row) => {
-      if (!listsNumbers(row)) return;
+    const readRow = (row: ListedNumber): readonly Listed[] => {
+      if (!listsNumbers(row)) return [];
       const found = placers.map((place) => place(row));
       const fitting = found.filter((match) => typeof match !== "string");
       // A bare counter could be in any of the formats, but a full number is in only one.
       const all = list.hasCounters || row.text === "" ? fitting : fitting.slice(0, 1);
-      for (const [first] of all) if (first !== undefined) this.#expect(first.place);
+      for (const [first] of all) if (first !== undefined) this.#coverage.addListed(first.place);
       const [numbers] = all;
-      if (numbers !== undefined) {
-        for (const index of numbers.keys()) {
-          const texts = all.flatMap((match) => match[index]?.fullNumber ?? []);
-          this.#addListed(row, "", texts);
-        }
-      } else if (this.#options.skipsOthers === true) this.#othersLeftOut += 1;
-      else this.#addListed(row, String(found[0]), [row.text]);
+      const textsAt = (index: number) => all.flatMap((match) => match[index]?.fullNumber ?? []);
+      if (numbers !== undefined) return numbers.map((_, index) => this.#addListed(row, "", textsAt(index)));
+      if (this.#options.skipsOthers !== true) return [this.#addListed(row, String(found[0]), [row.text])];
+      this.#othersLeftOut += 1;
+      return [];
+    };
+    list.each((row) => {
+      this.#hasSpareColumns ||= row.spare !== undefined;
+      this.#rows.push(readRow(row));
     });
   }
 
-  #addListed(row: ListedNumber, reason: string, texts: readonly string[]): void {
+  #addListed(row: ListedNumber, reason: string, texts: readonly string[]): Listed {
     const { line, documentRef, date, ambiguousDate, exported, isVoid = false } = row;
     const [fullNumber = ""] = texts;
     let listed = this.#byNumber.get(fullNumber);
@@ -405,24 +394,33 @@ export class Reconciliation {
       if (this.#listed.length === ROWS_MAX) {
         throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
       }
-      const empty = { lines: [], documents: new Map<string, string>(), dates: new Set<string>() };
+      const empty = { lines: [], documents: new Map<string, string>(), issuedFor: [], dates: new Set<string>() };
       // A row of Folio's own export names its record, so it is one number even without a text.
       const expected = texts.length > 1 && exported === undefined ? new Set<string>() : undefined;
-      listed = { fullNumber, ...empty, expected, reason, isVoid, isIssued: false, ended: undefined, other: undefined };
+      listed = {
+        fullNumber,
+        ...empty,
+        expected,
+        reason,
+        isVoid,
+        isIssued: false,
+        ended: undefined,
+        agreement: undefined,
+      };
       this.#listed.push(listed);
       for (const text of texts) this.#byNumber.set(text, listed);
     }
     listed.lines.push(line);
     listed.isVoid &&= isVoid;
-    const document = normalizeText(documentRef);
-    if (documentRef !== "") listed.documents.set(foldedDocument(document), document);
+    addDocument(listed, documentRef);
     // A cancellation has its own date, and so has each event in Folio's export.
     const isDocumentDate = !isVoid && exported === undefined;
     this.#addDate(listed, date, isDocumentDate);
-    if (ambiguousDate === undefined) return;
+    if (ambiguousDate === undefined) return listed;
     const rows = this.#ambiguous.get(ambiguousDate.readings) ?? [];
     rows.push({ listed, text: ambiguousDate.text, isDocumentDate });
     this.#ambiguous.set(ambiguousDate.readings, rows);
+    return listed;
   }
 
   #addDate(listed: Listed, date: string, isDocumentDate: boolean): void {
@@ -432,19 +430,8 @@ export class Reconciliation {
     if (date > this.#dates.last) this.#dates.last = date;
   }
 
-  #expect({ period, scopeKey }: NumberPlace): void {
-    if (period < this.#periods.first) this.#periods.first = period;
-    if (period > this.#periods.last) this.#periods.last = period;
-    this.#scopeKeys.add(scopeKey);
-  }
-
-  /** A list of one year, or of one site, need not have the numbers of all. */
   #expects(issue: Issue, fullNumber: string): boolean {
-    const { date = "", isUndated } = issue;
-    const { days } = this.#options;
-    if (days !== undefined && (isUndated || date < dayText(days.first) || date > dayText(days.last))) return false;
-    const { period, scopeKey } = this.#readSeries(fullNumber) ?? issue;
-    return period >= this.#periods.first && period <= this.#periods.last && this.#scopeKeys.has(scopeKey);
+    return this.#coverage.exemption(this.#readSeries(fullNumber) ?? issue, issue) === undefined;
   }
 
   /** Reads an issued number as the list's rows are read. Its own series may have followed another reset rule or scope. */
@@ -468,6 +455,7 @@ export class Reconciliation {
   }
 
   #addAbsent(issue: Issue, counter: number, fullNumber: string): void {
+    this.#issued += 1;
     const last = this.#absent.at(-1);
     const isNext =
       last !== undefined &&
@@ -527,7 +515,8 @@ function deriveStep({ ranges, count }: Issue): number {
 }
 
 function toFinding(kind: Finding["kind"], listed: Listed): Finding {
-  const { fullNumber, lines, documents, dates, other, ended, dating } = listed;
+  const { fullNumber, lines, documents, dates, agreement, ended, dating } = listed;
+  const other = listed.issuedFor.at(-1);
   const evidence = kind === "document" ? other : kind === "ended" ? ended : kind === "date" ? dating : undefined;
   return {
     kind,
@@ -538,6 +527,7 @@ function toFinding(kind: Finding["kind"], listed: Listed): Finding {
     listedDocuments: [...documents.values()],
     listedDates: [...dates],
     ...(kind === "date" && { issue: dating?.issue }),
+    ...(kind === "document" && (agreement === "uuid" || agreement === "rounded") && { respelling: agreement }),
     date: kind === "date" ? (dating?.date ?? "") : "",
     documentRef: kind === "document" ? (other?.documentRef ?? "") : "",
     time: evidence?.time ?? "",

@@ -2,10 +2,11 @@ import type { Api } from "../calls.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../errors.js";
 import { exitCode } from "../exit-code.js";
 import type { Body, Request } from "../responses.js";
+import type { Finding } from "./findings.js";
 import { findCorrections } from "./issued-numbers.js";
 import type { ImportPlan, ImportRun } from "./plan.js";
 import type { JoinedList } from "./read-files.js";
-import type { Finding } from "./reconcile.js";
+import { findRoundedIds } from "./rounded-ids.js";
 import type { Target } from "./target.js";
 import { readUnfinished, type UnfinishedImport } from "./unfinished.js";
 
@@ -44,13 +45,13 @@ const REPEATABLE = { repeatability: "read" } as const;
  */
 export async function dryRunImport(target: Target, list: JoinedList, plan: ImportPlan, checker: Sender) {
   const { prefix } = target.config;
+  const { counts, runs, rounded } = await checkRuns(prefix, plan, checker);
   // The numbers of a plan take far more memory than its runs, and there may be thousands of plans.
-  const { runs, voids } = plan;
+  const { voids } = plan;
   // One call notes its own ends. If one can't name them all, the latest series go first.
   const ends =
     runs.length > RUNS_PER_CALL ? plan.series.flatMap(({ numbers }) => numbers.at(-1)?.fullNumber ?? []) : [];
   ends.reverse();
-  const counts = await unless(FORBIDDEN, sendRuns(prefix, runs, { isDryRun: true, ends: [] }, checker));
   const corrections = counts?.repeated ? await findCorrections(checker.client, target, list, plan) : [];
   const write = async (sender: Sender): Promise<Counts> => {
     const { client, author, watch } = sender;
@@ -64,7 +65,24 @@ export async function dryRunImport(target: Target, list: JoinedList, plan: Impor
     return { ...written, imported: written.imported + written.repeated - repeated, repeated };
   };
   const unfinished = endsBeyond(plan, await readUnfinished(checker.client, { prefix }));
-  return { counts, corrections, unfinished, write };
+  return { counts, corrections, unfinished, rounded, write };
+}
+
+/** Dry-runs the list. If that fails, the rows that were imported with a rounded id are tried without their ids. */
+async function checkRuns(prefix: string, plan: ImportPlan, checker: Sender) {
+  const check = (runs: readonly ImportRun[]) =>
+    unless(FORBIDDEN, sendRuns(prefix, runs, { isDryRun: true, ends: [] }, checker));
+  try {
+    return { counts: await check(plan.runs), runs: plan.runs, rounded: [] };
+  } catch (error) {
+    const isConflict =
+      error instanceof CommandFailure ? error.exitCode === exitCode.conflict : errorCode(error) === "CONFLICT";
+    const rounded = isConflict ? await findRoundedIds(checker.client, prefix, plan) : [];
+    if (rounded.length === 0) throw error;
+    const numbers = new Set(rounded.map(({ fullNumber }) => fullNumber));
+    const runs = plan.runs.map((run) => (numbers.has(run.fullNumber) ? { ...run, documentRef: "" } : run));
+    return { counts: await check(runs), runs, rounded };
+  }
 }
 
 function endsBeyond({ series }: ImportPlan, ends: readonly UnfinishedImport[]): readonly UnfinishedImport[] {

@@ -31,6 +31,8 @@ export interface DetailCriteria extends ColumnCriteria {
 export interface Details {
   readonly date: ColumnChoice;
   readonly document: ColumnChoice;
+  /** The columns that a comparison searches for Folio's documents. None if the choice is settled. */
+  readonly spare: readonly Candidate[];
   /** The orders of day and month that all dates fit, in all columns. */
   readonly dateOrders: readonly DateOrder[];
 }
@@ -53,6 +55,8 @@ const SAMPLE_CELLS = 20;
 const VALUES_MAX = 100_000;
 /** After this many cells without a date, a column is no longer parsed. */
 const NON_DATES_MAX = 1000;
+/** A column whose values repeat more often on average has a status or a currency. */
+const ROWS_PER_DOCUMENT_MAX = 1000;
 const IDENTIFIER = /^(?!\d+[.:]\d+$)(?=.*\d)[\p{L}\p{N}][\p{L}\p{N}_./:#-]{0,199}$/u;
 /** Random letters, as in WJKNUQAFIS or xKpQwertZu, but not a word or a name. */
 const RANDOM_LETTERS = /^(?![A-Z]?[a-z]+(?:[-_][A-Z]?[a-z]+)*$)[A-Za-z_-]{8,200}$/;
@@ -165,9 +169,13 @@ export function findDetails(
   const date =
     given("date", ["document_date", "time"]) ?? chooseDates(numbered, rest, table.numbers.chosen?.name ?? "");
   const undated = rest.filter((column) => column !== date.chosen && !column.holdsDates);
+  const document = namedDocument ?? chooseDocuments(numbered, undated, seen.count, criteria);
+  const isOpen = criteria.isComparison && namedDocument === undefined && document.chosen?.name !== "document_ref";
+  const isVaried = ({ distinct, filled }: Profile) => distinct > 0 && distinct * ROWS_PER_DOCUMENT_MAX >= filled;
   return {
     date,
-    document: namedDocument ?? chooseDocuments(numbered, undated, seen.count, criteria),
+    document,
+    spare: isOpen ? rest.filter((column) => column !== date.chosen && isVaried(column)) : [],
     dateOrders: DATE_ORDERS.filter((order) =>
       profiles.every((profile) => !profile.holdsDates || profile.dateOrders.includes(order)),
     ),

@@ -62,14 +62,23 @@ export interface ListedNumber {
   readonly exported?: ExportedRow;
   /** Whether the row matches --void. */
   readonly isVoid?: boolean;
+  /** The row's cells in its table's `spareColumns`. */
+  readonly spare?: { readonly table: TableSource; readonly cells: readonly string[] };
 }
 
 export type ListRole = ColumnRole | "series";
 type ByRole<Value> = Readonly<Partial<Record<ListRole, Value>>>;
 
-export interface NumberList {
-  /** Streams the rows in file order, and can be called again. @throws ListError */
-  each(visit: (number: ListedNumber) => void): void;
+/** A column that may turn out to hold Folio's documents. */
+export interface SpareColumn {
+  readonly name: string;
+  readonly examples: readonly string[];
+}
+
+/** How a sheet or a text file is read. */
+export interface TableSource {
+  /** "" for a text file. */
+  readonly sheet: string;
   readonly hasCounters: boolean;
   /** Whether a row's number alone doesn't identify its series. */
   readonly needsSeries: boolean;
@@ -79,6 +88,16 @@ export interface NumberList {
   readonly examples: ByRole<readonly string[]>;
   /** The other candidate columns. */
   readonly alternatives: ByRole<readonly string[]>;
+  /** The column with the size of each row's range. */
+  readonly countColumn: string | undefined;
+  readonly spareColumns: readonly SpareColumn[];
+}
+
+/** Its columns are those of its first table. */
+export interface NumberList extends TableSource {
+  /** Streams the rows in file order, and can be called again. @throws ListError */
+  each(visit: (number: ListedNumber) => void): void;
+  readonly tables: readonly TableSource[];
   /** Empty unless the file is a workbook with several sheets. */
   readonly sheets: readonly { readonly name: string; readonly isRead: boolean; readonly isHidden: boolean }[];
   /** The encoding, if it had to be assumed. */
@@ -98,24 +117,26 @@ interface MappedTable extends NumberTable, RowFilter, Details {
  */
 export async function readNumberList(file: Buffer, options: ListOptions): Promise<NumberList> {
   const { sheets, assumedEncoding } = await openSheets(file, options);
-  const tables = mapTables(sheets, options, assumedEncoding);
-  const [first] = tables as [MappedTable];
+  const tables = mapTables(sheets, options, assumedEncoding).map((table) => ({
+    ...table,
+    source: describeTable(table, options),
+  }));
+  const sources = tables.map(({ source }) => source);
   const dates = readDays(tables, options);
   const zones = [...new Set(options.tenantZones?.values())];
   const zoneDates = new Map(zones.map((timeZone) => [timeZone, readDays(tables, { ...options, timeZone })]));
   const datesOf = (tenant: string) => zoneDates.get(options.tenantZones?.get(tenant) ?? "") ?? dates;
   const isRead = (name: string) => tables.some(({ sheet }) => sheet.name === name);
   const tableNotes = tables.flatMap((table) => {
-    const notes = [...differences(table, first), ...numbersAboveHeader(table, options), ...table.notes];
+    const notes = [...renamings(table), ...numbersAboveHeader(table, options), ...table.notes];
     return notes.map((note) => (tables.length > 1 ? `${table.sheet.name}: ${note}` : note));
   });
   return {
     each: (visit) => {
       for (const table of tables) eachNumber(table, tables.length > 1, datesOf, visit);
     },
-    hasCounters: first.hasCounters,
-    needsSeries: needsSeries(first, options),
-    ...describeRoles(first),
+    ...(sources[0] as TableSource),
+    tables: sources,
     sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
     assumedEncoding,
     notes: [...tableNotes, ...dates.notes],
@@ -140,7 +161,7 @@ function mapTables(sheets: readonly Sheet[], options: ListOptions, assumedEncodi
   }
 }
 
-function describeRoles(table: MappedTable): Pick<NumberList, "columns" | "examples" | "alternatives"> {
+function describeTable(table: MappedTable, options: ListOptions): TableSource {
   const { numbers, date, document, series, scope, last, parts } = table;
   const main = table.hasCounters ? "counter" : "number";
   const choices = Object.entries({ [main]: numbers, date, document });
@@ -157,26 +178,37 @@ function describeRoles(table: MappedTable): Pick<NumberList, "columns" | "exampl
     .filter(([, { others }]) => others.length > 0)
     .map(([role, { others }]) => [role, others.map(({ index }) => columnName(table, index))]);
   if (series !== undefined) examples.push(["series", [series.value]]);
-  if (parts.length > 1) examples.push([main, firstExamples(joinedSample(table))]);
+  if (parts.length > 1 || table.isFiltered) examples.push([main, firstExamples(keptSample(table))]);
   return {
+    sheet: table.sheet.name,
+    hasCounters: table.hasCounters,
+    needsSeries: needsSeries(table, options),
+    countColumn: countReader(table.names) && "count",
+    spareColumns: table.spare.map(({ index, sample }) => ({
+      name: columnName(table, index),
+      examples: firstExamples(sample),
+    })),
     columns: { [main]: parts.map((index) => columnName(table, index)).join(" and "), ...Object.fromEntries(names) },
     examples: Object.fromEntries(examples),
     alternatives: Object.fromEntries(alternatives),
   };
 }
 
-function joinedSample({ each, isKept, numberIn }: MappedTable): readonly string[] {
-  const texts: string[] = [];
-  each((cells) => void (texts.length < 10 && isKept(cells) && texts.push(numberIn(cells))));
-  return texts;
+function keptSample({ each, isKept, numberIn, parts }: MappedTable): readonly string[] {
+  const texts = new Set<string>();
+  each((cells) => {
+    if (texts.size < 10 && isKept(cells)) texts.add(parts.length > 1 ? numberIn(cells) : (cells[parts[0]] ?? ""));
+  });
+  return [...texts].filter((text) => text !== "");
 }
 
-/** The preview describes the first sheet, so a later one reports where it differs. */
-function differences(table: MappedTable, first: MappedTable): readonly string[] {
-  return (["date", "document"] as const).flatMap((role) => {
-    const name = table[role].chosen?.name;
-    if (name === first[role].chosen?.name) return [];
-    return [name === undefined ? `no ${role}s` : `${role}s: column ${name}`];
+/** The preview names a column by its first header, so a pasted section reports where it reads another. */
+function renamings(table: MappedTable): readonly string[] {
+  const { parts, last, date, document, scope, renamed } = table;
+  const used = [...parts, last, date.chosen?.index, document.chosen?.index, ...Object.values(scope)];
+  return used.flatMap((index) => {
+    const later = renamed.filter((one) => one.index === index).map(({ name, line }) => `${name} (line ${line})`);
+    return later.length === 0 ? [] : `column ${columnName(table, index ?? 0)} continues as ${abridge(later)}`;
   });
 }
 
@@ -256,12 +288,12 @@ function dateReader({ date: { chosen } }: MappedTable): (cells: readonly string[
 }
 
 function eachNumber(
-  table: MappedTable,
+  table: MappedTable & { readonly source: TableSource },
   isOneOfSeveral: boolean,
   datesOf: (tenant: string) => Days,
   visit: (number: ListedNumber) => void,
 ): void {
-  const { scope, names } = table;
+  const { scope, names, spare, source } = table;
   const dateIn = dateReader(table);
   const [exported, count] = [exportedRowReader(names), countReader(names)];
   table.each((cells, line) => {
@@ -281,6 +313,7 @@ function eachNumber(
       documentType: cell(scope.type),
       isVoid: table.isVoid(cells),
       ...(scope.tenant !== undefined && { tenant: cell(scope.tenant) }),
+      ...(spare.length > 0 && { spare: { table: source, cells: spare.map(({ index }) => cell(index)) } }),
       ...(count && { count: count(cells) }),
       ...(exported && { exported: exported(cells) }),
     });

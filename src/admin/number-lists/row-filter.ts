@@ -15,6 +15,8 @@ export type RowOptions = { readonly [Name in Option]?: readonly string[] | undef
 export interface RowFilter {
   readonly isKept: (cells: readonly string[]) => boolean;
   readonly isVoid: (cells: readonly string[]) => boolean;
+  /** false if all rows are kept. */
+  readonly isFiltered: boolean;
   readonly series: SeriesChoice | undefined;
   /** Remarks for the preview. */
   readonly notes: readonly string[];
@@ -62,7 +64,7 @@ export function filterRows(
   }
   notes.push(...voidHints(table, (cells) => isKept(cells) && !isVoid(cells)));
   if (voided.size > 0 && countRows(table, isVoid) === 0) notes.push("no row matches --void");
-  return { isKept, isVoid, series, notes };
+  return { isKept, isVoid, isFiltered: only.size + skip.size > 0 || series !== undefined, series, notes };
 }
 
 /** @param exact the columns whose letter case counts, since k1 and K1 are two tenants */

@@ -27,6 +27,8 @@ export interface Table {
   readonly names: readonly string[];
   readonly each: (visit: VisitRow) => void;
   readonly rowsAboveHeader: readonly Row[];
+  /** The columns that continue under another name after a later header. */
+  readonly renamed: readonly { readonly index: number; readonly name: string; readonly line: number }[];
 }
 
 /** The sheet has no list of numbers, but another one may. */
@@ -48,6 +50,7 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
   const isHeader = header && laterHeaderTest(header, sample, criteria);
   /** By the line of a later header: where its section has each column; undefined if it repeats the first. */
   const sections = new Map<number, readonly number[] | undefined>();
+  const renamed: Table["renamed"][number][] = [];
   let isFirstSection = true;
   const cache: Row[] = [];
   let cellCount = 0;
@@ -59,6 +62,7 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
     if (isHeader?.(cells)) {
       isFirstSection = cells.join("\n") === header?.cells.join("\n");
       sections.set(line, isFirstSection ? undefined : alignSection(names, cells));
+      for (const column of renamedColumns(names, cells, sections.get(line))) renamed.push({ ...column, line });
     } else if (isFirstSection) while (names.length < cells.length) names.push("");
     if (names.length > COLUMNS_MAX) throw new ListError(`the file has more than ${COLUMNS_MAX} columns`, line);
   });
@@ -71,7 +75,7 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
     if (cellCount > CACHED_CELLS_MAX) sheet.each(visitAligned);
     else for (const { cells, line } of cache) visitAligned(cells, line);
   };
-  return { sheet, names, each, rowsAboveHeader: sample.filter(({ line }) => line < headerLine) };
+  return { sheet, names, each, renamed, rowsAboveHeader: sample.filter(({ line }) => line < headerLine) };
 }
 
 /** The row with the most known names and no number; if no name is known, the last row above the numbers. */
@@ -156,6 +160,12 @@ function alignSection(names: string[], header: readonly string[]): readonly numb
     indexes.push(index);
   }
   return indexes;
+}
+
+function renamedColumns(names: readonly string[], header: readonly string[], indexes: readonly number[] = []) {
+  return indexes
+    .map((at, index) => ({ index, name: header[at] ?? "" }))
+    .filter(({ index, name }) => name !== "" && plainName(name) !== plainName(names[index] ?? ""));
 }
 
 /** Finds a column by its name or position (3, or C). @throws NoNumbers that lists the columns */

@@ -1,6 +1,7 @@
 import { csvRows, SEPARATORS } from "./csv.js";
 import { decodeText } from "./encoding.js";
 import { ListError } from "./errors.js";
+import { parseJsonExactly } from "./long-digits.js";
 import { COLUMNS_MAX, ROWS_MAX, type Rows, type Sheet } from "./rows.js";
 
 export interface FileOptions {
@@ -122,7 +123,7 @@ function* arrayItems(text: Buffer): Iterable<Item> {
 
 function parseJson(json: string, line: number | undefined): unknown {
   try {
-    return JSON.parse(json);
+    return parseJsonExactly(json);
   } catch {
     throw new ListError(line === undefined ? "the file is not valid JSON" : "expected one JSON object per line", line);
   }

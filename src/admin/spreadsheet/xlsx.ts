@@ -1,5 +1,6 @@
 import { formulaText } from "../../lib/spreadsheet-formula.js";
 import { ListError } from "./errors.js";
+import { isLongInteger, isRoundingOf } from "./long-digits.js";
 import { COLUMNS_MAX, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";
 import type { CellFormat } from "./xlsx-package.js";
 import { CellText, openWorkbook, readXml, type Workbook } from "./xlsx-package.js";
@@ -92,6 +93,8 @@ function displayedText({ type, value, formula, format }: OpenCell, texts: readon
   if (type !== "n" || value.trim() === "") return value;
   const number = Number(value);
   if (!Number.isFinite(number)) return value;
+  // No double gives these digits, so a program wrote them as they were.
+  if (isLongInteger(value) && !isRoundingOf(value, value)) return value;
   // Spreadsheets keep only 15 digits, so a longer number is no longer what was typed.
   if (Math.abs(number) >= 10 ** EXACT_DIGITS) return number.toExponential().toUpperCase();
   return format?.(number) ?? String(number);

@@ -3,28 +3,30 @@ import type { Api } from "../../admin/calls.js";
 import { CommandFailure, FORBIDDEN } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import { continuationAdvice } from "../../admin/import/deleted.js";
+import type { Finding } from "../../admin/import/findings.js";
 import type { SeriesList } from "../../admin/import/group-by-series.js";
 import { readDocumentUse } from "../../admin/import/issued-numbers.js";
 import { findProblem, type ImportPlan, type ImportRun, planImport } from "../../admin/import/plan.js";
 import {
   correctionLines,
+  correctionWarnings,
   describeSeries,
   documentLines,
   drawnMeanwhileLines,
+  idWarnings,
   planLines,
+  roundedLines,
   skippedLines,
   sourceLines,
   undatedLines,
 } from "../../admin/import/preview.js";
 import { fileNames, hasDocumentIds, type JoinedList, type ReadOptions } from "../../admin/import/read-files.js";
-import type { Finding } from "../../admin/import/reconcile.js";
+import type { RoundedId } from "../../admin/import/rounded-ids.js";
 import { type Counts, dryRunImport, type Sender } from "../../admin/import/send.js";
 import { creationLines, readSingleTarget, readTarget, type Target } from "../../admin/import/target.js";
 import { type UnfinishedImport, unfinishedLines } from "../../admin/import/unfinished.js";
-import type { NumberList } from "../../admin/number-lists/number-list.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
 import { FolioError } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
@@ -34,7 +36,7 @@ import { isOutage } from "../base/sequence-outcomes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { explainInterruption } from "./interruption.js";
-import { addListOptions, readList, withFileName } from "./list-options.js";
+import { addListOptions, columnsJson, readList, warn, withFileName } from "./list-options.js";
 import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 interface ImportOptions extends ConnectionOptions, ReadOptions {
@@ -95,7 +97,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     const remarks = [...undatedLines(plan, target.today), ...documentLines(plan, list)];
     const notes = [...creation, ...list.notes, ...remarks, ...outcomeLines(target, plan, outcome)];
     writeListing(output, { prefix, ...toJson(plan, outcome), ...sourceJson(list), notes }, SERIES);
-    warn([...drawnMeanwhileLines(outcome.counts), ...unfinishedLines(outcome.unfinished)]);
+    warn([...idWarnings(plan.runs), ...outcomeWarnings(target, outcome)]);
   };
   show(planLines(plan, list, target.today, true));
   const problem = findProblem(plan) ?? findMisfits(plan, options);
@@ -108,10 +110,6 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   report(outcome);
   show([summarize(outcome, plan.voids.length)]);
   if (isWritten && tenantOf(prefix) !== "") await adviseOtherSequences(client, prefix, [tenantOf(prefix)]);
-}
-
-function warn(lines: readonly string[]): void {
-  for (const line of lines) process.stderr.write(`${escapeInvisible(line)}\n`);
 }
 
 /** The import has succeeded, whatever becomes of this lookup. */
@@ -203,11 +201,21 @@ function planList({ formats: [definition] }: Target, list: JoinedList, options: 
 }
 
 /** What the cluster's response adds to `planLines`. */
-function outcomeLines({ formats }: Target, plan: ImportPlan, outcome: Outcome): readonly string[] {
+function outcomeLines(target: Target, plan: ImportPlan, outcome: Outcome): readonly string[] {
   if (outcome === NOT_CHECKED) return [];
-  const { isWritten, counts, unfinished } = outcome;
-  const skipped = isWritten ? [] : skippedLines(plan, formats[0], counts?.missing);
-  return [...skipped, ...drawnMeanwhileLines(counts), ...unfinishedLines(unfinished)];
+  const { isWritten, counts } = outcome;
+  const skipped = isWritten ? [] : skippedLines(plan, target.formats[0], counts?.missing);
+  return [...skipped, ...outcomeWarnings(target, outcome)];
+}
+
+function outcomeWarnings({ timeZone }: Target, outcome: Outcome): readonly string[] {
+  const { counts, corrections, rounded, unfinished } = outcome;
+  return [
+    ...correctionWarnings(corrections, timeZone),
+    ...roundedLines(rounded),
+    ...drawnMeanwhileLines(counts),
+    ...unfinishedLines(unfinished),
+  ];
 }
 
 /** Dry-runs the import of one sequence, alone or under a pattern. @returns what it would do, and a function that does it */
@@ -227,11 +235,11 @@ async function prepare(
   const checking = track("checking");
   const dryRun = await dryRunImport(target, list, plan, sender(client, prefix, options, checking));
   checking?.done({ isResult: false });
-  const { counts, corrections } = dryRun;
+  const { counts, corrections, rounded } = dryRun;
   const closed = mode === undefined ? [] : pastPeriods(target.formats[0], plan, target.today);
   // A skipped end is a gap that no list has to fill, but a close may make that permanent.
   const unfinished = dryRun.unfinished.filter(({ skipped, period }) => !skipped || closed.includes(period));
-  const expected = { isWritten: false, counts, corrections, closed, unfinished };
+  const expected = { isWritten: false, counts, corrections, rounded, closed, unfinished };
   notePreview(correctionLines(corrections));
   notePreview(outcomeLines(target, plan, { ...expected, isWritten: options.write === true }));
   const write = async (note: Note): Promise<Outcome> => {
@@ -242,7 +250,7 @@ async function prepare(
     for (const period of closed) {
       if (mode) await client.call("closePeriod", { prefix, period, mode, reason, client_id: clientId });
     }
-    return { isWritten: true, counts: written, corrections, closed, unfinished };
+    return { ...expected, isWritten: true, counts: written };
   };
   return { expected, write };
 }
@@ -267,6 +275,7 @@ export interface Outcome {
   /** In a dry run, what would be imported; undefined if the cluster wasn't asked. */
   readonly counts: Counts | undefined;
   readonly corrections: readonly Finding[];
+  readonly rounded: readonly RoundedId[];
   /** The names of the periods that are closed along with the import. */
   readonly closed: readonly string[];
   /** The earlier imports that end beyond this list. */
@@ -274,7 +283,14 @@ export interface Outcome {
 }
 
 /** The list has a problem, so the cluster wasn't asked. */
-const NOT_CHECKED: Outcome = { isWritten: false, counts: undefined, corrections: [], closed: [], unfinished: [] };
+const NOT_CHECKED: Outcome = {
+  isWritten: false,
+  counts: undefined,
+  corrections: [],
+  rounded: [],
+  closed: [],
+  unfinished: [],
+};
 
 function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: number): string {
   if (counts === undefined) {
@@ -300,11 +316,10 @@ function summarize({ isWritten, counts, corrections, closed }: Outcome, voids: n
   return parts.join("");
 }
 
-function sourceJson({ columns, examples, alternatives, sheets, assumedEncoding }: NumberList): object {
+function sourceJson(list: JoinedList): object {
+  const { sheets, assumedEncoding } = list;
   return {
-    columns,
-    examples,
-    alternatives,
+    ...columnsJson(list),
     sheets: sheets.map(({ name, isRead, isHidden }) => ({ name, read: isRead, hidden: isHidden })),
     assumed_encoding: assumedEncoding ?? null,
     // Scripts may still read this field. An import stops at dates that it can't read.
@@ -312,7 +327,7 @@ function sourceJson({ columns, examples, alternatives, sheets, assumedEncoding }
   };
 }
 
-function outcomeJson({ isWritten, counts, corrections, closed, unfinished }: Outcome, voids: number): object {
+function outcomeJson({ isWritten, counts, corrections, rounded, closed, unfinished }: Outcome, voids: number): object {
   const { imported = 0, repeated = 0, drawnMeanwhile = [] } = counts ?? {};
   return {
     written: isWritten,
@@ -330,6 +345,11 @@ function outcomeJson({ isWritten, counts, corrections, closed, unfinished }: Out
       full_number: firstFullNumber,
       old_document_date: date,
       document_date: listedDates[0],
+    })),
+    rounded_ids: rounded.map(({ fullNumber, listed, stored }) => ({
+      full_number: fullNumber,
+      listed_document: listed,
+      document_ref: stored,
     })),
     drawn_meanwhile: drawnMeanwhile,
     unfinished_imports: unfinished,

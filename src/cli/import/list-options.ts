@@ -19,6 +19,7 @@ import {
 } from "../../admin/number-lists/question.js";
 import { ListError } from "../../admin/spreadsheet/errors.js";
 import { LIST_BYTES_MAX, readListFile } from "../../admin/spreadsheet/read-file.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { ask, isInteractive } from "../base/prompt.js";
 import { formatCell } from "../output/tables.js";
 
@@ -118,4 +119,22 @@ export async function withFileName<Result>(path: string, read: () => Result | Pr
     if (!(error instanceof ListError)) throw error;
     throw new CommandFailure(exitCode.usage, `${displayName(path)}: ${error.message}`);
   }
+}
+
+/** How the list was read, for JSON. The first three fields describe its first sheet, and `sources` each sheet of each file. */
+export function columnsJson({ columns, examples, alternatives, files }: JoinedList): object {
+  const sources = files.flatMap(({ name, tables }) =>
+    tables.map((table) => ({
+      file: name,
+      sheet: table.sheet,
+      columns: { ...table.columns, count: table.countColumn },
+      examples: table.examples,
+    })),
+  );
+  return { columns, examples, alternatives, sources };
+}
+
+/** Prints remarks about a list beside JSON or CSV. */
+export function warn(lines: readonly string[]): void {
+  for (const line of lines) process.stderr.write(`${escapeInvisible(line)}\n`);
 }

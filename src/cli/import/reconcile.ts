@@ -3,35 +3,29 @@ import type { Api } from "../../admin/calls.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { readFormats } from "../../admin/format-history.js";
-import { dateAdvice } from "../../admin/import/date-advice.js";
-import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { describeDates, documentNotes, secondNumberAdvice, sourceLines } from "../../admin/import/preview.js";
 import {
-  fileNames,
-  hasDocumentIds,
-  type JoinedList,
-  type ListedSequence,
-  type ReadOptions,
-} from "../../admin/import/read-files.js";
-import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
-import { readUnfinished, unfinishedLines } from "../../admin/import/unfinished.js";
+  type CompareOptions,
+  compareList,
+  describeFinding,
+  tabulated,
+  withOmissions,
+} from "../../admin/import/compare.js";
+import { describeOmissions, type Omission, sortOmissions } from "../../admin/import/coverage.js";
+import type { Finding } from "../../admin/import/findings.js";
+import { describeDates, sourceLines } from "../../admin/import/preview.js";
+import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../admin/import/read-files.js";
+import type { Reconciliation } from "../../admin/import/reconcile.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
-import type { Definition } from "../../sequence/definition/definition.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period } from "../base/dates.js";
 import { forEach } from "../base/many-sequences.js";
+import type { Row } from "../base/sequence-outcomes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
-import { addListOptions, readList, withFileName } from "./list-options.js";
+import { addListOptions, columnsJson, readList, warn, withFileName } from "./list-options.js";
 import { isForTenants, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
-interface ReconcileOptions extends ConnectionOptions, ReadOptions {
-  readonly asOf?: string;
-  readonly period?: string;
-  readonly skipOthers?: true;
-}
+interface ReconcileOptions extends ConnectionOptions, CompareOptions {}
 
 export function reconcileCommand(): Command {
   const command = new Command("reconcile")
@@ -43,7 +37,7 @@ export function reconcileCommand(): Command {
     )
     .option(
       "--period <period>",
-      "the year, quarter, month, week or day that the list covers, such as 2026-02; numbers are selected by document date",
+      "the year, quarter, month, week or day that the list covers, such as 2026-02; it must have every number with such a document date, for the sites in it",
       period,
     )
     .option("--no-documents", "don't compare documents")
@@ -66,19 +60,23 @@ async function reconcile(
   if (isForTenants(prefix, given)) return reconcileTenants(prefix, [path, ...more], given);
   const client = connect(given);
   const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
-  const { list: numbers, options } = await readList([path, ...more], sequence, given);
-  const { reconciliation, findings, summary, advice, warnings } = await compare(client, sequence, numbers, options);
-  const { numbersListed, numbersIssued, othersLeftOut } = reconciliation;
-  const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
-  const { columns, examples, alternatives } = numbers;
-  const notes = [...numbers.notes, ...documentNotes(reconciliation, numbers), ...warnings];
-  const report = { prefix, ...counts, columns, examples, alternatives, notes, findings: findings.map(toJson) };
-  writeListing(options.output, report, FINDINGS, () => {
-    for (const line of sourceLines(numbers)) writeLine(line);
-    if (findings.length > 0) writeRows(findings.map(toRow), COLUMNS);
-    for (const line of [...advice, summary]) writeLine(line);
+  const { list, options } = await readList([path, ...more], sequence, given);
+  const { findings, omissions, recognised, counts, verdict, advice, warnings } = await compare(
+    client,
+    sequence,
+    list,
+    options,
+  );
+  const source = withDocumentColumns(list, recognised);
+  const notes = [...list.notes, ...warnings];
+  const results = { findings: findings.map(toJson), not_compared: omissions.map(omissionJson) };
+  writeListing(options.output, { prefix, ...counts, ...columnsJson(source), notes, ...results }, FINDINGS, () => {
+    for (const line of sourceLines(source)) writeLine(line);
+    const rows = tabulated(findings).map(toRow);
+    if (rows.length > 0) writeRows(rows, COLUMNS);
+    for (const line of [...advice, verdict]) writeLine(line);
   });
-  if (options.output === "csv") for (const note of notes) process.stderr.write(`${escapeInvisible(note)}\n`);
+  if (options.output === "csv") warn([...notes, ...(omissions.length > 0 ? [verdict] : [])]);
   // Like diff, exit with a failure if the two differ.
   if (findings.length > 0) process.exitCode = exitCode.conflict;
 }
@@ -86,74 +84,92 @@ async function reconcile(
 /** Compares each tenant's rows with its own sequence. Each finding names its sequence. */
 async function reconcileTenants(pattern: string, paths: readonly string[], given: ReconcileOptions): Promise<void> {
   const client = connect(given);
-  const { list, options, tenants } = await readTenantLists(client, pattern, paths, { isComparison: true }, given);
-  const found = new Map<string, readonly Finding[]>();
-  await forEach(tenants, options, {
+  const { tenants, ...read } = await readTenantLists(client, pattern, paths, { isComparison: true }, given);
+  const found = new Map<string, Comparison>();
+  await forEach(tenants, read.options, {
     atOnce: TENANTS_AT_ONCE,
     preview: async ({ prefix, list: own, problem }, note) => {
       if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
-      const { findings, summary, advice } = await compare(client, await readFormats(client, prefix), own, options);
-      found.set(prefix, findings);
-      note(advice);
-      return { detail: summary, isDone: false };
+      const comparison = await compare(client, await readFormats(client, prefix), own, read.options);
+      found.set(prefix, comparison);
+      note(comparison.advice);
+      return { detail: comparison.verdict, isDone: false };
     },
-    print: (rows) => {
-      const sequences = rows.map((row) => {
-        const findings = found.get(row.prefix);
-        return findings === undefined ? row : { ...row, outcome: findings.length === 0 ? "agrees" : "differs" };
-      });
-      const all = (show: (finding: Finding) => object) =>
-        rows.flatMap(({ prefix }) => (found.get(prefix) ?? []).map((finding) => ({ ...show(finding), prefix })));
-      const { columns, examples, alternatives, notes } = list;
-      const report = { prefix: pattern, columns, examples, alternatives, notes, sequences, findings: all(toJson) };
-      writeListing(options.output, report, { ...FINDINGS, names: [...(FINDINGS.names ?? []), "prefix"] }, () => {
-        for (const line of sourceLines(list)) writeLine(line);
-        if (report.findings.length > 0) writeRows(all(toRow), [["SEQUENCE", "prefix"], ...COLUMNS]);
-        const others = sequences.filter(({ outcome }) => outcome !== "agrees");
-        for (const { prefix, detail } of others) writeLine(formatCell(`${prefix}: ${detail || "not compared"}`));
-        writeLine(`${rows.length - others.length} of ${rows.length} tenants have no differences.`);
-      });
-      if (options.output === "csv") for (const line of notes) process.stderr.write(`${escapeInvisible(line)}\n`);
-      if (report.findings.length > 0) process.exitCode = exitCode.conflict;
-    },
+    print: (rows) => printTenants(pattern, read, rows, found),
   });
 }
 
-async function compare(client: Api, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
-  const { formats } = sequence;
-  const days = options.period === undefined ? undefined : parsePeriod(formats[0], options.period);
-  const scope = { days, skipsOthers: options.skipOthers === true, hasDocumentIds: hasDocumentIds(list, options) };
-  const reconciliation = await withFileName(fileNames(list), () => new Reconciliation(formats, list, scope));
-  await addIssuedNumbers(client, sequence, reconciliation, options.asOf);
-  const findings = reconciliation.findings();
-  const { numbersListed, numbersIssued } = reconciliation;
-  const summary = `${numbersListed} numbers in the list, ${numbersIssued} issued: ${summarize(findings)}.`;
-  const ends = await readUnfinished(client, { prefix: formats[0].prefix, period: options.period });
-  const warnings = [
-    ...secondNumberAdvice(findings, reconciliation),
-    ...unfinishedLines(ends.filter(({ skipped }) => !skipped)),
-  ];
-  const advice = [
-    ...(await dateAdvice(client, sequence, findings, reconciliation)),
-    ...suggestOptions(reconciliation, findings, options),
-    ...documentNotes(reconciliation, list),
-    ...warnings,
-  ];
-  return { reconciliation, findings, summary, advice, warnings };
+function printTenants(
+  pattern: string,
+  { list, options, unlisted }: { list: JoinedList; options: ReconcileOptions; unlisted: readonly string[] },
+  rows: readonly Row[],
+  found: ReadonlyMap<string, Comparison>,
+): void {
+  const sequences = rows.map((row) => {
+    const findings = found.get(row.prefix)?.findings;
+    return findings === undefined ? row : { ...row, outcome: findings.length === 0 ? "agrees" : "differs" };
+  });
+  const all = <Item extends object>(itemsOf: (comparison: Comparison) => readonly Item[]) =>
+    rows.flatMap(({ prefix }) => {
+      const comparison = found.get(prefix);
+      return comparison === undefined ? [] : itemsOf(comparison).map((item) => ({ ...item, prefix }));
+    });
+  const recognised = new Map([...found.values()].flatMap((one) => [...one.recognised]));
+  const source = withDocumentColumns(list, recognised);
+  // Other tenants' rows have shown which column holds the ids, but none of these tenants' ids is in it.
+  const unmatched = rows
+    .map(({ prefix }) => prefix)
+    .filter((one) => recognised.size > 0 && found.get(one)?.lacksDocuments);
+  const omissions = sortOmissions(all((one) => one.omissions));
+  const omitted = [
+    unlisted.length > 0 &&
+      `${unlisted.length} ${unlisted.length === 1 ? "tenant that isn't" : "tenants that aren't"} in the list (${abridge(unlisted)})`,
+    describeOmissions(omissions),
+    unmatched.length > 0 &&
+      `the documents of ${abridge(unmatched)}, because few of them match Folio's (pass --document-column to compare them anyway)`,
+  ].flatMap((text) => text || []);
+  const others = sequences.filter(({ outcome }) => outcome !== "agrees");
+  const verdict = withOmissions(
+    `${rows.length - others.length} of ${rows.length} tenants have no differences`,
+    omitted,
+  );
+  const report = {
+    prefix: pattern,
+    ...columnsJson(source),
+    notes: list.notes,
+    sequences,
+    findings: all(({ findings }) => findings.map(toJson)),
+    not_compared: omissions.map(omissionJson),
+    tenants_not_compared: unlisted,
+    documents_not_compared: unmatched,
+  };
+  writeListing(options.output, report, { ...FINDINGS, names: [...(FINDINGS.names ?? []), "prefix"] }, () => {
+    for (const line of sourceLines(source)) writeLine(line);
+    const table = all(({ findings }) => tabulated(findings).map(toRow));
+    if (table.length > 0) writeRows(table, [["SEQUENCE", "prefix"], ...COLUMNS]);
+    for (const { prefix, detail } of others) writeLine(formatCell(`${prefix}: ${detail || "not compared"}`));
+    writeLine(verdict);
+  });
+  if (options.output === "csv") warn([...list.notes, ...(omitted.length > 0 ? [verdict] : [])]);
+  if (report.findings.length > 0) process.exitCode = exitCode.conflict;
 }
 
-function parsePeriod(definition: Definition, name: string): Days {
-  const days = daysOfPeriod(definition, name);
-  if (days !== undefined) return days;
-  throw new CommandFailure(
-    exitCode.usage,
-    `--period ${name} is not a valid period; expected a value such as 2026, 2026-Q1 or 2026-02`,
-  );
+type Comparison = Awaited<ReturnType<typeof compare>>;
+
+/** The result doesn't keep the reconciliation, because thousands of tenants' would fill the memory. */
+async function compare(client: Api, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
+  const result = await withFileName(fileNames(list), () => compareList(client, sequence, list, options));
+  const { reconciliation, findings, verdict } = result;
+  const { numbersListed, numbersIssued, othersLeftOut, omissions, recognised, lacksDocuments } = reconciliation;
+  const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: othersLeftOut };
+  const warnings = [...result.notes, ...result.warnings];
+  const advice = [...result.advice, ...suggestOptions(reconciliation, findings, options), ...warnings];
+  return { findings, omissions, recognised, lacksDocuments, counts, verdict, advice, warnings };
 }
 
 /** Suggests options that would remove findings caused by the list's shape rather than its numbers. */
 function suggestOptions(
-  { month }: Reconciliation,
+  { month, omissions }: Reconciliation,
   findings: readonly Finding[],
   { period: named, skipOthers }: ReconcileOptions,
 ): readonly string[] {
@@ -162,19 +178,19 @@ function suggestOptions(
   if (named === undefined && month !== undefined && has("absent")) {
     hints.push(`All dates in the list are in ${month}: use --period ${month} to ignore other months.`);
   }
+  if (named === undefined && omissions.some(({ reason }) => reason === "later")) {
+    hints.push(
+      "Folio has numbers from after the list's last period. If the list should have them, pass --period with their year or month.",
+    );
+  }
   if (skipOthers === undefined && findings.some(({ kind, reason }) => kind === "unknown" && reason !== "")) {
     hints.push("Some numbers don't belong to this sequence: use --skip-others to ignore them.");
   }
   return hints;
 }
 
-function summarize(findings: readonly Finding[]): string {
-  const counts = Object.entries(FINDING_TEXTS).map(([kind, what]) => {
-    const found = findings.filter((finding) => finding.kind === kind);
-    return { what, count: found.reduce((sum, { count }) => sum + count, 0) };
-  });
-  const phrases = counts.filter(({ count }) => count > 0).map(({ what, count }) => `${count} ${what}`);
-  return phrases.length === 0 ? "no differences" : phrases.join(", ");
+function omissionJson({ prefix, period, scopeKey, reason, count }: Omission): object {
+  return { prefix, period, scope_key: scopeKey, reason, count };
 }
 
 function toJson(finding: Finding): object {
@@ -216,7 +232,7 @@ const COLUMNS = [
 function toRow(finding: Finding): object {
   const { firstFullNumber: first, lastFullNumber: last, lines, listedDocuments, documentRef, time, reason } = finding;
   return {
-    what: FINDING_TEXTS[finding.kind],
+    what: describeFinding(finding),
     first,
     last: last === first ? "" : last,
     lines: abridge(lines),

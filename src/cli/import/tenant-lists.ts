@@ -56,7 +56,7 @@ export async function readTenantLists<Options extends ReadOptions>(
     ...(emptyLines.length === 0 ? [] : [`without a number: lines ${abridge(emptyLines)}`]),
     ...(unlisted.length === 0 ? [] : [`tenants that aren't in the list (${unlisted.length}): ${abridge(unlisted)}`]),
   ];
-  return { list: { ...list, notes: [...list.notes, ...remarks] }, options, tenants };
+  return { list: { ...list, notes: [...list.notes, ...remarks] }, options, tenants, unlisted };
 }
 
 /** What the whole list is read for: the shared definition, and the formats and time zones in which its copies differ. */

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
 import { type Column, Table } from "../components/table.js";
-import { capitalised, instant, pluralize } from "../format.js";
+import { capitalised, instant } from "../format.js";
 import { useShared } from "../state.js";
 import { ListReader } from "./list-reader.js";
 import type { ChosenList, Comparison } from "./lists.js";
@@ -46,12 +46,7 @@ export function CompareList({ prefix }: { readonly prefix: string }) {
         <Dialog title={`Compare a list with ${prefix}`} dismissal="Close" onClose={close}>
           <p>Find numbers that are in your books but were never issued by Folio, and vice versa. Nothing is changed.</p>
           <ListReader read={read} result={result} onResult={setResult} />
-          {result !== undefined && (
-            <p role="status">
-              {pluralize(result.listed, "number")} in the list, {result.issued} issued:{" "}
-              {result.findings.length === 0 ? "no differences" : pluralize(result.findings.length, "difference")}.
-            </p>
-          )}
+          {result !== undefined && <p role="status">{result.verdict}</p>}
           {result !== undefined && result.findings.length > 0 && (
             <Table
               label="Differences"

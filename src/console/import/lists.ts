@@ -1,15 +1,15 @@
 import { parseDefinition, readFormats } from "../../admin/format-history.js";
-import { dateAdvice } from "../../admin/import/date-advice.js";
+import { compareList, describeFinding, tabulated } from "../../admin/import/compare.js";
 import { restartWarnings } from "../../admin/import/deleted.js";
-import { addIssuedNumbers } from "../../admin/import/issued-numbers.js";
-import { findProblem, planImport, scopeName } from "../../admin/import/plan.js";
+import type { Finding } from "../../admin/import/findings.js";
+import { findProblem, planImport, seriesName } from "../../admin/import/plan.js";
 import {
   correctionLines,
+  correctionWarnings,
   describeDates,
-  documentNotes,
   drawnMeanwhileLines,
   planLines,
-  secondNumberAdvice,
+  roundedLines,
   skippedLines,
   sourceLines,
 } from "../../admin/import/preview.js";
@@ -19,11 +19,11 @@ import {
   type ListedSequence,
   type ReadOptions,
   readListFiles,
+  withDocumentColumns,
 } from "../../admin/import/read-files.js";
-import { FINDING_TEXTS, type Finding, Reconciliation } from "../../admin/import/reconcile.js";
 import { type Counts, dryRunImport, type Sender } from "../../admin/import/send.js";
 import { checkNewSequence, readSingleTarget } from "../../admin/import/target.js";
-import { readUnfinished, unfinishedLines } from "../../admin/import/unfinished.js";
+import { unfinishedLines } from "../../admin/import/unfinished.js";
 import type { Answer, Question } from "../../admin/number-lists/question.js";
 import type { Definition } from "../../admin/responses.js";
 import { abridge } from "../../admin/spreadsheet/rows.js";
@@ -101,7 +101,7 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
   const expected = await dryRun();
   return {
     series: plan.series.map(({ period, scopeKey, numbers, missing }) => ({
-      name: [period, scopeName(scopeKey)].filter((text) => text !== "").join(", "),
+      name: seriesName({ period, scopeKey }),
       count: numbers.length,
       first: numbers[0]?.fullNumber ?? "",
       last: numbers.at(-1)?.fullNumber ?? "",
@@ -109,6 +109,8 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
     })),
     lines: [
       ...notes,
+      ...correctionWarnings(expected.corrections, target.timeZone),
+      ...roundedLines(expected.rounded),
       ...drawnMeanwhileLines(expected.counts),
       ...unfinishedLines(expected.unfinished.filter(({ skipped }) => !skipped)),
       ...sourceLines(list),
@@ -132,8 +134,7 @@ export interface Comparison {
   readonly lines: readonly string[];
   /** What to do about the findings. */
   readonly advice: readonly string[];
-  readonly listed: number;
-  readonly issued: number;
+  readonly verdict: string;
   readonly findings: readonly (Finding & { readonly what: string; readonly lineNumbers: string })[];
 }
 
@@ -141,26 +142,20 @@ export interface Comparison {
 export async function compare(request: ListRequest): Promise<Comparison> {
   const sequence = { ...(await readFormats(request.connection, request.prefix)), isComparison: true };
   const list = await readFiles(request, sequence);
-  const reconciliation = new Reconciliation(sequence.formats, list, {
-    hasDocumentIds: hasDocumentIds(list, request.options),
-  });
-  await addIssuedNumbers(request.connection, sequence, reconciliation);
-  const findings = reconciliation.findings().map((finding) => {
-    const what = [FINDING_TEXTS[finding.kind], describeDates(finding)].filter((text) => text !== "").join(": ");
-    return { ...finding, what, lineNumbers: abridge(finding.lines) };
-  });
-  const ends = await readUnfinished(request.connection, { prefix: request.prefix });
-  const { numbersListed: listed, numbersIssued: issued } = reconciliation;
+  const { reconciliation, findings, verdict, advice, notes, warnings } = await compareList(
+    request.connection,
+    sequence,
+    list,
+    request.options,
+  );
   return {
-    lines: [...sourceLines(list), ...documentNotes(reconciliation, list)],
-    advice: [
-      ...(await dateAdvice(request.connection, sequence, findings, reconciliation)),
-      ...secondNumberAdvice(findings, reconciliation),
-      ...unfinishedLines(ends.filter(({ skipped }) => !skipped)),
-    ],
-    listed,
-    issued,
-    findings,
+    lines: [...sourceLines(withDocumentColumns(list, reconciliation.recognised)), ...notes],
+    advice: [...advice, ...warnings],
+    verdict,
+    findings: tabulated(findings).map((finding) => {
+      const what = [describeFinding(finding), describeDates(finding)].filter((text) => text !== "").join(": ");
+      return { ...finding, what, lineNumbers: abridge(finding.lines) };
+    }),
   };
 }
 

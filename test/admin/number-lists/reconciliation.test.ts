@@ -1,6 +1,7 @@
 import t from "tap";
+import type { Issue } from "../../../src/admin/import/findings.js";
 import { createPlacer } from "../../../src/admin/import/match-numbers.js";
-import { type Issue, Reconciliation } from "../../../src/admin/import/reconcile.js";
+import { Reconciliation } from "../../../src/admin/import/reconcile.js";
 import { readNumberList } from "../../../src/admin/number-lists/number-list.js";
 import { civilFromDays } from "../../../src/sequence/definition/civil-date.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
@@ -93,6 +94,7 @@ t.test("reconciliation accepts repeated rows for a number, and expands ranges", 
   const rows = Array.from({ length: 30_000 }, (_, place) => `INV000001,order-${place}`);
   const held = await reconciliation([PLAIN], `Invoice,Order\n${rows.join("\n")}`);
   held.issue({ ...issue(PLAIN, 1), documentRef: "order-29999" });
+  held.settleDocuments();
   t.match(held.findings(), [{ kind: "twice", lines: { length: 30_000 } }]);
   const books = await reconciliation([PLAIN], "From,To\nINV000001,INV000003\nINV000005,INV000006");
   books.issue(issue(PLAIN, 1, 5));

@@ -4,6 +4,7 @@ import { strToU8, zipSync } from "fflate";
 type Value =
   | string
   | number
+  | bigint
   | Date
   | { readonly formula: string; readonly value?: string }
   | { readonly format: string; readonly value: number }
@@ -85,7 +86,7 @@ class SheetWriter {
   #cell(value: Value, place: string): string {
     if (value === "") return `<c r="${place}" s="0"/>`;
     if (value instanceof Date) return `<c r="${place}" s="1"><v>${this.#daysOf(value)}</v></c>`;
-    if (typeof value === "number") return `<c r="${place}"><v>${value}</v></c>`;
+    if (typeof value === "number" || typeof value === "bigint") return `<c r="${place}"><v>${value}</v></c>`;
     if (typeof value === "string") return this.#text(value, place);
     if ("day" in value) return `<c r="${place}" s="1" t="d"><v>${value.day}</v></c>`;
     if ("format" in value) {

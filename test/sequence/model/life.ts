@@ -1,7 +1,8 @@
 import type { Api } from "../../../src/admin/calls.js";
 import { readFormats } from "../../../src/admin/format-history.js";
+import type { Finding } from "../../../src/admin/import/findings.js";
 import { addIssuedNumbers } from "../../../src/admin/import/issued-numbers.js";
-import { type Finding, Reconciliation } from "../../../src/admin/import/reconcile.js";
+import { Reconciliation } from "../../../src/admin/import/reconcile.js";
 import { ExportCheck } from "../../../src/admin/verify/export.js";
 import { beyond, readReaches } from "../../../src/node/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/node/recovery/rebuild/offline-node.js";

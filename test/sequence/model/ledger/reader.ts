@@ -1,5 +1,5 @@
 /** How the judges of queries read Folio. */
-import type { Finding } from "../../../../src/admin/import/reconcile.js";
+import type { Finding } from "../../../../src/admin/import/findings.js";
 import type { Found, Gap, GapCursor, Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
 import { type Books, type Call, insist } from "./books.js";
 
