@@ -1,6 +1,7 @@
 import { isLoopback } from "../../lib/net/loopback.js";
 import type { Cluster, Member } from "../responses.js";
 import type { Finding } from "./finding.js";
+import { LinkSurvey } from "./links.js";
 import { describeNode, type FullReport, hasCluster, type NodeReport } from "./node-report.js";
 import { explainOutage, isExplained, issuesNumbers, mergeNodes, SEE_REASONS } from "./outage.js";
 
@@ -22,11 +23,14 @@ const CLUSTER = "the cluster";
  * @param now ms since the epoch
  */
 export function diagnose(reports: readonly NodeReport[], now: number): readonly Finding[] {
-  const responding = reports.filter(hasCluster);
-  const unresponsive = reports.filter(({ cluster, isDiscovered }) => cluster === undefined && !isDiscovered);
-  // A serving node knows more than one that is waiting to join.
-  const [best] = responding.toSorted((left, right) => rank(right) - rank(left));
-  if (best === undefined) return reportAllUnreachable(unresponsive);
+  const survey = surveyLinks(reports);
+  const pairs = survey?.brokenPairs() ?? [];
+  const isServing = issuesNumbers(reports);
+  const responding = reports
+    .filter(hasCluster)
+    .map((report) => corrected(report, survey?.running ?? [], isServing || pairs.length > 0));
+  const best = bestOf(responding);
+  if (best === undefined) return reportAllUnreachable(reports.filter(({ isDiscovered }) => !isDiscovered));
   const { cluster } = best;
   const nodes = cluster.nodes;
   // A node that its peers can't reach either is reported only once.
@@ -39,12 +43,13 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
   ];
   // A frozen node keeps its connections for a while, so in an outage, discovered nodes count too.
   const silent = reports.filter((report) => !hasCluster(report) && !missed.includes(report.address));
-  if (!issuesNumbers(responding)) return [...first, ...diagnoseOutage(responding, best, silent)];
+  if (!isServing) return [...first, ...diagnoseOutage(responding, best, silent, reports), ...pairs];
   const findings = [
     ...first,
+    ...pairs,
     ...mergeNodes(responding.flatMap(checkReadiness)),
     ...responding.flatMap(checkWarning),
-    ...nodes.flatMap(checkMember),
+    ...nodes.flatMap((node) => checkMember(node, reports)),
     ...silent.filter(({ isDiscovered }) => !isDiscovered).map(reportUnreachable),
     ...checkVoters(nodes),
     ...checkVersions(cluster),
@@ -61,6 +66,31 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
 }
 
+/** What slows draws down. These notes don't change the exit code. */
+export function slowdowns(reports: readonly NodeReport[]): readonly Finding[] {
+  return surveyLinks(reports)?.notes() ?? [];
+}
+
+function surveyLinks(reports: readonly NodeReport[]): LinkSurvey | undefined {
+  const best = bestOf(reports.filter(hasCluster));
+  return best && new LinkSurvey(best.cluster, reports);
+}
+
+/** A serving node knows more than one that is waiting to join. */
+function bestOf(reports: readonly FullReport[]): FullReport | undefined {
+  return reports.toSorted((left, right) => rank(right) - rank(left))[0];
+}
+
+/** A node behind a broken link takes its peers for dead, and may advise a recovery. The other reports show better. */
+function corrected(report: FullReport, running: readonly number[], dropsAdvice: boolean): FullReport {
+  const { reason, refusal, remedy } = report.cluster;
+  const nodes = report.cluster.nodes.map((node) => (running.includes(node.id) ? { ...node, reachable: true } : node));
+  const cluster = { ...report.cluster, nodes };
+  if (!dropsAdvice || !remedy) return { ...report, cluster };
+  const plain = (text = "") => text.replace(remedy, "").trim();
+  return { ...report, cluster: { ...cluster, reason: plain(reason), refusal: plain(refusal), remedy: "" } };
+}
+
 /** The alerts whose findings may explain an outage, or prolong it. */
 const RELEVANT_IN_OUTAGE: readonly (string | undefined)[] = ["FolioArchiveProblem", "FolioDiskFull"];
 
@@ -69,19 +99,22 @@ function diagnoseOutage(
   reports: readonly FullReport[],
   best: FullReport,
   silent: readonly NodeReport[],
+  probed: readonly NodeReport[],
 ): readonly Finding[] {
   const causes = explainOutage(reports);
   const { nodes } = best.cluster;
   const voters = nodes.filter(({ kind }) => kind === "voter");
   // Without a majority, the first cause names the missing nodes.
   const hasMajority = 2 * voters.filter(({ reachable }) => reachable).length > voters.length;
-  const down = nodes.filter(({ reachable }) => hasMajority && !reachable).flatMap(checkMember);
+  const down = nodes
+    .filter(({ reachable }) => hasMajority && !reachable)
+    .map((node) => reportMissing(node, probed, "start the node"));
   const related = [...checkArchive(reports), ...reports.flatMap(checkMetrics)].filter(
     ({ alert, problem }) => RELEVANT_IN_OUTAGE.includes(alert) && !isExplained(problem, causes),
   );
   return [
     ...causes,
-    ...mergeNodes(down.map((finding) => ({ ...finding, remedy: "start the node" }))),
+    ...mergeNodes(down),
     ...(hasMajority || voters.length === 0 ? reportAllUnreachable(silent) : []),
     ...mergeNodes([...reports.flatMap(checkWarning), ...related]),
   ];
@@ -108,6 +141,7 @@ const UNREACHABLE_REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
   [/returned HTTP 400/, "use https:// instead of http://, and pass the CA certificate with --ca"],
   [/wrong version number|packet length too long/, "use http:// instead of https://"],
+  [/returned HTTP/, "read the node's log, or check the addresses in --server"],
   [/./, "start the node, or pass the node addresses with --server"],
 ];
 
@@ -142,12 +176,46 @@ function checkReadiness(report: FullReport): readonly Finding[] {
   return [{ about: describeNode(report), problem, remedy: SEE_REASONS, alert: "FolioNodeNotReady" }];
 }
 
-function checkMember(node: Member): readonly Finding[] {
+/** @param remedy for a node that didn't respond either */
+function reportMissing(
+  { id, address, rest_address: restAddress }: Member,
+  reports: readonly NodeReport[],
+  remedy: string,
+): Finding {
+  const finding = {
+    about: `node ${id} (${address})`,
+    problem: "is unreachable from the other nodes",
+    alert: "FolioNodeDown",
+  };
+  const hasResponded = reports.some(
+    (report) =>
+      report.cluster?.node_id === id || (report.address === restAddress && report.failure.includes("returned HTTP")),
+  );
+  if (!hasResponded) return { ...finding, remedy };
+  return {
+    ...finding,
+    problem: `${finding.problem}, although it responds`,
+    remedy: "read its log, and check its links to them",
+  };
+}
+
+function checkMember(node: Member, reports: readonly NodeReport[]): readonly Finding[] {
   const id = node.id;
   const about = `node ${id} (${node.address})`;
   if (!node.reachable) {
     const remedy = `start the node; if it is permanently lost, run folio members remove ${id} and add a new node`;
-    return [{ about, problem: "is unreachable from the other nodes", remedy, alert: "FolioNodeDown" }];
+    return [reportMissing(node, reports, remedy)];
+  }
+  // A node that responded has given its own reason.
+  if (node.ready === false && reports.every(({ cluster }) => cluster?.node_id !== id)) {
+    return [
+      {
+        about,
+        problem: "is not serving requests; its /ready says why",
+        remedy: SEE_REASONS,
+        alert: "FolioNodeNotReady",
+      },
+    ];
   }
   const lag = node.lag ?? 0;
   if (lag <= LAG_ENTRIES_MAX) return [];
@@ -306,10 +374,18 @@ function checkMetrics(report: FullReport): readonly Finding[] {
           : "check whether a proxy blocks /metrics, and pass the node's own address with --server";
     return [{ about, problem: `could not read its metrics: HTTP ${metricsErrorStatus}`, remedy }];
   }
+  if (report.metricsFailure !== undefined)
+    return [
+      {
+        about,
+        problem: `could not read its metrics: ${report.metricsFailure}`,
+        remedy: "check the node's load, and the link to it",
+      },
+    ];
   const findings: Finding[] = [];
   if ((maxSample(metrics, "raft_state_divergence_total") ?? 0) > 0) {
     const remedy =
-      "/ready shows which node has diverged. Stop it, keep its data directory, and replace its data with folio repair --rejoin. If no majority agrees, use folio members trust";
+      "/ready shows which node has diverged. Stop it, keep its data directory, and replace its data with folio repair --rejoin. If no majority agrees, start the other voters, which then decide; use folio members trust only if they are lost";
     findings.push({ about, problem: "its data differs from another node's", remedy, alert: "FolioStateDiverged" });
   }
   const ahead = maxSample(metrics, "cluster_time_ahead_seconds") ?? 0;

@@ -12,6 +12,8 @@ export interface NodeReport {
   readonly metrics: string;
   /** The HTTP status if /metrics returned an error; undefined on success or if there was no response. */
   readonly metricsErrorStatus?: number | undefined;
+  /** Why /metrics gave no response, although the node did. */
+  readonly metricsFailure?: string;
   /** Why `cluster` is missing; "" if it isn't. */
   readonly failure: string;
   /** The node was discovered through the cluster, not named by the user. */

@@ -1,8 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { LinkSurvey } from "../../admin/doctor/links.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import type { Cluster, Member } from "../../admin/responses.js";
+import { describePairs } from "../../lib/topology.js";
 import type { ConnectionOptions } from "../base/connection.js";
 import { probeNodes } from "../doctor/probe-nodes.js";
 
@@ -14,18 +16,22 @@ const PROBE_TIMEOUT_MS = 2000;
  * Waits until every member reports that it is ready, as in /ready, and has caught up. The leader's list is not enough: it
  * shows a killed node as reachable for another moment.
  *
- * @param select the members to wait for; default: all
+ * @param select the members to wait for; default: all, and also the links between the voters
  * @returns the leader's view of the cluster
  * @throws CommandFailure that names the missing members
  */
 export async function waitForMembers(
   options: ConnectionOptions,
-  select = (view: Cluster): readonly Member[] => view.nodes,
+  select?: (view: Cluster) => readonly Member[],
 ): Promise<Cluster> {
   const waitMs = options.deadline ?? WAIT_MS;
   const deadline = performance.now() + waitMs;
   // Under load a follower is always a little behind, so it is measured against the previous round.
   let committed: number | undefined;
+  const obstacles = (view: Cluster, reports: readonly NodeReport[], index: number) => [
+    ...unreadyMembers(view, select?.(view) ?? view.nodes, reports, index),
+    ...(select === undefined ? missingLinks(view, reports) : []),
+  ];
   for (;;) {
     const reports = await probeNodes(options, { isBrief: true, timeoutMs: PROBE_TIMEOUT_MS });
     const views = clusterViews(reports);
@@ -33,9 +39,7 @@ export async function waitForMembers(
     const commitIndex = leader?.commit_index;
     const view = leader ?? views[0];
     const missing =
-      view === undefined
-        ? reports.map(describeFailure)
-        : unreadyMembers(view, select(view), reports, committed ?? commitIndex ?? 0);
+      view === undefined ? reports.map(describeFailure) : obstacles(view, reports, committed ?? commitIndex ?? 0);
     if (leader !== undefined && missing.length === 0) return leader;
     if (performance.now() >= deadline) {
       const reasons = missing.length > 0 ? missing : ["no leader is reachable"];
@@ -75,6 +79,13 @@ function unreadyMembers(
     const fault = own === undefined ? whyAbsent(member, reports) : whyNotReady(own, member, committed);
     return fault === undefined ? [] : [`node ${id} ${fault}`];
   });
+}
+
+/** Two voters that only reach the leader are ready, but couldn't replace it. */
+function missingLinks(view: Cluster, reports: readonly NodeReport[]): readonly string[] {
+  const { topology, voters, running } = new LinkSurvey(view, reports);
+  const pairs = topology.brokenPairs(voters.filter((id) => running.includes(id)));
+  return pairs.length === 0 ? [] : [`there is no link between ${describePairs(pairs)}`];
 }
 
 function whyAbsent(member: Member, reports: readonly NodeReport[]): string {

@@ -54,7 +54,7 @@ function listCommand(): Command {
     )
     .option(
       "--wait",
-      `first wait until every member is ready and has caught up (timeout: ${WAIT_MS / 1000} s, or --deadline)`,
+      `first wait until every member is ready and has caught up, and the voters reach each other (timeout: ${WAIT_MS / 1000} s, or --deadline)`,
     );
   return addServerOptions(command, [
     "folio members list",
@@ -77,6 +77,12 @@ function writeNodes(body: Cluster): void {
   writeRows(nodes, columns);
   const unreachable = nodes.filter((node) => !node.reachable).map((node) => node.id);
   if (unreachable.length > 0) writeLine(`not reachable: node ${unreachable.join(", node ")}`);
+  const others = nodes.filter((node) => node.reachable && node.id !== body.node_id);
+  const links = nodes.find((node) => node.id === body.node_id)?.links ?? [];
+  const silent = others.filter((node) => links.some(({ id, up }) => id === node.id && !up)).map((node) => node.id);
+  if (silent.length > 0) writeLine(`connected, but silent: node ${silent.join(", node ")}`);
+  const unready = others.filter((node) => node.ready === false).map((node) => node.id);
+  if (unready.length > 0) writeLine(`not ready: node ${unready.join(", node ")}`);
   if (!body.ready) writeLine(`node ${body.node_id} is not ready: ${body.reason}`);
   else if (body.refusal) writeLine(`node ${body.node_id} can't issue numbers: ${body.refusal}`);
 }

@@ -1,14 +1,15 @@
 import { stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
 import { type Api, isUnsupported } from "../../admin/calls.js";
-import { archiveNotes, diagnose, type Finding, formatFinding } from "../../admin/doctor/diagnose.js";
+import { archiveNotes, diagnose, type Finding, formatFinding, slowdowns } from "../../admin/doctor/diagnose.js";
 import { unchecked } from "../../admin/doctor/finding.js";
+import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
 import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { readOpenEnds } from "../../admin/doctor/unfinished-imports.js";
-import { CommandFailure, FORBIDDEN, unless } from "../../admin/errors.js";
+import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
 import { collect, first, items, pages } from "../../admin/pages.js";
 import type { AuditEntry } from "../../admin/responses.js";
@@ -26,6 +27,9 @@ import { addMonitoringKeyOption, onlyAt, type ProbeOptions, probeNodes } from ".
 interface DoctorOptions extends ProbeOptions {
   readonly dataDir?: string;
 }
+
+/** With the start of the process, doctor ends within 15 s. */
+const DEADLINE_MS = 13_000;
 
 const FINDINGS: Listing = {
   list: "findings",
@@ -50,29 +54,23 @@ export function doctorCommand(): Command {
       "\nExit codes: 0 everything is fine, 1 the cluster has problems or is not safe, 6 no node responded.",
     )
     .action(async ({ dataDir, ...given }: DoctorOptions) => {
+      const startedAt = performance.now();
       const reports = await probeNodes(given);
-      const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       // A query at a closed node would only wait for its deadline.
       const ready = readyAddresses(reports);
-      const serves = ready.length > 0;
-      const options = { ...given, ...onlyAt(given, ready) };
+      const endsAt = given.deadline === undefined ? startedAt + DEADLINE_MS : performance.now() + given.deadline;
+      const numbers =
+        ready.length > 0
+          ? await checkNumbers(connectUntil({ ...given, ...onlyAt(given, ready) }, endsAt), reports)
+          : { findings: [], notes: [] };
+      const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const verdict = outageVerdict(reports);
-      const notes = [...archiveNotes(reports), ...(serves ? await tenantNotes(options) : [])];
-      const numberFindings = serves
-        ? [
-            ...(await numbersIssuedTwice(options, notes)),
-            ...(await readStops(connect(options), reports, notes)),
-            // The check for numbers issued twice already reports a key that can't read all sequences.
-            ...(await readOverlaps(connect(options), FORBIDDEN)),
-            ...(await mistypedPrefixes(options, notes)),
-            ...(await readOpenEnds(connect(options), FORBIDDEN)),
-          ]
-        : [];
-      const findings = [...diagnose(reports, Date.now()), ...numberFindings, ...folderFindings];
+      const notes = [...archiveNotes(reports), ...slowdowns(reports).map(formatFinding), ...numbers.notes];
+      const findings = [...diagnose(reports, Date.now()), ...numbers.findings, ...folderFindings];
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
       const safety = securityReport(reports);
       const isExposed = safety?.some((line) => line.is_exposed) === true;
-      writeListing(options.output, { verdict, answered, findings, safety, notes }, FINDINGS, () => {
+      writeListing(given.output, { verdict, answered, findings, safety, notes }, FINDINGS, () => {
         if (verdict !== undefined) writeLine(verdict);
         writeFindings(answered, findings, isExposed);
         for (const note of notes) writeLine(`Note: ${note}`);
@@ -84,9 +82,39 @@ export function doctorCommand(): Command {
     });
 }
 
+/** A client whose calls share one deadline. @param endsAt in monotonic ms */
+function connectUntil(options: ConnectionOptions, endsAt: number): Api {
+  return {
+    call: async (name, request) => {
+      const deadline = Math.max(1, Math.round(endsAt - performance.now()));
+      try {
+        return await connect({ ...options, deadline }).call(name, request);
+      } catch (error) {
+        if (!["NOT_EXECUTED", "OUTCOME_UNKNOWN"].includes(errorCode(error))) throw error;
+        throw new Error(`${(error as Error).message} (--deadline allows more time)`, { cause: error });
+      }
+    },
+  };
+}
+
+/** Runs the checks at once, so that a slow one doesn't use up the others' time. */
+async function checkNumbers(client: Api, reports: readonly NodeReport[]) {
+  const notes: Record<"repeats" | "stops" | "typos", string[]> = { repeats: [], stops: [], typos: [] };
+  const [ofTenants, ...findings] = await Promise.all([
+    tenantNotes(client),
+    numbersIssuedTwice(client, notes.repeats),
+    readStops(client, reports, notes.stops),
+    // The check for numbers issued twice already reports a key that can't read all sequences.
+    readOverlaps(client, FORBIDDEN),
+    mistypedPrefixes(client, notes.typos),
+    readOpenEnds(client, FORBIDDEN),
+  ]);
+  return { findings: findings.flat(), notes: [...ofTenants, ...Object.values(notes).flat()] };
+}
+
 /** @param notes gets a line if the check fails */
-async function mistypedPrefixes(options: ProbeOptions, notes: string[]): Promise<readonly Finding[]> {
-  const typos = await unless(FORBIDDEN, readTypos(connect(options))).catch((error: unknown) => {
+async function mistypedPrefixes(client: Api, notes: string[]): Promise<readonly Finding[]> {
+  const typos = await unless(FORBIDDEN, readTypos(client)).catch((error: unknown) => {
     notes.push(unchecked("for mistyped prefixes", error).problem);
     return [];
   });
@@ -99,9 +127,8 @@ async function mistypedPrefixes(options: ProbeOptions, notes: string[]): Promise
 
 const NOTES_MAX = 100;
 
-async function tenantNotes(options: ProbeOptions): Promise<string[]> {
+async function tenantNotes(client: Api): Promise<string[]> {
   try {
-    const client = connect(options);
     const ids = (await collect(items(client, "listTenants", {}))).entries.map(({ tenant }) => tenant);
     if (tenantFindings(ids).length === 0) return [];
     const shared = items(client, "listSequences", { prefix: ANY });
@@ -135,8 +162,7 @@ async function findExplanation(client: Api, prefix: string): Promise<string | un
 }
 
 /** Reports the sequences in which two documents have the same number. @param notes gets those with an explanation */
-async function numbersIssuedTwice(options: ConnectionOptions, notes: string[]): Promise<readonly Finding[]> {
-  const client = connect(options);
+async function numbersIssuedTwice(client: Api, notes: string[]): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
   try {
     // Explained repeats stay in this list for ever, and must not hide a later page.

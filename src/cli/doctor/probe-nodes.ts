@@ -21,7 +21,8 @@ export function addMonitoringKeyOption(command: Command): Command {
   );
 }
 
-const TIMEOUT_MS = 5000;
+/** Two rounds of probes must leave doctor time for its other checks. */
+const TIMEOUT_MS = 4000;
 const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 
 /** The paths that MONITORING_KEYS protect. */
@@ -92,18 +93,27 @@ async function probe(
     const [cluster, health, metrics] = await Promise.all([
       ask(origin, "/api/v1/cluster"),
       ask(origin, "/health"),
-      ask(origin, "/metrics"),
+      // A thin link may deliver the short responses in time, but not this one.
+      ask(origin, "/metrics").catch(describeError),
     ]);
-    const read = metrics.status === 200 ? { metrics: metrics.text } : { metricsErrorStatus: metrics.status };
+    const read = typeof metrics === "string" ? { metricsFailure: metrics } : readMetrics(metrics);
     const about = { ...nothing, health: parseJson<NodeReport["health"]>(health.text), ...read };
     const body = parseJson<Cluster & { readonly detail?: string }>(cluster.text);
     if (cluster.status === 200 && Array.isArray(body?.nodes)) return { ...about, cluster: body, failure: "" };
     const detail = body?.detail ?? "not a response from Folio";
     return { ...about, failure: `it returned HTTP ${cluster.status}: ${detail}` };
   } catch (error) {
-    const { cause, message } = error as Error;
-    return { ...nothing, failure: cause instanceof Error && cause.message !== "" ? cause.message : message };
+    return { ...nothing, failure: describeError(error) };
   }
+}
+
+function readMetrics({ status, text }: Reply) {
+  return status === 200 ? { metrics: text } : { metricsErrorStatus: status };
+}
+
+function describeError(error: unknown): string {
+  const { cause, message } = error as Error;
+  return cause instanceof Error && cause.message !== "" ? cause.message : message;
 }
 
 async function readBody(response: Response): Promise<string> {

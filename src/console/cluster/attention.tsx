@@ -20,7 +20,7 @@ export function NeedsAttention() {
       <Failure error={error} />
       {isClear && <p class="good-text">No problems found.</p>}
       <ul class="notes">
-        {value?.findings.map((finding) => (
+        {value?.findings.concat(value.notes).map((finding) => (
           <Note key={`${finding.about} ${finding.problem}`} note={finding} />
         ))}
       </ul>

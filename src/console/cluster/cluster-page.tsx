@@ -88,6 +88,12 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
       <dl>
         <dt>Behind by</dt>
         <dd>{lag === null ? "unknown" : pluralize(lag, "entry", "entries")}</dd>
+        {node.ready === false && (
+          <>
+            <dt>Ready</dt>
+            <dd>no</dd>
+          </>
+        )}
         <dt>Address</dt>
         <dd>{node.rest_address || node.address}</dd>
         <dt>Version</dt>

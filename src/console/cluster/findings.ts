@@ -1,5 +1,5 @@
 import runbook from "../../../docs/operations/alerts.md";
-import { diagnose } from "../../admin/doctor/diagnose.js";
+import { diagnose, slowdowns } from "../../admin/doctor/diagnose.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { issuesNumbers } from "../../admin/doctor/outage.js";
 import { securityReport } from "../../admin/doctor/security-report.js";
@@ -12,6 +12,8 @@ import type { Connection } from "../api/connection.js";
 export interface Findings {
   /** Most serious first. */
   readonly findings: readonly Attention[];
+  /** What slows draws down, but is no fault. */
+  readonly notes: readonly Attention[];
   /** Security warnings, which aren't faults yet. */
   readonly safety: readonly Attention[];
   /** false if MONITORING_KEYS hide the metrics about disks and certificates. */
@@ -47,6 +49,7 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
   });
   return {
     findings,
+    notes: slowdowns(reports).map((note) => ({ ...note, isUrgent: false, steps: [] })),
     safety,
     isRestricted,
     hasMetrics: reports.every(({ cluster, metrics }) => cluster === undefined || metrics !== ""),

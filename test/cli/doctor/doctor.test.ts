@@ -223,7 +223,7 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
   const { backend, url } = await restNode(t);
   const lastBackup = { time: Date.now(), index: 1, bytes: 1 };
   const nodes = [1, 3, 4].map((id) => ({ ...peer, id, reachable: true, restAddress: new URL(url).host }));
-  const view: ClusterView = { ...backend.view, nodes, lastBackup };
+  const view: ClusterView = { ...backend.view, nodeId: 3, nodes, lastBackup };
   backend.view = view;
   t.match(await folio(`doctor --server ${url} -o table`), { code: 0, stdout: /^everything is fine, according to 127/ });
 

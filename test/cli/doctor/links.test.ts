@@ -1,0 +1,129 @@
+import t, { type Test } from "tap";
+import type { ClusterView } from "../../../src/api/backend.js";
+import { NodeBackend } from "../../../src/node/backend.js";
+import { lostMajorityAdvice } from "../../../src/node/recovery/lost-majority.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startTestServer } from "../../api/harness/rest.js";
+import { readyCluster } from "../../raft/replica/harness/virtual-cluster.js";
+import { folio } from "../harness/command-line.js";
+
+/** Three replicas in simulated time, led by node 1, each with a real REST server for its status. */
+async function start(t: Test) {
+  const cluster = await readyCluster(3, { restAddress: "" });
+  cluster.lostMajorityAdvice = (lost) => lostMajorityAdvice(lost, lost.survivor, undefined);
+  const clusterFacts = { timeZone: "", lastBackup: { time: Date.now(), index: 1, bytes: 1 } };
+  const numbers = await domainBackend(t);
+  const shown = { edit: (view: ClusterView) => view };
+  const servers: string[] = [];
+  for (const node of cluster.nodes) {
+    const view = () =>
+      shown.edit(new NodeBackend({ nodeId: node.id, replica: node.replica, clusterFacts } as never).cluster());
+    const { app } = await startTestServer(t, { backend: { ...numbers, cluster: view } });
+    servers.push(`127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`);
+  }
+  const run = (command: string, ids = [1, 2, 3]) =>
+    folio(`${command} -o table --server ${ids.map((id) => servers[id - 1]).join()}`);
+  const reset = () => {
+    for (const [a, b] of [
+      [1, 2],
+      [1, 3],
+      [2, 3],
+    ] as const)
+      cluster.network.heal(a, b);
+    cluster.network.filter = (_from, _to, messages) => messages;
+    cluster.time.advance(3000);
+    cluster.changed({ kind: "transfer", nodeId: 1 });
+    cluster.time.advance(1000);
+  };
+  return { cluster, run, shown, reset };
+}
+
+const WRONG_ADVICE = /start (the )?node|recover|is unreachable/i;
+const pairsIn = (stdout: string) =>
+  [...stdout.matchAll(/^nodes (\d) and (\d): both are running/gm)].map(([, a, b]) => `${a}-${b}`);
+
+t.test("doctor and members on a troubled network", async (t) => {
+  const { cluster, run, shown, reset } = await start(t);
+  const { network, time } = cluster;
+  t.beforeEach(reset);
+
+  await t.test("a broken pair is named by any node, and members --wait waits for it", async (t) => {
+    t.match(await run("doctor"), { code: 0, stdout: /^everything is fine(?!.*To do)/s });
+    t.match(await run("members --wait --deadline 1"), { code: 0 });
+    network.cut(2, 3);
+    time.advance(1000);
+    for (const ids of [[1], [2], [3, 2, 1]]) {
+      const { code, stdout } = await run("doctor", ids);
+      t.same([code, pairsIn(stdout)], [1, ["2-3"]]);
+      t.notMatch(stdout, WRONG_ADVICE);
+    }
+    t.match(await run("members --wait --deadline 1"), { code: 6, stderr: /no link between nodes 2 and 3/ });
+    t.match(await run("members resize 3 --deadline 1"), { code: 0 });
+
+    shown.edit = (view) => ({ ...view, nodes: view.nodes.map((node) => ({ ...node, links: undefined })) });
+    t.match(await run("members --wait --deadline 1"), { code: 0 }, "unreported links count as up");
+    t.same(pairsIn((await run("doctor")).stdout), ["2-3"], "doctor goes by older nodes' connections");
+    shown.edit = (view) => view;
+  });
+
+  await t.test("a one-way partition is named", async (t) => {
+    network.filter = (_from, to, messages) => (to === 3 ? [] : messages);
+    time.advance(7000);
+    const { stdout } = await run("doctor");
+    t.same(pairsIn(stdout), ["1-3", "2-3"]);
+    t.notMatch(stdout, WRONG_ADVICE);
+  });
+
+  await t.test("an isolated node's advice to recover isn't passed on while a majority runs", async (t) => {
+    for (const id of [1, 2]) network.cut(id, 3);
+    time.advance(7000);
+    t.match((await run("doctor", [3])).stdout, /recover --new-cluster/, "alone, it can't know better");
+    t.notMatch((await run("doctor")).stdout, WRONG_ADVICE);
+    network.cut(1, 2);
+    time.advance(7000);
+    const { stdout } = await run("doctor");
+    t.match(stdout, /^Draws have stopped/);
+    t.same(pairsIn(stdout), ["1-2", "1-3", "2-3"]);
+    t.notMatch(stdout, WRONG_ADVICE);
+  });
+
+  await t.test("a node that gets no entries is named by the others", async (t) => {
+    cluster.setLatency(15);
+    network.filter = (_from, to, messages) =>
+      messages.map((one) => (to === 3 && one.type === "appendRequest" ? { ...one, entries: [] } : one));
+    cluster.leader.propose("never reaches node 3");
+    time.advance(8000);
+    t.match((await run("members", [1])).stdout, /: healthy, .*not ready: node 3\n/s);
+    t.match(await run("doctor", [1]), { code: 1, stdout: /^node 3 .*is not serving requests/ });
+    t.match((await run("doctor")).stdout.match(/^node 3 .*/gm), [/received no entries/]);
+  });
+
+  await t.test("a far leader and a slow disk are notes", async (t) => {
+    cluster.setLatency(40);
+    time.advance(9000);
+    t.notMatch((await run("doctor")).stdout, /transfer/, "no voter is nearer");
+    cluster.setLatency(1, (from, to) => from !== 1 && to !== 1);
+    time.advance(3000);
+    t.match(await run("doctor"), { code: 0, stdout: /Note: node 1: leads with a round trip of 80 ms.*transfer [23]/ });
+    for (const id of [1, 2]) cluster.node(id).syncMs = 400;
+    for (let draws = 0; draws < 5; draws++) {
+      cluster.leader.propose("slow");
+      time.advance(1000);
+    }
+    t.match(await run("doctor"), { code: 0, stdout: /Note: node 1: its disk takes 400 ms.*members transfer 3/ });
+    for (const id of [1, 2]) cluster.node(id).syncMs = 1;
+  });
+
+  await t.test("frequent elections are a note", async (t) => {
+    t.notMatch((await run("doctor")).stdout, /elections/);
+    for (let round = 0; round < 5; round++) {
+      for (const id of [2, 3]) network.cut(1, id);
+      time.advance(2000);
+      reset();
+    }
+    t.match(await run("doctor"), {
+      code: 0,
+      stdout: /Note: the cluster: there were \d+ elections.*nodes 1 and \d have reconnected/,
+    });
+  });
+});
