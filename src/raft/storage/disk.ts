@@ -17,6 +17,11 @@ export interface DiskRange {
   readonly reverse: boolean;
 }
 
+export interface ViewRange extends Pick<DiskRange, "gte" | "lt"> {
+  /** The reader ignores the values, so they may be empty, and no row's checksum can be verified. */
+  readonly keysOnly?: boolean;
+}
+
 /** A point-in-time view of the rows, unaffected by later writes. */
 export interface DiskView {
   /**
@@ -42,7 +47,7 @@ export interface Disk {
   /** Rows as of the moment of the call; calls `done` once, never synchronously. */
   scan(range: DiskRange, done: (error: Error | undefined, rows: readonly DiskRow[]) => void): void;
   /** Opens a point-in-time view of a range, in ascending order. */
-  openView(range: Pick<DiskRange, "gte" | "lt">): DiskView;
+  openView(range: ViewRange): DiskView;
   /** Calls back in a later turn. */
   defer(callback: () => void): void;
   /** Closes as soon as nothing is in flight and no view is open; calls back in a later turn. */

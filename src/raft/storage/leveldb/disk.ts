@@ -10,6 +10,7 @@ import {
   type DiskRange,
   type DiskRow,
   type DiskView,
+  type ViewRange,
   withBriefSnapshot,
 } from "../disk.js";
 import type { LogFlag } from "../log/flag.js";
@@ -105,7 +106,7 @@ export class LevelDisk implements Disk {
     );
   }
 
-  openView(range: Pick<DiskRange, "gte" | "lt">): DiskView {
+  openView(range: ViewRange): DiskView {
     this.#openViews += 1;
     return new LevelView(this.#iterator({ ...range, reverse: false }), {
       track: (work) => this.#track(work),
@@ -205,13 +206,15 @@ export class LevelDisk implements Disk {
   }
 
   /** Opens an iterator over the current rows. */
-  #iterator(bounds: Pick<DiskRange, "gte" | "lt" | "reverse">) {
+  #iterator({ keysOnly = false, ...bounds }: ViewRange & Pick<DiskRange, "reverse">) {
     return withBriefSnapshot(takeLevelSnapshot(this.#level), ({ snapshot }) =>
       this.#level.iterator({
         ...bounds,
         snapshot,
         keyEncoding: "utf8",
-        valueEncoding: "buffer",
+        values: !keysOnly,
+        // The binding would allocate an empty buffer for each omitted value.
+        valueEncoding: keysOnly ? "utf8" : "buffer",
         fillCache: false,
         highWaterMarkBytes: CHUNK_BYTES,
       }),

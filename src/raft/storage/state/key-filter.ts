@@ -1,5 +1,6 @@
 import { invariant } from "../../../lib/assert.js";
-import type { StateRange, StateView } from "../state-store.js";
+import type { ViewRange } from "../disk.js";
+import type { StateView } from "../state-store.js";
 
 /** The rows of idempotency keys and of documents. Nearly every draw looks one up and doesn't find it. */
 const [KEYS, DOCUMENTS] = ["m1/k/", "m1/r/"];
@@ -16,8 +17,10 @@ const CAPITAL_A = 0x41;
 const UUID_LENGTH = 36;
 /** Rows read per turn of the event loop while the filter loads. */
 const PAGE_BYTES = 64 * 1024;
+/** Gives the 4 096 keys that a view reads at most, which take about 5 ms. Draws are slow until the last page anyway. */
+const KEYS_PAGE_BYTES = 1024 * 1024;
 
-type OpenView = (range: Pick<StateRange, "gte" | "lt">) => StateView;
+type OpenView = (range: ViewRange) => StateView;
 
 function isFiltered(key: string): boolean {
   for (const prefix of FILTERED_PREFIXES) if (key.startsWith(prefix)) return true;
@@ -124,23 +127,26 @@ export class KeyFilter {
     this.#keysAdded += 1;
   }
 
-  /** Loads an unused filter without waiting for a lookup. */
+  /**
+   * Loads an unused filter when the store has just been opened. That has verified every block on the disk, so it reads only
+   * the keys, in a third of the time. Later loads verify each row, because a damaged block could hide keys from a scan.
+   */
   load(openView: OpenView): void {
     invariant(this.#state === "unused", "the key filter must be loaded before the first lookup");
     this.#state = "wanted";
-    this.refresh(openView);
+    this.refresh(openView, true);
   }
 
   /** Starts loading in the background if that is due. No flush may be in flight. */
-  refresh(openView: OpenView): void {
+  refresh(openView: OpenView, keysOnly = false): void {
     const isWorn = this.#state === "complete" && this.#keysAdded >= this.#reloadAt;
     if (this.#state !== "wanted" && !isWorn) return;
     this.#state = "loading";
     // A new filter is empty, and clearing it would touch every page while callers wait.
     if (isWorn) this.#bloom?.clear();
     this.#keysAdded = 0;
-    this.#views = FILTERED_PREFIXES.map((prefix) => openView({ gte: prefix, lt: `${prefix}\x7f` }));
-    this.#loadPage();
+    this.#views = FILTERED_PREFIXES.map((prefix) => openView({ gte: prefix, lt: `${prefix}\x7f`, keysOnly }));
+    this.#loadPage(keysOnly ? KEYS_PAGE_BYTES : PAGE_BYTES);
   }
 
   close(): void {
@@ -149,14 +155,14 @@ export class KeyFilter {
     for (const view of this.#views.splice(0)) view.close();
   }
 
-  #loadPage(): void {
+  #loadPage(bytes: number): void {
     const view = this.#views[0];
     if (view === undefined) {
       this.#state = "complete";
       this.#reloadAt = this.#keysAdded + Math.max(this.#keysAdded, this.#bytes / 2);
       return;
     }
-    view.next(PAGE_BYTES, (failure, rows) => {
+    view.next(bytes, (failure, rows) => {
       // After a failure all lookups go to the disk, which reports the damage to the caller that needs the row.
       if (failure !== undefined) this.close();
       if (this.#state !== "loading") return;
@@ -165,7 +171,7 @@ export class KeyFilter {
         this.add(key);
       }
       if (rows.length === 0) this.#views.shift()?.close();
-      this.#loadPage();
+      this.#loadPage(bytes);
     });
   }
 }

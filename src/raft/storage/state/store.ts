@@ -1,6 +1,6 @@
 import { invariant } from "../../../lib/assert.js";
 import { damaged, unreadable } from "../corruption.js";
-import type { Disk, DiskOperation, DiskRow, DiskView } from "../disk.js";
+import type { Disk, DiskOperation, DiskRow, DiskView, ViewRange } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
 import { allocateRow, hasValidChecksum, rowValue, seal } from "../row-checksum.js";
 import type { StateBuilder, StateRange, StateRow, StateStore, StateView } from "../state-store.js";
@@ -167,7 +167,7 @@ export class OverlayStateStore implements StateStore {
     });
   }
 
-  openView(range: Pick<StateRange, "gte" | "lt"> = STATE_KEYS): StateView {
+  openView(range: ViewRange = STATE_KEYS): StateView {
     invariant(!this.#closed, "the state store must not be read after it is closed");
     invariant(!this.#flushing, "a view must not be opened during a flush");
     const view = new FlushedView(this.#disk, range, (closed) => this.#views.delete(closed));
@@ -301,18 +301,20 @@ export class OverlayStateStore implements StateStore {
   }
 }
 
-/** The rows of one flushed state, each verified against its checksum. */
+/** The rows of one flushed state, each verified against its checksum unless only keys are read. */
 class FlushedView implements StateView {
   readonly #disk: Disk;
   readonly #rows: DiskView;
+  readonly #keysOnly: boolean;
   readonly #closed: (view: FlushedView) => void;
   #isClosed = false;
   #failure: StorageFailure | undefined;
 
   /** @param closed called once when nothing more is read. */
-  constructor(disk: Disk, range: Pick<StateRange, "gte" | "lt">, closed: (view: FlushedView) => void) {
+  constructor(disk: Disk, range: ViewRange, closed: (view: FlushedView) => void) {
     this.#disk = disk;
     this.#rows = disk.openView(range);
+    this.#keysOnly = range.keysOnly === true;
     this.#closed = closed;
   }
 
@@ -325,7 +327,8 @@ class FlushedView implements StateView {
     }
     this.#rows.next(bytesMax, (error, rows) => {
       this.#failure ??= this.#failureOf(error, rows);
-      if (this.#failure === undefined) done(undefined, rows.map(stateRow));
+      if (this.#failure === undefined)
+        done(undefined, rows.map(this.#keysOnly ? ([key, value]) => ({ key, value }) : stateRow));
       else done(this.#failure, []);
     });
   }
@@ -349,6 +352,7 @@ class FlushedView implements StateView {
   #failureOf(error: Error | undefined, rows: readonly DiskRow[]): StorageFailure | undefined {
     const { location: place } = this.#disk;
     if (error !== undefined) return unreadable(place, "A full scan of the state store failed", error);
+    if (this.#keysOnly) return undefined;
     const broken = rows.find(([key, row]) => !hasValidChecksum(key, row));
     return broken === undefined ? undefined : damaged(place, `State record ${broken[0]} has a checksum mismatch`);
   }

@@ -133,7 +133,7 @@ t.test("looking up a new document needs no disk read, unless the key filter fail
   }
 });
 
-t.test("a key filter preloaded at startup is used for the first lookup, unless a row is corrupt", async (t) => {
+t.test("a key filter preloaded at startup is used for the first lookup, and hides no corrupt row", async (t) => {
   const [known, fresh] = [documentKey("INV", "known"), documentKey("INV", "new")];
   for (const isDamaged of [false, true]) {
     const disk = new MemoryDisk();
@@ -152,7 +152,8 @@ t.test("a key filter preloaded at startup is used for the first lookup, unless a
     const reads = t.capture(disk, "get", disk.get.bind(disk));
     t.equal(store.get(fresh), undefined);
     t.equal(textOf(store.get(known)), "1");
-    t.same(reads.args(), isDamaged ? [[fresh], [known]] : [[known]]);
+    t.same(reads.args(), [[known]]);
+    if (isDamaged) t.throws(() => store.get(documentKey("INV", "bad")), { code: "DAMAGED" });
     await store.close();
   }
 });
