@@ -1,6 +1,6 @@
 import type { Consistency } from "../../lib/administration.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import type { Command, Draw, Reset } from "../../sequence/command.js";
+import type { Command, Confirm, Draw, Reset } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { Query, QueryKind } from "../../sequence/query.js";
 import type { CommandResult, Drawn } from "../../sequence/result.js";
@@ -9,11 +9,13 @@ import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../backe
 import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
 import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
 
+export type NumberedDocument = Pick<Draw | Confirm, "kind" | "prefix" | "documentRef">;
+
 export interface DrawListeners {
   /** Called for each new draw and reservation. */
   readonly onDrawn?: readonly ((drawn: Drawn) => void)[];
-  /** Called for each draw that gets a number, including retries. */
-  readonly onAnswered?: (draw: Draw) => void;
+  /** Called for each draw or confirmation that gets a number, including retries. */
+  readonly onAnswered?: (call: NumberedDocument) => void;
   /** Called when an import or a reset has created a tenant's sequence. */
   readonly onCopied?: (definition: Definition) => void;
 }
@@ -35,6 +37,7 @@ export class MeasuredBackend implements Backend {
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
     if (command.kind === "reserve") return this.#reserve(command, options);
     if (command.kind === "draw") return this.#draw(command, options);
+    if (command.kind === "confirm" && command.documentRef !== "") return this.#confirm(command, options);
     if (command.kind === "reset" && tenantOf(command.prefix) !== "") return this.#reset(command, options);
     const result = this.#inner.propose(command, options);
     const mayCopy = command.kind === "takeOver" && command.sharedVersion !== undefined && command.behind === undefined;
@@ -66,6 +69,12 @@ export class MeasuredBackend implements Backend {
   async #reserve(command: Command, options: ProposeOptions | undefined): Promise<CommandResult> {
     const result = await this.#inner.propose(command, options);
     if (result.kind === "reserved" && !result.replayed) this.#drawn({ ...result, kind: "drawn" });
+    return result;
+  }
+
+  async #confirm(command: Confirm, options: ProposeOptions | undefined): Promise<CommandResult> {
+    const result = await this.#inner.propose(command, options);
+    if (result.kind === "confirmed") this.#listeners.onAnswered?.(command);
     return result;
   }
 

@@ -4,11 +4,8 @@ import type { Registry } from "prom-client";
 import type { Backend } from "../../api/backend.js";
 import { remainingCount } from "../../api/endpoint/number-formatter.js";
 import { definitionsOf } from "../../api/endpoint/results.js";
-import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
-import { placeholderIn } from "../../client/arguments.js";
 import { DAY_MS } from "../../lib/time.js";
-import type { Draw } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
@@ -16,7 +13,8 @@ import type { Found, Query } from "../../sequence/query.js";
 import type { Drawn } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
-import { ANY, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { watchDocumentIds } from "./document-ids.js";
 
 /** All warnings that draws can cause. */
 export function watchDraws(
@@ -49,32 +47,6 @@ export function watchRanges(logger: Logger): (drawn: Drawn) => void {
     logger.warn(
       { prefix, period, left, maximum: definition.maximum },
       "a sequence is about to run out of numbers: raise its maximum, or prepare its next range",
-    );
-  };
-}
-
-const PREFIXES_LABELLED_MAX = 100;
-
-/**
- * Counts draws for ids such as invoice-undefined, and logs the first of each sequence. Retries count too, because every unsaved row
- * after the first looks like one.
- * @returns the listener for draws
- */
-function watchDocumentIds(registry: Registry, logger: Logger): (draw: Draw) => void {
-  const name = "placeholder_document_ids_total";
-  const help = "Draws whose document_ref ends in undefined, null, None or the all-zero UUID.";
-  const counter = new BufferedCounter(registry, { name, help, labelNames: ["prefix"] }, PREFIXES_LABELLED_MAX);
-  const reported = new Set<object>();
-  return ({ prefix, documentRef }) => {
-    const placeholder = placeholderIn(documentRef);
-    if (placeholder === undefined) return;
-    const series = counter.series(localName(prefix));
-    series.count += 1;
-    if (reported.has(series)) return;
-    reported.add(series);
-    logger.warn(
-      { prefix, document_ref: documentRef },
-      `a document_ref ends in "${placeholder}": if the caller's rows have no id yet, they all get the same number`,
     );
   };
 }

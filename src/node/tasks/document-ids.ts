@@ -1,0 +1,44 @@
+import type { Logger } from "pino";
+import type { Registry } from "prom-client";
+import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
+import type { NumberedDocument } from "../../api/observability/measured-backend.js";
+import { placeholderIn } from "../../client/arguments.js";
+import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/suspicious-ids.js";
+import { localName } from "../../sequence/tenants.js";
+
+const SERIES_MAX = 100;
+
+/** These fail `folio doctor` and may have alerts, so they are counted apart from the ids that only get a note. */
+const PLACEHOLDERS = {
+  name: "placeholder_document_ids_total",
+  help: "Draws whose document_ref ends in undefined, null, None or the all-zero UUID.",
+  labelNames: ["prefix"],
+};
+const OTHERS = {
+  name: "suspicious_document_ids_total",
+  help: "Draws and confirmations with a suspicious document_ref, except those in placeholder_document_ids_total.",
+  labelNames: ["prefix", "kind"],
+};
+
+/**
+ * Counts suspicious ids, and logs the first of each kind in each sequence. Retries count too, because every further
+ * document with such an id looks like one.
+ */
+export function watchDocumentIds(registry: Registry, logger: Logger): (call: NumberedDocument) => void {
+  const placeholders = new BufferedCounter(registry, PLACEHOLDERS, SERIES_MAX);
+  const others = new BufferedCounter(registry, OTHERS, SERIES_MAX);
+  const reported = new Set<object>();
+  return ({ kind: command, prefix, documentRef }) => {
+    const kind = suspiciousId(documentRef);
+    if (kind === undefined) return;
+    const isPlaceholder = command === "draw" && placeholderIn(documentRef) !== undefined;
+    const series = isPlaceholder ? placeholders.series(localName(prefix)) : others.series(localName(prefix), kind);
+    series.count += 1;
+    if (reported.has(series)) return;
+    reported.add(series);
+    logger.warn(
+      { prefix, document_ref: documentRef },
+      `a document_ref looks like ${SUSPICIOUS_IDS[kind]}: all documents that draw with this id get the same number`,
+    );
+  };
+}
