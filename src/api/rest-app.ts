@@ -15,6 +15,7 @@ import { collectSchemas, documentation } from "./openapi/routes.js";
 import { consolePages } from "./rest/console.js";
 import { controlAccess } from "./rest/hooks/auth.js";
 import { allowedOriginCheck, enableCors, rejectForeignOrigins, urlScheme } from "./rest/hooks/cors.js";
+import { warnOfIgnoredBodies } from "./rest/hooks/ignored-body.js";
 import { collectMethods, rejectUnknownRoutes } from "./rest/hooks/not-found.js";
 import { addRoute } from "./rest/route.js";
 import { addServerHooks, createRestServer } from "./rest/server.js";
@@ -51,6 +52,7 @@ const versionOne: FastifyPluginAsyncTypebox<{ server: RestOptions }> = async (ap
   rejectForeignOrigins(api, allowedOriginCheck(options));
   rejectUnknownQueries(api);
   rejectUnsupportedHeaders(api);
+  warnOfIgnoredBodies(api, options);
   const dependencies = createDependencies(backend, options.signer);
   addDrawRoutes(api, withRetryDates(backend));
   const services: NodeServices = {

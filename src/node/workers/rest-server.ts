@@ -8,6 +8,7 @@ import { addDrawRoutes } from "../../api/numbers/draw.js";
 import { MEDIA_TYPE, problemDocument } from "../../api/rest/error-handler.js";
 import { controlAccess } from "../../api/rest/hooks/auth.js";
 import { BROWSER_HEADERS } from "../../api/rest/hooks/cors.js";
+import { isGetWithBody } from "../../api/rest/hooks/ignored-body.js";
 import { addServerHooks, createRestServer, type ServerOptions } from "../../api/rest/server.js";
 import type { RestApp } from "../../api/rest/types.js";
 import { rejectUnknownQueries } from "../../api/rest/validator.js";
@@ -46,8 +47,9 @@ const draws: FastifyPluginAsyncTypebox<{ options: WorkerRestOptions }> = async (
   addDrawRoutes(api, options.draws);
 };
 
-/** Calls from web pages go to the node, which knows the allowed origins. */
+/** Calls from web pages go to the node, which knows the allowed origins. So does a GET with a body, which it reports. */
 function isDraw({ method = "", url = "", headers }: IncomingMessage): boolean {
+  if (isGetWithBody({ method, headers })) return false;
   return DRAWS[method]?.test(url) === true && !BROWSER_HEADERS.some((name) => name in headers);
 }
 

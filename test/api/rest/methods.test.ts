@@ -22,7 +22,8 @@ t.test("a request to an incorrect path gets an error that suggests the correct p
   const { app, backend } = await startTestServer(t);
   const wrong = [
     ["POST", "/api/v1/next/INV", 405, "POST /api/v1/next with the prefix in its body"],
-    ["GET", "/api/v1/next", 405, "GET /api/v1/next/:prefix"],
+    ["GET", "/api/v1/next", 405, "POST /api/v1/next"],
+    ["GET", "/next", 404, "POST /api/v1/next"],
     ["GET", "/api/v1/next/INV/", 404, "GET /api/v1/next/INV"],
     ["GET", "/api/v1//next/INV?site=a", 404, "GET /api/v1/next/INV"],
     ["GET", "/next/INV", 404, "GET /api/v1/next/INV"],

@@ -5,6 +5,7 @@ import type { RestApp } from "../types.js";
 
 /** The Swagger UI plugin registers its files by its own rules. */
 const PAGES = "/swagger";
+const DRAW = "/api/v1/next";
 /** Long enough that an overlong prefix reaches validation and gets a clear error. */
 export const PARAMETER_LENGTH_MAX = 2000;
 const SHOWN_PATH_LENGTH_MAX = 200;
@@ -84,6 +85,8 @@ function suggestRoute(method: string, path: string, routes: RouteMethods): strin
     .map(withoutName)
     .find((shorter) => method === "POST" && shorter !== undefined && allows(shorter.url));
   if (inBody !== undefined) return `${method} ${inBody.url} with the ${inBody.name} in its body`;
+  // GET /next/:prefix would ignore the body of a caller that only forgot the method, and so its document_ref.
+  if (method === "GET" && near.includes(DRAW)) return `POST ${DRAW}`;
   const inPath = [...routes.keys()].find((pattern) => {
     const shorter = withoutName(pattern);
     return shorter !== undefined && allows(pattern) && fits(pathSegments(shorter.url), segments);
