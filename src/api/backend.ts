@@ -89,6 +89,14 @@ export interface ClusterView {
   /** Present while new series skip the safety distance of a restore. */
   readonly skipping?: { readonly time: number; readonly distance: number } | undefined;
   readonly isRestoredFromArchive?: boolean;
+  readonly ignoredSettings?: readonly IgnoredSetting[] | undefined;
+}
+
+/** A variable of this node that differs from the cluster's value, and so has no effect. */
+export interface IgnoredSetting {
+  readonly variable: string;
+  /** Both values, and what to do. */
+  readonly message: string;
 }
 
 /** The archive as one node sees it. */

@@ -68,6 +68,7 @@ export class NodeBackend implements Backend {
   readonly #clusterFacts: ClusterFacts;
   readonly #archive: (() => ClusterView["archive"]) | undefined;
   readonly #isDiskFull: (() => boolean) | undefined;
+  readonly #ignoredSettings: (() => ClusterView["ignoredSettings"]) | undefined;
 
   /** The number of internal commands in flight. */
   #ownWaiting = 0;
@@ -92,6 +93,7 @@ export class NodeBackend implements Backend {
     readonly clusterFacts?: ClusterFacts;
     readonly archive?: () => ClusterView["archive"];
     readonly isDiskFull?: () => boolean;
+    readonly ignoredSettings?: () => ClusterView["ignoredSettings"];
   }) {
     this.#nodeId = options.nodeId;
     this.#replica = options.replica;
@@ -103,6 +105,7 @@ export class NodeBackend implements Backend {
     this.#clusterFacts = options.clusterFacts ?? { timeZone: "", lastBackup: undefined };
     this.#archive = options.archive;
     this.#isDiskFull = options.isDiskFull;
+    this.#ignoredSettings = options.ignoredSettings;
   }
 
   /**
@@ -252,6 +255,8 @@ export class NodeBackend implements Backend {
       archive: this.#archive?.(),
       skipping: this.#clusterFacts.skipping,
       isRestoredFromArchive: this.#clusterFacts.isRestoredFromArchive === true,
+      // A node that hasn't caught up may not know of a change yet.
+      ignoredSettings: view.ready ? this.#ignoredSettings?.() : undefined,
     };
   }
 }

@@ -12,8 +12,9 @@ import type { StateStore } from "../raft/machine.js";
 import { SequenceQueries } from "../sequence/machine/queries/queries.js";
 import { SEQUENCES_KEPT, SequenceMachine } from "../sequence/machine/sequence-machine.js";
 import { NodeBackend } from "./backend.js";
+import { ignoredSettings, logSettings } from "./bootstrap/ignored-settings.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
-import { logZone, Seeder, seedCommand } from "./bootstrap/seeder.js";
+import { Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
 import { reportFailedCommands } from "./failed-commands.js";
 import { openSecurity } from "./join/tls.js";
@@ -117,6 +118,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     clusterFacts: sequence,
     archive: () => archiver?.status(),
     isDiskFull: fullDiskCheck(config.dataDir),
+    ignoredSettings: () => ignoredSettings(config, sequence.tables, replica.level),
   });
   const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchDraws(metrics, inner, logger));
   registerViews(metrics, options, { backend, host, sequence });
@@ -136,7 +138,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   logListening(options, host.storeId, servers, keys);
   logSecurityWarnings(servers.safety(), config, logger);
   const founding = new Seeder({ beginning, seed, backend: inner, logger });
-  (isFounder ? founding.run() : Promise.resolve()).then(() => logZone(config.timeZone, sequence, logger)).catch(fatal);
+  if (isFounder) founding.run().catch(fatal);
   const upkeep = startKeySweep(sequence, replica, logger);
   const stopping = new AbortController();
   const zones = watchSequences(inner, metrics, logger, stopping.signal);
@@ -203,7 +205,7 @@ function registerViews(
   if (logLines !== undefined) registerLogMetrics(registry, logLines);
 }
 
-/** Watches the sequences' limits and time zones until the node stops. */
+/** Watches the sequences' limits, time zones and cluster-wide settings until the node stops. */
 async function watchSequences(
   backend: NodeBackend,
   metrics: NodeMetrics,
@@ -216,6 +218,7 @@ async function watchSequences(
   };
   await Promise.all([
     watchStops(backend, metrics.ranges, { logger, signal }),
+    logSettings(backend, logger, signal),
     watchZones().catch((error: unknown) =>
       logger.warn({ err: error }, "the sequences' time zones could not be checked"),
     ),

@@ -90,6 +90,11 @@ const response = Type.Object({
   recent_elections: Type.Optional(
     Type.Integer({ description: "The elections that this node saw in the last ten minutes, without handovers" }),
   ),
+  ignored_settings: Type.Optional(
+    Type.Array(Type.Object({ variable: Type.String(), message: Type.String() }), {
+      description: "This node's variables that differ from the cluster's values, and so have no effect; absent if none",
+    }),
+  ),
   nodes: Type.Array(
     Type.Object({
       id: Type.Integer(),
@@ -176,6 +181,7 @@ export const GET_CLUSTER = defineEndpoint({
   },
   handler: async (_request, { backend, caller, features, reply, securityWarnings }) => {
     const view = backend.cluster();
+    const { ignoredSettings = [] } = view;
     // A tenant learns whether the cluster works, but not where it runs or how it could be attacked.
     const isOwner = !isOfTenants(caller);
     const permissions = reply.request.permissions();
@@ -199,6 +205,7 @@ export const GET_CLUSTER = defineEndpoint({
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
       ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
+      ...(isOwner && ignoredSettings.length > 0 && { ignored_settings: [...ignoredSettings] }),
       ...(view.recentElections !== undefined && { recent_elections: view.recentElections }),
       nodes: view.nodes.map((member) => memberJson(isOwner ? member : { ...member, ...NO_ADDRESSES })),
       // Callers expect these fields, with or without the plugin that sets them.

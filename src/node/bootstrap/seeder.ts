@@ -83,7 +83,7 @@ function describeRejection(what: string, result: CommandResult | undefined): str
   return `The cluster cannot be initialized: it rejected ${what} in this node's configuration: ${result.detail}`;
 }
 
-type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idempotencyKeysMax" | "timeZone">;
+export type Seeds = Pick<NodeConfig, "autoCreate" | "idempotencyRetentionHours" | "idempotencyKeysMax" | "timeZone">;
 
 /**
  * Builds the command that seeds the replicated settings from the environment. Only a cluster's first seed takes effect.
@@ -110,15 +110,4 @@ function zoneOf(name: string): ExpandedZone {
     const expected = "expected the name of a time zone, such as Europe/Berlin";
     throw new ConfigError("TIME_ZONE", `TIME_ZONE is ${quoted(name)}; ${expected}.`);
   }
-}
-
-/**
- * Logs the cluster's default time zone, which was fixed when the cluster was created.
- * @param configured this node's TIME_ZONE, which only applies to a new cluster
- */
-export function logZone(configured: string, cluster: { readonly timeZone: string }, logger: Logger): void {
-  const { timeZone } = cluster;
-  const sentence = `the default time zone is ${timeZone === "" ? "UTC" : timeZone}`;
-  if (configured === "" || configured.toLowerCase() === timeZone.toLowerCase()) logger.info(sentence);
-  else logger.warn(`${sentence}: TIME_ZONE is ${configured}, but only applies when a cluster is created`);
 }

@@ -231,7 +231,13 @@ export interface Config extends ShopConfig {
   readonly timeZone: string;
   readonly idempotencyRetentionHours: number;
   readonly idempotencyKeysMax: number;
+  /** The seed's variables that were set, and not left at their defaults. */
+  readonly explicitSeeds: readonly SeedVariable[];
 }
+
+/** A new cluster takes these from its nodes, and keeps its own values from then on. */
+const SEED_VARIABLES = ["AUTO_CREATE", "TIME_ZONE", "IDEMPOTENCY_RETENTION_HOURS", "IDEMPOTENCY_KEYS_MAX"] as const;
+export type SeedVariable = (typeof SEED_VARIABLES)[number];
 
 /** The configuration of a node whose id is known, either set or assigned by the cluster. */
 export type NodeConfig = Config & { readonly nodeId: number };
@@ -524,6 +530,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     timeZone: variables.TIME_ZONE,
     idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,
     idempotencyKeysMax: variables.IDEMPOTENCY_KEYS_MAX,
+    explicitSeeds: SEED_VARIABLES.filter((name) => (env[name] ?? "") !== ""),
     ...shopSettings.read(variables),
     tokens: tokenConfig(variables),
     tokenSecret: variables.TOKEN_SECRET,

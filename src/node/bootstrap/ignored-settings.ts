@@ -1,0 +1,99 @@
+import { setTimeout as wait } from "node:timers/promises";
+import type { Logger } from "pino";
+import type { Backend, IgnoredSetting } from "../../api/backend.js";
+import { HOUR_MS, instantText } from "../../lib/time.js";
+import { levelFor } from "../../sequence/levels.js";
+import { RETENTION_MS_MAX, type Settings } from "../../sequence/state/settings.js";
+import type { Config, SeedVariable } from "../config/config.js";
+import type { Seeds } from "./seeder.js";
+
+interface ClusterState {
+  settings(): Settings | undefined;
+  restore(): { readonly time: number } | undefined;
+}
+
+interface Comparison {
+  readonly given: string | number | boolean;
+  readonly used: string | number | boolean;
+  readonly advice: string;
+}
+
+const ONLY_AT_CREATION = "The variable only applies when a cluster is created";
+const HOURS_MAX = RETENTION_MS_MAX / HOUR_MS;
+
+/** The variables that were set explicitly, but differ from the cluster's values, which apply reads. */
+export function ignoredSettings(
+  config: Seeds & Pick<Config, "explicitSeeds">,
+  state: ClusterState,
+  level: number,
+): readonly IgnoredSetting[] {
+  const settings = state.settings();
+  if (settings === undefined || config.explicitSeeds.length === 0) return [];
+  const advise = (option: string, changedAt?: number) => changeAdvice(option, changedAt, state.restore()?.time, level);
+  const limit = config.idempotencyRetentionHours > HOURS_MAX ? `, and its limit is ${HOURS_MAX}` : "";
+  const comparisons: Record<SeedVariable, Comparison> = {
+    AUTO_CREATE: {
+      given: config.autoCreate,
+      used: settings.autoCreate,
+      advice: advise(config.autoCreate ? "--auto-create" : "--no-auto-create", settings.autoCreateChangedAt),
+    },
+    IDEMPOTENCY_KEYS_MAX: {
+      given: config.idempotencyKeysMax,
+      used: settings.idempotencyKeysMax,
+      advice: advise(`--idempotency-keys-max ${config.idempotencyKeysMax}`, settings.idempotencyKeysMaxChangedAt),
+    },
+    IDEMPOTENCY_RETENTION_HOURS: {
+      given: config.idempotencyRetentionHours,
+      used: settings.idempotencyRetentionMs / HOUR_MS,
+      advice: `${ONLY_AT_CREATION}${limit}. Update it, and send a document_ref if a retry can come later`,
+    },
+    TIME_ZONE: {
+      given: config.timeZone,
+      used: settings.timeZone || "UTC",
+      advice: `${ONLY_AT_CREATION}. Update it, and set each sequence's time_zone instead`,
+    },
+  };
+  return config.explicitSeeds.flatMap((variable) => {
+    const { given, used, advice } = comparisons[variable];
+    if (String(given).toLowerCase() === String(used).toLowerCase()) return [];
+    return [{ variable, message: `${variable} is ${given}, but the cluster uses ${used}. ${advice}` }];
+  });
+}
+
+/** After an administrator's change, the variable is what is out of date, and the command would undo the change. */
+function changeAdvice(
+  option: string,
+  changedAt: number | undefined,
+  restoredAt: number | undefined,
+  level: number,
+): string {
+  const run = `run \`folio change-settings ${option} --reason <text>\``;
+  if (changedAt === undefined) {
+    const needed = levelFor(["settingsChanges"]);
+    const first = level < needed ? `finish the upgrade to level ${needed}, then ` : "";
+    return `${ONLY_AT_CREATION}. To change the cluster, ${first}${run}`;
+  }
+  const update = `An administrator chose that on ${instantText(changedAt).slice(0, 10)}, so update the variable`;
+  const isRestored = restoredAt !== undefined && restoredAt >= changedAt;
+  return isRestored ? `${update}. If the restore lost a later change, ${run} instead` : update;
+}
+
+const CHECK_MS = 1000;
+
+/** Logs the cluster's time zone once the node knows it, and each ignored variable when it starts to differ. */
+export async function logSettings(
+  backend: Pick<Backend, "cluster">,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<void> {
+  let logged: readonly string[] | undefined;
+  while (!signal.aborted) {
+    const { ready, timeZone, ignoredSettings: ignored = [] } = backend.cluster();
+    if (ready) {
+      if (logged === undefined) logger.info(`the default time zone is ${timeZone || "UTC"}`);
+      for (const { variable, message } of ignored) if (!logged?.includes(message)) logger.warn({ variable }, message);
+      logged = ignored.map(({ message }) => message);
+    }
+    await wait(CHECK_MS, undefined, { ref: false, signal }).catch(() => undefined);
+  }
+}
