@@ -345,14 +345,10 @@ t.test("the documented Kubernetes steps work", { skip }, async (t) => {
   // Otherwise kubectl would take the user's default cluster.
   if (!isNamed) throw new Error("KUBECONFIG names no cluster");
   // Side by side, because both mostly wait for DNS caches to expire.
-  t.jobs = 2;
-  await Promise.all([
-    t.test("upgrading, scaling and losing volumes", (t) =>
-      runSteps(t, [install, upgrade, growAndShrink, loseVolume, loseMajority]),
-    ),
-    t.test("evictions, a rollout and restores", (t) =>
-      runSteps(t, [installWithTls, evictAll, backUpAndRestore, rollOutArchive, restoreFromArchive]),
-    ),
+  const outcomes = await Promise.allSettled([
+    runSteps(t, [install, upgrade, growAndShrink, loseVolume, loseMajority]),
+    runSteps(t, [installWithTls, evictAll, backUpAndRestore, rollOutArchive, restoreFromArchive]),
   ]);
+  for (const outcome of outcomes) if (outcome.status === "rejected") t.error(outcome.reason);
   t.same(page.unused, [], "the test ran every command on the page");
 });
