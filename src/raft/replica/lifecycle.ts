@@ -1,5 +1,6 @@
 import type { Timers } from "../../lib/clock.js";
 import type { ReplicatedState } from "../state-machine/replicated-state.js";
+import type { FlowControl } from "./flow/flow-control.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "./options.js";
 import type { Gate } from "./requests/gate.js";
 import { RepeatingTimer } from "./timers.js";
@@ -9,7 +10,7 @@ export const STOPPING = "The node is shutting down.";
 /** What exists before the subsystems, and is shared by all of them. */
 export interface ReplicaContext {
   readonly options: ReplicaOptions;
-  readonly ports: ReplicaPorts;
+  readonly ports: ReplicaPorts & { readonly transport: FlowControl };
   readonly replicated: ReplicatedState;
   readonly lifecycle: Lifecycle;
   readonly scheduler: Scheduler;

@@ -7,6 +7,7 @@ import type {
   Description,
   SnapshotResponse,
 } from "../transport/transport.js";
+import { FlowControl } from "./flow/flow-control.js";
 import { Health } from "./health/health.js";
 import type { ReplicaView } from "./health/report.js";
 import type { RollbackAlarm } from "./health/rollback-alarm.js";
@@ -40,7 +41,9 @@ export class Replica {
       turn: () => this.#loop.turn(),
       maintain: () => this.#loop.maintain(),
     });
-    const context = { options, ports, replicated, lifecycle, scheduler, gate: new Gate(scheduler.wake) };
+    const transport = new FlowControl(options, ports, scheduler.wake);
+    const gate = new Gate(scheduler.wake);
+    const context = { options, ports: { ...ports, transport }, replicated, lifecycle, scheduler, gate };
     const membership = new Membership(context);
     const health = new Health(context, membership);
     const requests = new Requests(context, membership, health);

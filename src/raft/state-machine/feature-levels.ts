@@ -25,6 +25,8 @@ export const LOG_LEVELS = {
   rarerRowsDigests: 12,
   /** While digests of the rows are tied, each registration starts a new one (replica/health/README.md). */
   tieBreakingDigests: 13,
+  /** Peers send receipts, and take large messages in pieces (replica/flow). Apply isn't affected. */
+  flowControl: 13,
 } as const;
 
 export function logSupports(level: number, feature: keyof typeof LOG_LEVELS): boolean {

@@ -1,12 +1,11 @@
 import { type ChannelOptions, Metadata, type ServiceDefinition } from "@grpc/grpc-js";
 import type { NodeId } from "../core/types.js";
+import { MESSAGE_LIMIT_BYTES } from "./transport.js";
 
 /** The peer protocol's methods and limits, and how a node identifies itself. */
 
 /** The size limit of a frame. A larger message is sent in its own frame. */
 export const FRAME_LIMIT_BYTES = 4 * 1024 * 1024;
-/** Nothing larger is sent or accepted. */
-export const MESSAGE_LIMIT_BYTES = 16 * 1024 * 1024;
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 

@@ -131,7 +131,42 @@ export interface PeerStatus {
   readonly vitals?: Vitals;
 }
 
-export type PeerMessage = RaftMessage | Hello | Forward | ForwardRejected | PeerStatus;
+/** Part of a large AppendRequest or Forward (codec/pieces.ts). */
+export interface Piece {
+  readonly type: "piece";
+  readonly messageId: number;
+  /** The position of these bytes in the encoded message. */
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+  readonly isLast: boolean;
+}
+
+/** Asks for a receipt at once. It comes last in its frame. */
+export interface ReceiptRequest {
+  readonly type: "receiptRequest";
+  /** The sender's count of the bytes that it has sent on this stream. */
+  readonly offset: number;
+  /** More bytes are waiting at the sender. */
+  readonly hasBacklog: boolean;
+}
+
+/** Bytes have left the link. It doesn't say that they are stored. */
+export interface Receipt {
+  readonly type: "receipt";
+  /** The request's offset, or the bytes that have arrived of a snapshot. */
+  readonly offset: number;
+  readonly isForSnapshot: boolean;
+  /** How long a turn of the sender's event loop takes. */
+  readonly turnMs: number;
+}
+
+/** The messages of flow control (raft/replica/flow). */
+export type FlowMessage = Piece | ReceiptRequest | Receipt;
+
+export type PeerMessage = RaftMessage | Hello | Forward | ForwardRejected | PeerStatus | FlowMessage;
+
+/** Nothing larger is sent or accepted. */
+export const MESSAGE_LIMIT_BYTES = 16 * 1024 * 1024;
 
 export interface PeerAddress {
   readonly id: NodeId;
@@ -155,8 +190,9 @@ export interface SnapshotSource {
   /**
    * Called when the previous chunk has left this node. Calls `done` once, possibly synchronously, with a failure, a
    * chunk of at most about 256 KiB, or neither at the end. It may still be in flight when `close` is called.
+   * @param pieceBytes asks for a smaller chunk, if the receiver takes pieces
    */
-  next(done: (failure: Error | undefined, chunk: Uint8Array | undefined) => void): void;
+  next(done: (failure: Error | undefined, chunk: Uint8Array | undefined) => void, pieceBytes?: number): void;
   /** Called exactly once, however the transfer ends, and always last. */
   close(): void;
 }

@@ -96,6 +96,9 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     group: bytes,
     commandCount: fc.integer({ min: 0, max: 2 ** 32 - 1 }),
   }),
+  record({ ...type("piece"), messageId: count, offset: count, bytes: fc.uint8Array(), isLast: fc.boolean() }),
+  record({ ...type("receiptRequest"), offset: count, hasBacklog: fc.boolean() }),
+  record({ ...type("receipt"), offset: count, isForSnapshot: fc.boolean(), turnMs: fc.nat() }),
   record({
     ...type("forwardRejected"),
     forwardId: count,

@@ -2,8 +2,8 @@ import type { NodeId } from "../../../src/raft/core/types.js";
 
 /** How the steps of snapshot transfers and calls travel. They use no stream. */
 export interface Carrier {
-  /** Calls back later at `to`. */
-  carry(callback: () => void, from: NodeId, to: NodeId): void;
+  /** Calls back later at `to`. @param bytes what the step puts on a link of limited bandwidth */
+  carry(callback: () => void, from: NodeId, to: NodeId, bytes?: number): void;
   /** Decides on arrival whether a step gets through. */
   reaches(from: NodeId, to: NodeId): boolean;
 }

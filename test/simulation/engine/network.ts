@@ -1,4 +1,5 @@
 import type { NodeId, RaftMessage } from "../../../src/raft/core/types.js";
+import { encodeFrames } from "../../../src/raft/transport/codec/frames.js";
 import type {
   PeerAddress,
   PeerCalls,
@@ -26,6 +27,8 @@ export interface LinkWeather {
   reordering: boolean;
   delayMs: number;
   jitterMs: number;
+  /** Frames and snapshot chunks queue for this bandwidth, and each arrives once its last byte has passed. Absent: unlimited. */
+  bitsPerSecond?: number | undefined;
 }
 
 /** A link that delivers everything, in order. */
@@ -69,8 +72,14 @@ interface Endpoint {
 interface Link {
   readonly weather: LinkWeather;
   arrivesAtMs: number;
+  /** While the bandwidth is limited: when its queue will be empty, and all bytes that have joined it. */
+  freeAtMs: number;
+  bytes: number;
 }
 
+/** The headers of gRPC, HTTP/2, TCP and IP. */
+const FRAME_OVERHEAD_BYTES = 66;
+const JAMMED_MS = 100;
 const RECONNECT_MS = 5;
 /** After so long without a stream the node with the lower id dials, too. */
 const DIAL_PATIENCE_MS = 2000;
@@ -122,12 +131,13 @@ export class SimulatedNetwork {
     this.#trace = options.trace;
     this.#keepsContract = options.keepsContract ?? false;
     const carrier: Carrier = {
-      carry: (callback, from, to) => this.#carry(callback, from, to),
+      carry: (callback, from, to, bytes = 0) => this.#carry(callback, from, to, bytes),
       reaches: (from, to) => this.#reaches(from, to),
     };
     this.#snapshots = new SimulatedSnapshots({
       ...carrier,
       listener: (id) => this.#endpoints.get(id),
+      isThin: (from, to) => this.weather(from, to).bitsPerSecond !== undefined,
       timers: this.#keepsContract ? this.#queue : undefined,
     });
     this.#calls = new SimulatedCalls({
@@ -182,6 +192,11 @@ export class SimulatedNetwork {
     return this.#link(from, to).weather;
   }
 
+  /** The bytes sent in one direction while its bandwidth was limited. */
+  bytesSent(from: NodeId, to: NodeId): number {
+    return this.#link(from, to).bytes;
+  }
+
   /** Links that are calmed down from now on lose nothing. */
   loseNothing(): void {
     this.#calm = { ...this.#calm, loss: 0 };
@@ -197,9 +212,11 @@ export class SimulatedNetwork {
 
   /** Restores the link's initial weather. Streams that lost a hello reconnect. */
   calmDown(from: NodeId, to: NodeId): void {
-    Object.assign(this.#link(from, to).weather, this.#calm);
+    Object.assign(this.#link(from, to).weather, { bitsPerSecond: undefined }, this.#calm);
     const stream = this.#streams.get(pairOf(from, to));
-    if (stream?.lostHello === true) this.reset(from, to);
+    // Arrivals are already scheduled, so a long queue can only be emptied by ending its stream.
+    const isJammed = this.#link(from, to).freeAtMs > this.#queue.nowMs + JAMMED_MS;
+    if (stream?.lostHello === true || isJammed) this.reset(from, to);
     this.#connectLater(from, to);
   }
 
@@ -213,6 +230,9 @@ export class SimulatedNetwork {
       [one, other],
       [other, one],
     ] as const) {
+      // What the stream hadn't sent yet no longer holds up the link.
+      const link = this.#link(id, peer);
+      if (link.freeAtMs > this.#queue.nowMs) link.freeAtMs = link.arrivesAtMs = this.#queue.nowMs;
       const endpoint = this.#endpoints.get(id);
       if (endpoint === undefined || !stream.announced.has(id)) continue;
       const tell = () => {
@@ -324,7 +344,7 @@ export class SimulatedNetwork {
       this.#lose(stream, from.id, to, messages);
       return;
     }
-    const delayMs = weather.delayMs + this.#random.unit() * weather.jitterMs;
+    const delayMs = this.#transmit(link, messages) + weather.delayMs + this.#random.unit() * weather.jitterMs;
     link.arrivesAtMs = Math.max(link.arrivesAtMs, this.#queue.nowMs + delayMs);
     this.#deliver(stream, from, to, messages, link.arrivesAtMs - this.#queue.nowMs);
     if (weather.duplication === 0 || !this.#random.chance(weather.duplication)) return;
@@ -333,7 +353,8 @@ export class SimulatedNetwork {
   }
 
   #sendAlone(stream: Stream, from: Endpoint, to: NodeId, message: RaftMessage): void {
-    const { weather } = this.#link(from.id, to);
+    const link = this.#link(from.id, to);
+    const { weather } = link;
     const copies = this.#random.chance(weather.duplication) ? 2 : 1;
     for (let copy = 0; copy < copies; copy++) {
       if (weather.blocked || this.#random.chance(weather.loss)) {
@@ -343,8 +364,19 @@ export class SimulatedNetwork {
       // Now and then very late: an answer from another age.
       const lateMs = this.#random.chance(0.05) ? this.#random.between(50, 1500) : 0;
       const delayMs = weather.delayMs + this.#random.unit() * weather.jitterMs * 4 + lateMs;
-      this.#deliver(stream, from, to, [message], delayMs);
+      this.#deliver(stream, from, to, [message], this.#transmit(link, [message]) + delayMs);
     }
+  }
+
+  /** Queues a frame, or this many bytes, for the link's bandwidth. @returns the time until the last byte has left */
+  #transmit(link: Link, sent: readonly PeerMessage[] | number): number {
+    const { bitsPerSecond } = link.weather;
+    if (bitsPerSecond === undefined) return 0;
+    const { nowMs } = this.#queue;
+    const bytes = FRAME_OVERHEAD_BYTES + (typeof sent === "number" ? sent : frameBytes(sent));
+    link.bytes += bytes;
+    link.freeAtMs = Math.max(link.freeAtMs, nowMs) + (bytes * 8000) / bitsPerSecond;
+    return link.freeAtMs - nowMs;
   }
 
   #lose(stream: Stream, from: NodeId, to: NodeId, messages: readonly PeerMessage[]): void {
@@ -391,10 +423,11 @@ export class SimulatedNetwork {
     return !blocked && !(mayBreak && this.#random.chance(loss)) && !this.loses(from, to);
   }
 
-  #carry(callback: () => void, from: NodeId, to: NodeId): void {
+  #carry(callback: () => void, from: NodeId, to: NodeId, bytes: number): void {
     const { delayMs, jitterMs } = this.weather(from, to);
+    const queuedMs = this.#transmit(this.#link(from, to), bytes);
     const target = this.#endpoints.get(to);
-    this.#queue.schedule(delayMs + this.#random.unit() * jitterMs, "input", target?.time, callback);
+    this.#queue.schedule(queuedMs + delayMs + this.#random.unit() * jitterMs, "input", target?.time, callback);
   }
 
   /** Whether another store now runs under the id. Each store has its own stream. */
@@ -411,11 +444,15 @@ export class SimulatedNetwork {
     const key = from * 1024 + to;
     let link = this.#links.get(key);
     if (link === undefined) {
-      link = { weather: { ...this.#calm }, arrivesAtMs: 0 };
+      link = { weather: { ...this.#calm }, arrivesAtMs: 0, freeAtMs: 0, bytes: 0 };
       this.#links.set(key, link);
     }
     return link;
   }
+}
+
+function frameBytes(messages: readonly PeerMessage[]): number {
+  return encodeFrames(messages, 0, Number.POSITIVE_INFINITY)[0]?.length ?? 0;
 }
 
 function isRaft(message: PeerMessage): message is RaftMessage {

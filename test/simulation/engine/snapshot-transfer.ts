@@ -17,6 +17,8 @@ import type {
 import type { Carrier } from "./carrier.js";
 
 const LOST = "the connection was lost";
+/** Like the real receiver's HTTP/2 window. */
+const READ_AHEAD_BYTES = 2 * 1024 * 1024;
 
 /** The part of a node that snapshot transfers need. */
 interface Party {
@@ -27,6 +29,8 @@ interface Party {
 
 interface SnapshotsOptions extends Carrier {
   listener(id: NodeId): Party | undefined;
+  /** On a link of limited bandwidth, the sender reads ahead and can fill the queue. */
+  isThin(from: NodeId, to: NodeId): boolean;
   /** Without timers, a receiver waits forever for its next chunk. */
   readonly timers: Pick<Timers, "after"> | undefined;
 }
@@ -87,7 +91,7 @@ interface TransferEnds {
   readonly over: () => void;
 }
 
-/** One transfer, a chunk at a time. Both ends see the same events as in a real transfer. */
+/** One transfer, a chunk at a time unless the link is thin. Both ends see the same events as in a real transfer. */
 class Transfer implements SnapshotFetch {
   readonly ends: TransferEnds;
   readonly #network: SnapshotsOptions;
@@ -96,6 +100,13 @@ class Transfer implements SnapshotFetch {
   #isSinkDone = false;
   #isSourceDone = false;
   #timeout: Timer | undefined;
+  /** The chunks that the sink hasn't got yet, in order, and how many of them have arrived. undefined is the end. */
+  readonly #chunks: (Uint8Array | undefined)[] = [];
+  #arrivedCount = 0;
+  /** What the sender doesn't know to be taken. */
+  #untakenBytes = 0;
+  #isReading = false;
+  #isHeld = false;
 
   constructor(network: SnapshotsOptions, ends: TransferEnds) {
     this.ends = ends;
@@ -144,7 +155,9 @@ class Transfer implements SnapshotFetch {
   }
 
   #readNext(source: SnapshotSource): void {
-    if (this.#isSourceDone) return;
+    const aheadBytes = this.#network.isThin(this.ends.sender, this.ends.receiver) ? READ_AHEAD_BYTES : 0;
+    if (this.#isSourceDone || this.#isReading || this.#untakenBytes > aheadBytes) return;
+    this.#isReading = true;
     let hasResponded = false;
     source.next((failure, chunk) => {
       invariant(!hasResponded, "a snapshot source must respond only once per read");
@@ -155,7 +168,14 @@ class Transfer implements SnapshotFetch {
         return;
       }
       if (chunk === undefined) this.#endSource();
-      this.#toSink(() => this.#arrive(source, chunk));
+      this.#isReading = false;
+      this.#chunks.push(chunk);
+      this.#untakenBytes += chunk?.length ?? 0;
+      this.#toSink(() => {
+        this.#arrivedCount++;
+        this.#deliver(source);
+      }, chunk?.length);
+      this.#readNext(source);
     });
   }
 
@@ -165,20 +185,28 @@ class Transfer implements SnapshotFetch {
     this.#toSink(() => this.#end(reason));
   }
 
-  #arrive(source: SnapshotSource, chunk: Uint8Array | undefined): void {
-    if (this.#isSinkDone) return;
+  #deliver(source: SnapshotSource): void {
+    if (this.#isSinkDone || this.#isHeld || this.#arrivedCount === 0) return;
+    this.#arrivedCount--;
+    const chunk = this.#chunks.shift();
     if (chunk === undefined) {
       this.#end(undefined);
       return;
     }
     this.#timeout?.cancel();
+    this.#isHeld = true;
     let isTaken = false;
     this.ends.sink.chunk(chunk, () => {
       invariant(!isTaken, "a chunk must be acknowledged only once");
       isTaken = true;
       if (this.#isSinkDone) return;
       this.#await();
-      this.#toSource(() => this.#readNext(source));
+      this.#toSource(() => {
+        this.#untakenBytes -= chunk.length;
+        this.#readNext(source);
+      });
+      this.#isHeld = false;
+      this.#deliver(source);
     });
   }
 
@@ -216,12 +244,12 @@ class Transfer implements SnapshotFetch {
     this.#send(callback, this.ends.receiver, this.ends.sender);
   }
 
-  #toSink(callback: () => void): void {
-    this.#send(callback, this.ends.sender, this.ends.receiver);
+  #toSink(callback: () => void, bytes = 0): void {
+    this.#send(callback, this.ends.sender, this.ends.receiver, bytes);
   }
 
   /** A lost step ends the transfer at both sides, as with TCP. */
-  #send(callback: () => void, from: NodeId, to: NodeId): void {
-    this.#network.carry(() => (this.#network.reaches(from, to) ? callback() : this.cut(LOST)), from, to);
+  #send(callback: () => void, from: NodeId, to: NodeId, bytes = 0): void {
+    this.#network.carry(() => (this.#network.reaches(from, to) ? callback() : this.cut(LOST)), from, to, bytes);
   }
 }

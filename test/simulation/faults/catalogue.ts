@@ -21,6 +21,7 @@ import { RESTART } from "./restart.js";
 import { ROUGH_LINKS } from "./rough-links.js";
 import { SHRINK } from "./shrink.js";
 import { SLOW_DISK } from "./slow-disk.js";
+import { THIN_LINKS } from "./thin-links.js";
 import { TRANSFER } from "./transfer.js";
 import { LOST_ROW, THROWING_APPLY } from "./wrong-state.js";
 
@@ -55,7 +56,7 @@ export const FAULTS: readonly FaultKind[] = [
 ];
 
 export function faultNamed(name: string): FaultKind {
-  const kind = [...FAULTS, ...END_FAULTS].find((fault) => fault.name === name);
+  const kind = [...FAULTS, ...END_FAULTS, THIN_LINKS].find((fault) => fault.name === name);
   if (kind === undefined) throw new Error(`unknown fault ${name}`);
   return kind;
 }

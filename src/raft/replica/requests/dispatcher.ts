@@ -5,7 +5,8 @@ import type { Clock, Timers } from "../../../lib/clock.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId, Position } from "../../core/types.js";
 import { type OwnOutcomes, SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
-import type { Forward, ForwardRejected, Transport } from "../../transport/transport.js";
+import type { Forward, ForwardRejected } from "../../transport/transport.js";
+import type { FlowControl } from "../flow/flow-control.js";
 import type { ClusterLevel } from "../membership/cluster-level.js";
 import { LIMITS } from "../options.js";
 import type { ReplicaObserver } from "../ports.js";
@@ -27,7 +28,7 @@ interface DispatcherOptions {
   readonly proposals: Proposals;
   readonly gate: Gate;
   readonly sessions: SessionKeeper;
-  readonly transport: Pick<Transport, "send">;
+  readonly transport: Pick<FlowControl, "send" | "hasBacklog">;
   readonly clock: Clock;
   readonly timers: Timers;
   /** Requests a turn. */
@@ -45,6 +46,8 @@ export class Dispatcher {
   /** Until this many commands wait, none can be packed before the turn that ends a write or a wait. */
   #quietBelow = 0;
   #settledCount = 0;
+  /** Commands stayed in the queue, because too many are in flight. */
+  #awaitsRoom = false;
   readonly #writer = new BinaryWriter();
   /** Each node's last registration that this leader packed, with its position. */
   readonly #registrations = new Map<NodeId, Position & Pick<ForwardedGroup, "bytes">>();
@@ -140,6 +143,9 @@ export class Dispatcher {
     const { settledCount } = this.#options.proposals;
     this.#batchWindow.answered(settledCount - this.#settledCount, now);
     this.#settledCount = settledCount;
+    if (!this.#awaitsRoom || this.#options.proposals.room <= 0) return;
+    this.#awaitsRoom = false;
+    this.#options.wake();
   }
 
   /** Packs the waiting commands unless more are expected soon. Those that arrive during a write form the next entry. */
@@ -203,19 +209,19 @@ export class Dispatcher {
   }
 
   #packOwn(room: { readonly commands: number; readonly bytes: number }, now: number) {
-    const { session } = this.#options.sessions;
-    return session === 0 || !this.#options.gate.isOpen || !this.#options.proposals.hasQueued
-      ? undefined
-      : this.#options.proposals.pack(session, room, now);
+    const { sessions, gate, proposals } = this.#options;
+    if (sessions.session === 0 || !gate.isOpen || !proposals.hasQueued) return undefined;
+    const bytes = Math.min(room.bytes, proposals.room);
+    if (bytes > 0) return proposals.pack(sessions.session, { commands: room.commands, bytes }, now);
+    this.#awaitsRoom = true;
+    return undefined;
   }
 
   /** Forwards waiting commands to the leader, many per message. */
   forward(leader: NodeId, now: number): void {
-    const { session } = this.#options.sessions;
-    if (session === 0 || !this.#options.gate.isOpen || now < this.#forwardNotBefore) return;
-    while (this.#options.proposals.hasQueued) {
-      const room = { commands: LIMITS.entryCommandsMax, bytes: LIMITS.entryBytesMax };
-      const group = this.#options.proposals.pack(session, room, now);
+    if (now < this.#forwardNotBefore) return;
+    while (!this.#options.transport.hasBacklog(leader)) {
+      const group = this.#packOwn({ commands: LIMITS.entryCommandsMax, bytes: LIMITS.entryBytesMax }, now);
       if (group === undefined) return;
       const { bytes, commandCount, attempt } = group;
       this.#options.transport.send(leader, [{ type: "forward", forwardId: attempt, group: bytes, commandCount }]);

@@ -5,6 +5,7 @@ import type { FailureCode } from "../../../lib/errors.js";
 import type { SessionLookup } from "../../state-machine/replicated-state.js";
 import type { CommandPart } from "../../state-machine/state-machine.js";
 import { LIMITS } from "../options.js";
+import { CommandBudget } from "./budget.js";
 
 /** Receives a command's outcome on the node that accepted it, exactly once. */
 export interface Waiter {
@@ -68,6 +69,7 @@ export interface PackedGroup {
 export class Proposals {
   readonly #retryMs: number;
   readonly #writer = new BinaryWriter();
+  readonly #budget = new CommandBudget();
   readonly #waiting = new Map<number, Pending>();
   readonly #attempts = new Map<number, Attempt>();
   /** The commands to propose or forward, in request order. It may include finished ones. */
@@ -102,6 +104,15 @@ export class Proposals {
 
   get hasQueued(): boolean {
     return this.#queueIsStale || this.#queue.length > 0;
+  }
+
+  /** The bytes that may be packed now (budget.ts). */
+  get room(): number {
+    return this.#budget.room;
+  }
+
+  set isCongested(isCongested: boolean) {
+    this.#budget.isCongested = isCongested;
   }
 
   /** Queues a command. The waiter is registered before anything can complete it. */
@@ -164,6 +175,7 @@ export class Proposals {
       pending.attempt = attempt;
       pending.sentAt = now;
       pending.uncertainAttempts++;
+      this.#budget.spend(pending.bytes);
     }
     return attempt;
   }
@@ -176,7 +188,11 @@ export class Proposals {
 
   settled(request: number, result: unknown): void {
     const pending = this.#waiting.get(request);
-    if (pending === undefined) return;
+    if (pending === undefined) {
+      this.#budget.forget(request);
+      return;
+    }
+    this.#budget.completed(pending.bytes, pending.sentAt);
     const waiter = this.#finish(pending);
     this.#settledCount++;
     waiter.settle(result);
@@ -229,6 +245,7 @@ export class Proposals {
 
   /** The leader is gone: resends all commands in flight, under the same tags. */
   repeatAll(): void {
+    this.#budget.forgetAll();
     for (const pending of this.#waiting.values()) this.#requeue(pending);
   }
 
@@ -239,7 +256,8 @@ export class Proposals {
   retagAll(): void {
     const pendings = [...this.#waiting.values()];
     this.#waiting.clear();
-    this.#attempts.clear();
+    for (const pending of pendings) this.#leaveAttempt(pending);
+    this.#budget.forgetAll();
     this.#queue = [];
     for (const { command, deadline, waiter } of pendings) this.submit(command, deadline, waiter);
   }
@@ -250,6 +268,7 @@ export class Proposals {
    * and the rest wait for a new tag.
    */
   recall(lookUp: (request: number) => SessionLookup): void {
+    this.#budget.forgetAll();
     for (const pending of [...this.#waiting.values()]) {
       const found = lookUp(pending.request);
       if (found.kind === "acted") this.settled(pending.request, found.result);
@@ -260,18 +279,31 @@ export class Proposals {
     }
   }
 
-  /** Fails commands past their deadline, and retries those whose response is overdue. */
-  expire(now: number, options: { readonly repeatUnanswered: boolean }): void {
+  /**
+   * Fails commands past their deadline, and retries those whose response is overdue.
+   * @param options.congestedAt until then, the commands or their entries may have been waiting for a link
+   */
+  expire(
+    now: number,
+    options: { readonly repeatUnanswered: boolean; readonly congestedAt?: number },
+  ): void {
     this.discardWithheld("The request timed out before a majority confirmed this node's result.", now);
+    this.#budget.expire(now);
+    const latencyMs = this.#budget.latencyMs(now);
+    const isOverdue = ({ sentAt, retryMs }: Pending) =>
+      now - Math.max(this.#budget.waitingSince(sentAt), options.congestedAt ?? sentAt) >= retryMs;
     const expired: Pending[] = [];
     for (const pending of this.#waiting.values()) {
-      if (now >= pending.deadline) expired.push(pending);
-      else if (options.repeatUnanswered && pending.attempt !== undefined && now - pending.sentAt >= pending.retryMs) {
+      // Under lasting overload, each command would otherwise be sent just before its deadline, and none finish in time.
+      const neededMs = pending.uncertainAttempts === 0 ? latencyMs : 0;
+      if (now + neededMs >= pending.deadline) expired.push(pending);
+      else if (options.repeatUnanswered && pending.attempt !== undefined && isOverdue(pending)) {
         pending.retryMs *= 2;
         this.#requeue(pending);
       }
     }
     for (const pending of expired) {
+      if (pending.attempt !== undefined) this.#budget.abandon(pending.request, pending.bytes, pending.sentAt);
       const message =
         pending.uncertainAttempts === 0
           ? "The request timed out before any leader accepted it."
@@ -326,6 +358,7 @@ export class Proposals {
     const { attempt } = pending;
     if (attempt === undefined) return;
     pending.attempt = undefined;
+    this.#budget.refund(pending.bytes);
     attempt.open--;
     if (attempt.open === 0) this.#attempts.delete(attempt.id);
   }

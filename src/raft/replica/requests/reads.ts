@@ -20,7 +20,10 @@ interface Waiting {
 export class Reads {
   readonly #retryMs: number;
   #queued: Waiting[] = [];
-  readonly #inFlight = new Map<number, { readonly waiting: readonly Waiting[]; readonly sentAt: number }>();
+  /** By ascending id: the reads that each request was first sent for. A mere retry has none. */
+  readonly #inFlight = new Map<number, readonly Waiting[]>();
+  #sentAt = 0;
+  #isRetryDue = false;
   #confirmed: { readonly readIndex: LogIndex; readonly waiting: readonly Waiting[] }[] = [];
   #nextReadId: number;
   #count = 0;
@@ -54,21 +57,23 @@ export class Reads {
 
   /** The id for the next ReadIndex request; undefined if none is due. */
   nextRequest(now: number): number | undefined {
-    if (this.#queued.length === 0 || now < this.#notBefore) return undefined;
+    if ((this.#queued.length === 0 && !this.#isRetryDue) || now < this.#notBefore) return undefined;
     const readId = this.#nextReadId++;
-    this.#inFlight.set(readId, { waiting: this.#queued, sentAt: now });
+    this.#inFlight.set(readId, this.#queued);
+    this.#sentAt = now;
+    this.#isRetryDue = false;
     this.#queued = [];
     return readId;
   }
 
+  /** A read index is valid for every read that arrived before it was requested, however late the reply is. */
   outcome(outcome: ReadOutcome, now: number): void {
-    const request = this.#inFlight.get(outcome.readId);
-    if (request === undefined) return;
-    this.#inFlight.delete(outcome.readId);
+    if (!this.#inFlight.has(outcome.readId)) return;
+    const waiting = this.#takeInFlight(outcome);
     if (outcome.kind === "ready") {
-      this.#confirmed.push({ readIndex: outcome.readIndex, waiting: request.waiting });
+      this.#confirmed.push({ readIndex: outcome.readIndex, waiting });
     } else {
-      this.#queued = [...request.waiting, ...this.#queued];
+      this.#queued = [...waiting, ...this.#queued];
       // There is no leader, so back off instead of retrying in every turn.
       this.#notBefore = now + this.#retryMs / 8;
     }
@@ -77,7 +82,7 @@ export class Reads {
   /** A leader is known, so retry at once. */
   leaderKnown(): void {
     this.#notBefore = 0;
-    this.#requeue(() => true);
+    this.#queued = [...this.#takeInFlight(), ...this.#queued];
   }
 
   /** Completes the reads whose index has been applied. */
@@ -92,14 +97,19 @@ export class Reads {
     }
   }
 
-  /** Retries reads whose reply was lost, and fails those past their deadline. */
+  /** Retries reads whose reply is overdue, and fails those past their deadline. */
   expire(now: number): void {
+    // A retry is only kept for the sake of earlier reads.
+    for (const [readId, waiting] of this.#inFlight) {
+      if (waiting.length > 0) break;
+      this.#inFlight.delete(readId);
+    }
+    this.#isRetryDue = this.#inFlight.size > 0 && now - this.#sentAt >= this.#retryMs;
     if (this.#count === 0) return;
-    this.#requeue((sentAt) => now - sentAt >= this.#retryMs);
     const expired: Waiting[] = [];
     this.#queued = stillWaiting(this.#queued, now, expired);
-    for (const [readId, request] of this.#inFlight) {
-      this.#inFlight.set(readId, { ...request, waiting: stillWaiting(request.waiting, now, expired) });
+    for (const [readId, waiting] of this.#inFlight) {
+      this.#inFlight.set(readId, stillWaiting(waiting, now, expired));
     }
     this.#confirmed = this.#confirmed.map((batch) => ({
       ...batch,
@@ -111,21 +121,25 @@ export class Reads {
   }
 
   failAll(message: string): void {
-    const all = [...this.#queued];
-    for (const { waiting } of [...this.#inFlight.values(), ...this.#confirmed]) all.push(...waiting);
+    const all = [...this.#queued, ...this.#takeInFlight()];
+    for (const { waiting } of this.#confirmed) all.push(...waiting);
     this.#queued = [];
-    this.#inFlight.clear();
     this.#confirmed = [];
     this.#count = 0;
     for (const { waiter } of all) waiter.fail(message);
   }
 
-  #requeue(isDue: (sentAt: number) => boolean): void {
-    for (const [readId, { waiting, sentAt }] of this.#inFlight) {
-      if (!isDue(sentAt)) continue;
+  /** Removes the requests that an outcome answers, or all, and returns their reads. */
+  #takeInFlight(outcome?: ReadOutcome): Waiting[] {
+    const taken: (readonly Waiting[])[] = [];
+    for (const [readId, waiting] of this.#inFlight) {
+      if (outcome !== undefined && readId > outcome.readId) break;
+      // A leader with a full queue refuses a new request, but still answers the earlier ones.
+      if (outcome?.kind === "refused" && readId < outcome.readId) continue;
       this.#inFlight.delete(readId);
-      this.#queued = [...waiting, ...this.#queued];
+      taken.push(waiting);
     }
+    return taken.flat();
   }
 }
 

@@ -6,9 +6,13 @@ import type { Forward, ForwardRejected } from "../../transport/transport.js";
 import type { Health } from "../health/health.js";
 import { type ReplicaContext, STOPPING } from "../lifecycle.js";
 import type { Membership } from "../membership/membership.js";
+import { PIPELINE_BYTES } from "./budget.js";
 import { Dispatcher, SessionKeeper } from "./dispatcher.js";
 import { Proposals, type ProposedCommand, type Waiter } from "./proposals.js";
 import { Reads, type ReadWaiter } from "./reads.js";
+
+/** A congested link shows it several times within this period. */
+const CONGESTION_MS = 300;
 
 type HealthChecks = Pick<Health, "commandFailed" | "digestRequestDue" | "forbidsStamp">;
 
@@ -23,6 +27,8 @@ export class Requests {
   readonly #reads: Reads;
   readonly #sessions: SessionKeeper;
   readonly #dispatcher: Dispatcher;
+  /** When commands or their entries were last seen waiting for a link, in monotonic ms. */
+  #congestedAt = Number.NEGATIVE_INFINITY;
 
   constructor(context: ReplicaContext, membership: Membership, health: HealthChecks) {
     const { gate, options, ports, scheduler } = context;
@@ -148,6 +154,7 @@ export class Requests {
     if (!isMember && !this.hasSession) this.#rejectAsOutsider();
     // A node that is far behind wouldn't see its own registration until it has caught up.
     if (lifecycle.isServing && isMember && !node.needsSnapshot) dispatcher.register(core, now);
+    this.#watchLinks(core, now);
     if (core.roleName === "leader") {
       this.#propose(core, now, node.isWriting);
     } else {
@@ -157,6 +164,14 @@ export class Requests {
     }
     const readId = this.#reads.nextRequest(now);
     if (readId !== undefined) core.readIndex(readId, now);
+  }
+
+  /** A node sees its own link to the leader. The leader's other links show in how much of the log hasn't committed. */
+  #watchLinks({ state, leader, commitIndex, lastIndex }: RaftCore, now: number): void {
+    const ownLinkAt = leader === undefined ? undefined : this.#context.ports.transport.congestedAt(leader, now);
+    if (state.log.bytesBetween(commitIndex, lastIndex) > PIPELINE_BYTES) this.#congestedAt = now;
+    else if (ownLinkAt !== undefined) this.#congestedAt = Math.max(this.#congestedAt, ownLinkAt);
+    this.#proposals.isCongested = now - this.#congestedAt < CONGESTION_MS;
   }
 
   #propose(core: RaftCore, now: number, isWriting: boolean): void {
@@ -198,7 +213,8 @@ export class Requests {
 
   expire(now: number): void {
     const { core } = this.#membership;
-    this.#proposals.expire(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader" });
+    const congestedAt = this.#congestedAt;
+    this.#proposals.expire(now, { repeatUnanswered: core !== undefined && core.roleName !== "leader", congestedAt });
     this.#reads.expire(now);
     if (this.hasSession && this.#health.digestRequestDue(now)) this.#sessions.repeatOnce();
   }

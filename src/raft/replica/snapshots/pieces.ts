@@ -1,4 +1,5 @@
 import { SnapshotDamaged } from "../../storage/snapshot/header.js";
+import { MESSAGE_LIMIT_BYTES } from "../../transport/transport.js";
 
 /**
  * A snapshot's chunk can hold a row of a mebibyte or more, and a receiver only sees progress when a message is complete.
@@ -7,21 +8,18 @@ import { SnapshotDamaged } from "../../storage/snapshot/header.js";
  * A piece starts with eight zero bytes and a kind that no chunk has. It needs no checksum: the joined chunk has one.
  */
 
-const PIECE_BYTES = 65_536;
-/** The transport's limit for a message, and so for a chunk. */
-const CHUNK_BYTES_MAX = 16_777_216;
+export const PIECE_BYTES = 65_536;
 const MORE = Buffer.of(0, 0, 0, 0, 0, 0, 0, 0, 0xfe);
 const LAST = Buffer.of(0, 0, 0, 0, 0, 0, 0, 0, 0xff);
 
-/** A small chunk is returned as it is. */
-export function splitChunk(chunk: Uint8Array): Uint8Array[] {
-  if (chunk.length <= PIECE_BYTES) return [chunk];
-  const pieces: Uint8Array[] = [];
-  for (let start = 0; start < chunk.length; start += PIECE_BYTES) {
-    const end = start + PIECE_BYTES;
-    pieces.push(Buffer.concat([end < chunk.length ? MORE : LAST, chunk.subarray(start, end)]));
-  }
-  return pieces;
+/**
+ * Cuts off the piece that begins at `start`. A small chunk is returned as it is.
+ * @returns the piece, and the start of the next one
+ */
+export function cutPiece(chunk: Uint8Array, start: number, bytesMax = PIECE_BYTES): { piece: Uint8Array; end: number } {
+  const end = Math.min(chunk.length, start + Math.min(bytesMax, PIECE_BYTES));
+  if (end - start === chunk.length) return { piece: chunk, end };
+  return { piece: Buffer.concat([end < chunk.length ? MORE : LAST, chunk.subarray(start, end)]), end };
 }
 
 export class ChunkJoiner {
@@ -40,7 +38,7 @@ export class ChunkJoiner {
       return message;
     }
     this.#bytes += message.length;
-    if (this.#bytes > CHUNK_BYTES_MAX) throw new SnapshotDamaged("A chunk of the snapshot is too large");
+    if (this.#bytes > MESSAGE_LIMIT_BYTES) throw new SnapshotDamaged("A chunk of the snapshot is too large");
     this.#pieces.push(message.subarray(MORE.length));
     if (!isLast) return undefined;
     this.#bytes = 0;

@@ -14,7 +14,7 @@ import type { Membership } from "../membership/membership.js";
 import { DEFAULTS, LIMITS } from "../options.js";
 import type { Applier } from "../storage/applier.js";
 import { ByteRateLimiter } from "../timers.js";
-import { splitChunk } from "./pieces.js";
+import { cutPiece, PIECE_BYTES } from "./pieces.js";
 
 /**
  * Keeps the log after a sent snapshot until its receiver is within the normal tail. Otherwise the receiver would need
@@ -133,6 +133,7 @@ export class SnapshotServer {
       view: state.openView(),
       splitsChunks:
         peer !== undefined && logSupports(this.#membership.level.reportedBy(peer) ?? level, "snapshotPieces"),
+      isBackup: peer === undefined,
       rateLimiter: this.#rateLimiter,
       clock,
       ended: (closed, failure) => this.#ended(closed, failure),
@@ -202,6 +203,7 @@ interface FlushedSourceOptions {
   readonly view: StateView;
   /** The receiver takes large chunks in pieces (pieces.ts). */
   readonly splitsChunks: boolean;
+  readonly isBackup: boolean;
   readonly rateLimiter: ByteRateLimiter;
   readonly clock: Clock;
   /** Called once. There is no failure if the receiver read the whole snapshot. */
@@ -217,8 +219,11 @@ class FlushedSource implements SnapshotSource {
   readonly #options: FlushedSourceOptions;
   readonly #encoder = new SnapshotEncoder();
   #stage: "header" | "rows" | "ended" = "header";
-  /** The unsent pieces of the current chunk. */
-  #pieces: Uint8Array[] = [];
+  /** The current chunk, and where its unsent part begins. */
+  #chunk: Uint8Array = new Uint8Array(0);
+  #start = 0;
+  /** The size that the pending request asks for. */
+  #pieceBytes: number | undefined;
   #bytes = 0;
   /** The pending request for a chunk. */
   #pendingRead: ChunkCallback | undefined;
@@ -238,12 +243,13 @@ class FlushedSource implements SnapshotSource {
     return this.#bytes;
   }
 
-  next(done: ChunkCallback): void {
+  next(done: ChunkCallback, pieceBytes?: number): void {
     if (this.#isDone) {
       done(new Error("the snapshot transfer has ended"), undefined);
       return;
     }
     this.#pendingRead = done;
+    this.#pieceBytes = pieceBytes;
     if (this.#sendPiece()) return;
     switch (this.#stage) {
       case "header":
@@ -271,20 +277,31 @@ class FlushedSource implements SnapshotSource {
   }
 
   #sendChunk(chunk: Uint8Array): void {
-    this.#pieces = this.#options.splitsChunks ? splitChunk(chunk) : [chunk];
+    this.#chunk = chunk;
+    this.#start = 0;
     this.#sendPiece();
   }
 
   /** @returns false if no piece is left */
   #sendPiece(): boolean {
-    const piece = this.#pieces.shift();
-    if (piece === undefined) return false;
-    this.#options.rateLimiter.spend(piece.length, () => {
-      if (this.#isDone) return;
-      this.#bytes += piece.length;
-      this.#respond(undefined, piece);
-    });
+    const chunk = this.#chunk;
+    if (this.#start === chunk.length) return false;
+    const whole = { piece: chunk, end: chunk.length };
+    const { piece, end } = this.#options.splitsChunks ? cutPiece(chunk, this.#start, this.#pieceBytes) : whole;
+    this.#start = end;
+    this.#sendWhenDue(piece, piece.length);
     return true;
+  }
+
+  /** A backup's whole chunk takes its share of a low rate in steps, or peers would time out while they wait behind it. */
+  #sendWhenDue(piece: Uint8Array, unspentBytes: number): void {
+    const bytes = this.#options.isBackup ? Math.min(unspentBytes, PIECE_BYTES) : unspentBytes;
+    this.#options.rateLimiter.spend(bytes, () => {
+      if (this.#isDone) return;
+      this.#bytes += bytes;
+      if (bytes < unspentBytes) this.#sendWhenDue(piece, unspentBytes - bytes);
+      else this.#respond(undefined, piece);
+    });
   }
 
   #respond(failure: Error | undefined, chunk: Uint8Array | undefined): void {

@@ -65,7 +65,23 @@ interface Nesting {
 
 /** Frame.messages, each body of a Message, AppendRequest.entries and AppendReply.conflict (peer.proto). */
 const FRAME_NESTING: Nesting = {
-  1: { 1: {}, 2: {}, 3: {}, 4: { 6: {} }, 5: { 4: {} }, 6: {}, 7: {}, 8: {}, 9: {}, 10: {}, 11: {}, 12: {} },
+  1: {
+    1: {},
+    2: {},
+    3: {},
+    4: { 6: {} },
+    5: { 4: {} },
+    6: {},
+    7: {},
+    8: {},
+    9: {},
+    10: {},
+    11: {},
+    12: {},
+    13: {},
+    14: {},
+    15: {},
+  },
 };
 const VARINT_BYTES_MAX = 10;
 

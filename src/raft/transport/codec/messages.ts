@@ -51,6 +51,12 @@ function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
       return { $case: "readRequest", value: message };
     case "readReply":
       return { $case: "readReply", value: message };
+    case "piece":
+      return { $case: "piece", value: message };
+    case "receiptRequest":
+      return { $case: "receiptRequest", value: message };
+    case "receipt":
+      return { $case: "receipt", value: message };
     case "forwardRejected":
       return {
         $case: "forwardRejected",
@@ -108,7 +114,10 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
       return outcome && { type: "appendReply", ...ends, ...body.value, outcome };
     }
     case "forward":
-      return { type: "forward", ...body.value };
+    case "piece":
+    case "receiptRequest":
+    case "receipt":
+      return { type: body.$case, ...body.value } as PeerMessage;
     case "voteRequest":
     case "voteReply":
     case "installSnapshot":

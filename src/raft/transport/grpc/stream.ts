@@ -1,11 +1,19 @@
 import { type ClientDuplexStream, type ServerDuplexStream, status } from "@grpc/grpc-js";
 import { decodeFrame, encodeFrames } from "../codec/frames.js";
 import type { StreamEnds } from "../codec/messages.js";
-import { FRAME_LIMIT_BYTES, MESSAGE_LIMIT_BYTES } from "../protocol.js";
-import type { PeerMessage, TransportCounters } from "../transport.js";
+import { FRAME_LIMIT_BYTES } from "../protocol.js";
+import { MESSAGE_LIMIT_BYTES, type PeerMessage, type TransportCounters } from "../transport.js";
 
 /** Frames waiting behind a write are joined up to here; joining costs a copy. */
 const JOIN_LIMIT_BYTES = 256 * 1024;
+/** A write that takes longer shows that the event loop is busy. */
+const PROMPT_WRITE_MS = 5;
+
+interface WaitingFrame {
+  readonly bytes: Buffer;
+  /** Flow control has sized it for the link. */
+  readonly isPaced: boolean;
+}
 
 export type FrameCall = ClientDuplexStream<Buffer, Buffer> | ServerDuplexStream<Buffer, Buffer>;
 
@@ -40,7 +48,7 @@ export interface PeerStreamOptions {
 export class PeerStream {
   readonly #options: PeerStreamOptions;
   /** Encoded frames behind the write in flight. */
-  readonly #waiting: Buffer[] = [];
+  readonly #waiting: WaitingFrame[] = [];
   #unsentBytes = 0;
   #writing = false;
   #isClosed = false;
@@ -71,7 +79,8 @@ export class PeerStream {
 
   send(messages: readonly PeerMessage[]): void {
     if (messages.length === 0) return;
-    for (const frame of encodeFrames(messages, this.#options.wall(), FRAME_LIMIT_BYTES)) this.#push(frame);
+    const isPaced = messages.at(-1)?.type === "receiptRequest";
+    for (const frame of encodeFrames(messages, this.#options.wall(), FRAME_LIMIT_BYTES)) this.#push(frame, isPaced);
   }
 
   /** Called once per interval: sends a keepalive frame if the stream was idle, and counts silence. */
@@ -90,7 +99,7 @@ export class PeerStream {
     this.#options.endCall(end);
   }
 
-  #push(frame: Buffer): void {
+  #push(frame: Buffer, isPaced = false): void {
     const { bufferLimitBytes, counters } = this.#options;
     const size = frame.byteLength;
     if (size > MESSAGE_LIMIT_BYTES) this.#options.events.oversize(size);
@@ -100,7 +109,7 @@ export class PeerStream {
     }
     this.#unsentBytes += size;
     this.#sentSinceTick = true;
-    this.#waiting.push(frame);
+    this.#waiting.push({ bytes: frame, isPaced });
     if (this.#writing) return;
     // Other frames sent in this turn join this write.
     this.#writing = true;
@@ -109,27 +118,30 @@ export class PeerStream {
 
   /**
    * Keeps one write in flight, because grpc-js would spend an event loop turn on each queued one. Frames that
-   * accumulate meanwhile are joined into the next write.
+   * accumulate meanwhile are joined into the next write. A paced frame ends its write, since grpc-js only delivers
+   * whole ones, unless turns are so long that this would leave the link idle.
    */
-  #writeNext(): void {
+  #writeNext(isBusy = false): void {
     const first = this.#waiting[0];
     this.#writing = first !== undefined;
     if (first === undefined || this.#isClosed) return;
     let count = 1;
-    let size = first.byteLength;
+    let size = first.bytes.byteLength;
     for (let next = this.#waiting[count]; next !== undefined; next = this.#waiting[count]) {
-      if (size + next.byteLength > JOIN_LIMIT_BYTES) break;
-      size += next.byteLength;
+      if (size + next.bytes.byteLength > JOIN_LIMIT_BYTES) break;
+      if (!isBusy && this.#waiting[count - 1]?.isPaced === true) break;
+      size += next.bytes.byteLength;
       count += 1;
     }
-    const frames = this.#waiting.splice(0, count);
-    const bytes = count === 1 ? first : Buffer.concat(frames, size);
+    const frames = this.#waiting.splice(0, count).map((frame) => frame.bytes);
+    const bytes = count === 1 ? first.bytes : Buffer.concat(frames, size);
     this.#options.counters.framesSent += 1;
     this.#options.counters.bytesSent += size;
+    const startedAt = performance.now();
     this.#options.call.write(bytes, (error: Error | null | undefined) => {
       this.#unsentBytes -= size;
       // A failed write also ends the call, whose handlers report the error.
-      if (!error) this.#writeNext();
+      if (!error) this.#writeNext(performance.now() - startedAt > PROMPT_WRITE_MS);
     });
   }
 

@@ -158,6 +158,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
     observer: { entryPacked: () => {} },
     level: { raiseDue: () => undefined, proposed: () => {} },
     transport: {
+      hasBacklog: () => false,
       send: (_to, messages) => {
         for (const message of messages) if (message.type === "forward") forwards.push(message);
       },

@@ -62,21 +62,26 @@ t.test("a rejected read is retried after a delay, not on every event loop iterat
   t.equal(desk.reads.nextRequest(301), first + 2, "the read is retried at once when a leader becomes known");
 });
 
-t.test("a read whose reply is lost is retried, and a late reply to the first attempt is ignored", async (t) => {
-  const desk = new Desk();
-  desk.add("a");
-  const first = desk.reads.nextRequest(0) ?? 0;
-  desk.reads.expire(299);
-  t.equal(desk.reads.nextRequest(299), undefined);
-  desk.reads.expire(300);
-  const second = desk.reads.nextRequest(300) ?? 0;
-  desk.reads.outcome({ readId: first, kind: "ready", readIndex: 3 }, 301);
-  desk.reads.applied(3);
-  t.same(desk.calls, []);
-  desk.reads.outcome({ readId: second, kind: "ready", readIndex: 3 }, 301);
-  desk.reads.applied(3);
-  t.same(desk.calls, ["a: ready"]);
-});
+for (const [attempt, readId] of Object.entries({ first: FIRST, second: FIRST + 1 })) {
+  t.test(
+    `an overdue read is retried, and the reply to the ${attempt} attempt completes it but no later read`,
+    async (t) => {
+      const desk = new Desk();
+      desk.add("a");
+      desk.reads.nextRequest(0);
+      desk.reads.expire(299);
+      t.equal(desk.reads.nextRequest(299), undefined);
+      desk.reads.expire(300);
+      t.equal(desk.reads.nextRequest(300), FIRST + 1);
+      desk.add("b");
+      desk.reads.nextRequest(301);
+      desk.reads.expire(400);
+      desk.reads.outcome({ readId, kind: "ready", readIndex: 3 }, 401);
+      desk.reads.applied(3);
+      t.same(desk.calls, ["a: ready"]);
+    },
+  );
+}
 
 t.test("a read times out exactly once, regardless of which stage it is waiting in", async (t) => {
   const desk = new Desk();

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ChunkJoiner, splitChunk } from "../../../../src/raft/replica/snapshots/pieces.js";
+import { ChunkJoiner, cutPiece } from "../../../../src/raft/replica/snapshots/pieces.js";
 import { Random } from "../../../simulation/engine/random.js";
 import { aFollower, fetched } from "../harness/lagging-node.js";
 import { readyCluster } from "../harness/virtual-cluster.js";
@@ -10,14 +10,19 @@ t.test("snapshot chunks of any size are split and reassembled without loss", asy
   const sizes = [9, 65_536, 65_537, 131_072, ...Array.from({ length: 30 }, () => random.integer(9, 400_000))];
   const wrong = sizes.filter((size) => {
     const chunk = Buffer.alloc(size, random.id());
-    const taken = splitChunk(chunk).map((piece) => joiner.take(piece));
+    const taken: (Uint8Array | undefined)[] = [];
+    for (let start = 0; start < size; ) {
+      const { piece, end } = cutPiece(chunk, start, random.integer(1, 150_000));
+      taken.push(joiner.take(piece));
+      start = end;
+    }
     return !chunk.equals(taken.pop() ?? Buffer.of()) || taken.some((early) => early !== undefined);
   });
   t.same(wrong, []);
 });
 
 t.test("a split snapshot chunk that is truncated or oversized is reported as corruption", async (t) => {
-  const [first = Buffer.of()] = splitChunk(Buffer.alloc(100_000));
+  const first = cutPiece(Buffer.alloc(100_000), 0).piece;
   const broken = new ChunkJoiner();
   broken.take(first);
   t.throws(() => broken.take(Buffer.alloc(20, 1)), /missing its last piece/);

@@ -5,6 +5,7 @@ import { FAULTS } from "../../faults/catalogue.js";
 import { END_FAULTS } from "../../faults/dropped-end.js";
 import type { FaultContext } from "../../faults/fault-kind.js";
 import { MUTE_SUCCESSOR } from "../../faults/mute-successor.js";
+import { THIN_LINKS } from "../../faults/thin-links.js";
 import { COMMANDS, READS } from "../../operations/catalogue.js";
 import { JOINT } from "../../operations/joint.js";
 import { LIFE } from "../../operations/life.js";
@@ -48,7 +49,11 @@ export function planRun({ seed, nodeCount: wanted }: PlanOptions): Plan {
   const epochMs = random.chance(0.6) ? ORDINARY_MS : random.pick(BOUNDARIES_MS) - random.integer(0, 14_000);
   const settings = planSettings(random);
   const context = { nodeCount, chaosMs, electionTimeoutMs };
-  const faults = [...planFaults(random, context), ...planEndFaults(new Random(seed, "ends"), context)];
+  const faults = [
+    ...planFaults(random, context),
+    ...planEndFaults(new Random(seed, "ends"), context),
+    ...planThinLinks(new Random(seed, "thin"), context),
+  ];
   faults.sort((a, b) => a.atMs - b.atMs);
   const levels = planLevels(seed, nodeCount);
   const keysExpire =
@@ -208,6 +213,15 @@ function planEndFaults(random: Random, context: FaultContext): FaultStep[] {
     const atMs = random.between(random.chance(0.25) ? context.chaosMs - 1000 : 1000, context.chaosMs - 1);
     return { atMs, kind: kind.name, settings: kind.plan(random, context) ?? {} };
   });
+}
+
+/** One run in three has thin links beside its other faults. */
+function planThinLinks(random: Random, context: FaultContext): FaultStep[] {
+  return Array.from({ length: random.chance(1 / 3) ? random.integer(1, 3) : 0 }, () => ({
+    atMs: random.between(100, context.chaosMs - 1),
+    kind: THIN_LINKS.name,
+    settings: THIN_LINKS.plan(random, context) ?? {},
+  }));
 }
 
 function planFaults(random: Random, context: FaultContext): FaultStep[] {

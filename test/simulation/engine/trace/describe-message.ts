@@ -41,6 +41,12 @@ export function describeMessage(message: PeerMessage): string {
       return `forwardRejected #${message.forwardId} ${message.reason}`;
     case "status":
       return `status ${message.role} t${message.term} applied=${message.appliedIndex}`;
+    case "piece":
+      return `piece of #${message.messageId} at ${message.offset}, ${message.bytes.length} bytes${message.isLast ? ", last" : ""}`;
+    case "receiptRequest":
+      return `receiptRequest ${message.offset}${message.hasBacklog ? " (backlog)" : ""}`;
+    case "receipt":
+      return `receipt ${message.offset}${message.isForSnapshot ? " (snapshot)" : ""}`;
     default:
       return unreachable(message);
   }

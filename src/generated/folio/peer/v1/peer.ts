@@ -147,7 +147,39 @@ export interface Message {
     | { $case: "forwardRejected"; value: ForwardRejected }
     | { $case: "status"; value: NodeStatus }
     | { $case: "installSnapshot"; value: InstallSnapshot }
+    | //
+    /** Flow control, only between nodes that both support level 13. */
+    { $case: "piece"; value: Piece }
+    | { $case: "receiptRequest"; value: ReceiptRequest }
+    | { $case: "receipt"; value: Receipt }
     | undefined;
+}
+
+/** Part of an encoded Frame that holds one large AppendRequest or Forward. Other messages may come between the pieces. */
+export interface Piece {
+  /** Counts the split messages on this stream. */
+  messageId: number;
+  /** The position of these bytes in the encoded Frame. */
+  offset: number;
+  bytes: Uint8Array;
+  isLast: boolean;
+}
+
+/** Asks for a Receipt at once. */
+export interface ReceiptRequest {
+  /** The sender's count of the bytes that it has sent on this stream. */
+  offset: number;
+  /** More bytes are waiting at the sender. */
+  hasBacklog: boolean;
+}
+
+/** Bytes have left the link. It doesn't say that they are stored. */
+export interface Receipt {
+  /** The offset of a ReceiptRequest, or the bytes that have arrived of the snapshot that the sender is fetching. */
+  offset: number;
+  isForSnapshot: boolean;
+  /** How long a turn of the sender's event loop takes. */
+  turnMs: number;
 }
 
 export interface NodeStore {
@@ -1445,6 +1477,15 @@ export const Message: MessageFns<Message> = {
       case "installSnapshot":
         InstallSnapshot.encode(message.body.value, writer.uint32(98).fork()).join();
         break;
+      case "piece":
+        Piece.encode(message.body.value, writer.uint32(106).fork()).join();
+        break;
+      case "receiptRequest":
+        ReceiptRequest.encode(message.body.value, writer.uint32(114).fork()).join();
+        break;
+      case "receipt":
+        Receipt.encode(message.body.value, writer.uint32(122).fork()).join();
+        break;
     }
     return writer;
   },
@@ -1556,6 +1597,234 @@ export const Message: MessageFns<Message> = {
             }
 
             message.body = { $case: "installSnapshot", value: InstallSnapshot.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.body = { $case: "piece", value: Piece.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.body = { $case: "receiptRequest", value: ReceiptRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.body = { $case: "receipt", value: Receipt.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBasePiece(): Piece {
+  return { messageId: 0, offset: 0, bytes: new Uint8Array(0), isLast: false };
+}
+
+export const Piece: MessageFns<Piece> = {
+  encode(message: Piece, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.messageId !== 0) {
+      writer.uint32(8).uint64(message.messageId);
+    }
+    if (message.offset !== 0) {
+      writer.uint32(16).uint64(message.offset);
+    }
+    if (message.bytes.length !== 0) {
+      writer.uint32(26).bytes(message.bytes);
+    }
+    if (message.isLast !== false) {
+      writer.uint32(32).bool(message.isLast);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Piece {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePiece();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.messageId = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.offset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.bytes = reader.bytes();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isLast = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReceiptRequest(): ReceiptRequest {
+  return { offset: 0, hasBacklog: false };
+}
+
+export const ReceiptRequest: MessageFns<ReceiptRequest> = {
+  encode(message: ReceiptRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0) {
+      writer.uint32(8).uint64(message.offset);
+    }
+    if (message.hasBacklog !== false) {
+      writer.uint32(16).bool(message.hasBacklog);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReceiptRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReceiptRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.offset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasBacklog = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReceipt(): Receipt {
+  return { offset: 0, isForSnapshot: false, turnMs: 0 };
+}
+
+export const Receipt: MessageFns<Receipt> = {
+  encode(message: Receipt, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0) {
+      writer.uint32(8).uint64(message.offset);
+    }
+    if (message.isForSnapshot !== false) {
+      writer.uint32(16).bool(message.isForSnapshot);
+    }
+    if (message.turnMs !== 0) {
+      writer.uint32(24).uint32(message.turnMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Receipt {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReceipt();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.offset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isForSnapshot = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.turnMs = reader.uint32();
             continue;
           }
         }

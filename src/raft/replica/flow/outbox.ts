@@ -1,0 +1,112 @@
+import type { Clock, Timer, Timers } from "../../../lib/clock.js";
+import type { PeerMessage, ReceiptRequest } from "../../transport/transport.js";
+import { Backlog, bulkBytes, isBulk } from "./backlog.js";
+import { SendWindow } from "./window.js";
+
+/** A traffic shaper lets a short burst through at full speed, so one fast round trip proves little. */
+const GROWTH_MAX = 4;
+/** Every read starts a round. Under load, a heartbeat for each would fill a thin link. */
+const HEARTBEAT_GAP_MS = 10;
+/** The transport may drop a frame, so a request for a receipt is repeated. */
+const REPEAT_MS = 100;
+
+interface OutboxOptions {
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, "after">;
+  readonly send: (frame: readonly PeerMessage[]) => void;
+  /** Called when the backlog has been sent. */
+  readonly drained: () => void;
+}
+
+/** Sends on one stream: entries and forwarded commands as the window allows, and everything else at once. */
+export class Outbox {
+  readonly #options: OutboxOptions;
+  readonly #window = new SendWindow(GROWTH_MAX);
+  readonly #backlog = new Backlog();
+  #heartbeatAt = Number.NEGATIVE_INFINITY;
+  #repeat: Timer | undefined;
+
+  constructor(options: OutboxOptions) {
+    this.#options = options;
+  }
+
+  get hasBacklog(): boolean {
+    return !this.#backlog.isEmpty;
+  }
+
+  send(messages: readonly PeerMessage[]): void {
+    const { clock, send } = this.#options;
+    const window = this.#window;
+    let bytes = 0;
+    for (const message of messages) bytes += bulkBytes(message);
+    if (this.hasBacklog || (bytes > 0 && !window.hasRoom) || bytes > window.pieceBytes) {
+      this.#enqueue(messages, clock.monotonic());
+      return;
+    }
+    if (bytes > 0) window.sent(bytes, clock.monotonic());
+    send(window.needsReceipt ? [...messages, this.#receiptRequest(clock.monotonic())] : messages);
+  }
+
+  #enqueue(messages: readonly PeerMessage[], now: number): void {
+    const { send } = this.#options;
+    const urgent = messages.filter((message) => !isBulk(message));
+    for (const message of messages) {
+      if (isBulk(message)) this.#backlog.add(message);
+      else if (message.type === "installSnapshot") this.dropAppends();
+    }
+    if (urgent.length > 0) send(urgent);
+    this.#sendBacklog(now);
+    if (urgent.length === messages.length || now - this.#heartbeatAt < HEARTBEAT_GAP_MS) return;
+    const heartbeat = this.#heartbeat(now);
+    if (heartbeat.length > 0) send(heartbeat);
+  }
+
+  /** Takes a receipt: see `SendWindow.received`. */
+  received(offset: number, now: number, busyMs: number): void {
+    this.#window.received(offset, now, busyMs);
+    if (!this.hasBacklog) return;
+    this.#sendBacklog(now);
+    if (!this.hasBacklog) this.#options.drained();
+  }
+
+  dropAppends(): void {
+    this.#backlog.dropAppends();
+  }
+
+  close(): void {
+    this.#repeat?.cancel();
+  }
+
+  #sendBacklog(now: number): void {
+    const window = this.#window;
+    while (this.hasBacklog && window.hasRoom) {
+      const taken = this.#backlog.take(window.pieceBytes);
+      for (const message of taken) window.sent(bulkBytes(message), now);
+      // With a heartbeat in each frame, the peer keeps hearing its leader even if the window is too large.
+      this.#options.send([...taken, ...this.#heartbeat(now), this.#receiptRequest(now)]);
+    }
+    if (this.hasBacklog) this.#repeatRequestLater();
+  }
+
+  #repeatRequestLater(): void {
+    const { timers, clock, send } = this.#options;
+    this.#repeat ??= timers.after(REPEAT_MS, () => {
+      this.#repeat = undefined;
+      if (!this.hasBacklog) return;
+      send([this.#receiptRequest(clock.monotonic())]);
+      this.#repeatRequestLater();
+    });
+  }
+
+  #heartbeat(now: number): PeerMessage[] {
+    const heartbeat = this.#backlog.heartbeat();
+    if (heartbeat === undefined) return [];
+    this.#heartbeatAt = now;
+    return [heartbeat];
+  }
+
+  #receiptRequest(now: number): ReceiptRequest {
+    const offset = this.#window.requestReceipt(now);
+    return { type: "receiptRequest", offset, hasBacklog: this.hasBacklog && !this.#window.hasRoom };
+  }
+}

@@ -1,0 +1,62 @@
+import type { Clock, Timer, Timers } from "../../../lib/clock.js";
+import type { SnapshotSource } from "../../transport/transport.js";
+import { SendWindow } from "./window.js";
+
+/** A snapshot has its own connection, so a window that grows too far only delays heartbeats by the routers' queues. */
+const GROWTH_MAX = 16;
+/** Receipts travel on the stream, and may be lost. After this long, one more piece is sent without one. */
+const RECEIPT_WAIT_MS = 1_000;
+
+interface PacedSnapshotOptions {
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, "after">;
+  /** Whether the receiver has a stream on which it sends receipts. Otherwise nothing is held back. */
+  readonly getsReceipts: () => boolean;
+  readonly closed: () => void;
+}
+
+/** Reads a snapshot only as fast as its receiver reports the bytes. TCP alone would keep the link's queue full. */
+export class PacedSnapshot implements SnapshotSource {
+  readonly #source: SnapshotSource;
+  readonly #options: PacedSnapshotOptions;
+  readonly #window = new SendWindow(GROWTH_MAX);
+  #waiting: { readonly read: () => void; readonly timer: Timer } | undefined;
+
+  constructor(source: SnapshotSource, options: PacedSnapshotOptions) {
+    this.#source = source;
+    this.#options = options;
+  }
+
+  next(done: Parameters<SnapshotSource["next"]>[0]): void {
+    const { clock, timers, getsReceipts } = this.#options;
+    const window = this.#window;
+    const counted: typeof done = (failure, chunk) => {
+      window.sent(chunk?.length ?? 0, clock.monotonic());
+      if (getsReceipts()) window.requestReceipt(clock.monotonic());
+      done(failure, chunk);
+    };
+    const read = () => {
+      this.#stopWaiting();
+      this.#source.next(counted, getsReceipts() ? Math.floor(window.bytes / 4) : undefined);
+    };
+    if (window.hasRoom || !getsReceipts()) read();
+    else this.#waiting = { read, timer: timers.after(RECEIPT_WAIT_MS, read) };
+  }
+
+  /** Takes a receipt: see `SendWindow.received`. */
+  received(offset: number, now: number, busyMs: number): void {
+    this.#window.received(offset, now, busyMs);
+    if (this.#window.hasRoom) this.#waiting?.read();
+  }
+
+  close(): void {
+    this.#stopWaiting();
+    this.#options.closed();
+    this.#source.close();
+  }
+
+  #stopWaiting(): void {
+    this.#waiting?.timer.cancel();
+    this.#waiting = undefined;
+  }
+}

@@ -1,0 +1,131 @@
+/** How long bytes may queue on the link. Heartbeats wait as long, and routers often drop what exceeds 100 ms. */
+const QUEUE_MS = 50;
+/** How long one piece may occupy the link. */
+const PIECE_MS = 25;
+/** The smallest window takes 66 ms at 1 Mbit/s. */
+const WINDOW_BYTES = { min: 8_192, max: 8_388_608 };
+const PIECE_BYTES = { min: 2_048, max: 131_072 };
+const REMEASURE_INTERVAL_MS = 3_000;
+
+/** A request for a receipt that hasn't been answered. */
+interface Request {
+  readonly offset: number;
+  readonly sentAt: number;
+  /** The bytes that were in flight, and since when. The receipt turns them into a rate. */
+  readonly bytes: number;
+  readonly since: number;
+  /** Its round trip replaces the base. */
+  readonly remeasures: boolean;
+}
+
+/**
+ * How many bytes may be in flight on one connection: what the peer has been receiving in a round trip plus QUEUE_MS.
+ * At 2 Mbit/s and 30 ms, that is 250 bytes/ms × 80 ms = 20 kB. Times are monotonic ms.
+ */
+export class SendWindow {
+  readonly #growthMax: number;
+  readonly #requests: Request[] = [];
+  #bytes = WINDOW_BYTES.min;
+  #pieceBytes = PIECE_BYTES.min;
+  /** Offsets in all bytes sent: received <= requested <= sent. */
+  #sent = 0;
+  #requested = 0;
+  #received = 0;
+  #inFlightSince = 0;
+  /** The round trip without a queue. */
+  #baseMs: number | undefined;
+  #interval = { number: 0, wasAlwaysQueued: false };
+  #isRemeasuring = false;
+
+  /** @param growthMax the factor by which the window may grow in one round trip */
+  constructor(growthMax: number) {
+    this.#growthMax = growthMax;
+  }
+
+  get bytes(): number {
+    return this.#isRemeasuring ? WINDOW_BYTES.min : this.#bytes;
+  }
+
+  /** The size of a message that doesn't hold up those behind it. */
+  get pieceBytes(): number {
+    return this.#isRemeasuring ? PIECE_BYTES.min : this.#pieceBytes;
+  }
+
+  /** If there is no room, a receipt is on its way. */
+  get hasRoom(): boolean {
+    return this.#requests.length === 0 || (!this.#isRemeasuring && this.#sent - this.#received < this.#bytes);
+  }
+
+  get needsReceipt(): boolean {
+    return this.#sent - this.#requested >= this.bytes / 2;
+  }
+
+  sent(bytes: number, now: number): void {
+    // Traffic that stays far below the window counts as received, so it costs no receipts.
+    const isLight = this.#requests.length === 0 && now - this.#inFlightSince > 2 * ((this.#baseMs ?? 0) + QUEUE_MS);
+    if (isLight) this.#received = this.#requested = this.#sent;
+    if (this.#received === this.#sent) this.#inFlightSince = now;
+    this.#sent += bytes;
+  }
+
+  /** Expects a receipt for everything sent so far. @returns the offset that it will name */
+  requestReceipt(now: number): number {
+    const offset = this.#sent;
+    if (offset === this.#requested) return offset;
+    this.#requested = offset;
+    const remeasures = this.#isRemeasuring && this.#requests.length === 0;
+    this.#requests.push({
+      offset,
+      sentAt: now,
+      bytes: offset - this.#received,
+      since: this.#inFlightSince,
+      remeasures,
+    });
+    return offset;
+  }
+
+  /**
+   * Takes a receipt, which also stands for all earlier ones. One that wasn't requested changes nothing.
+   * @param busyMs how much of the delay the two nodes' event loops explain. A smaller window wouldn't shorten that.
+   */
+  received(offset: number, now: number, busyMs: number): void {
+    const answered = this.#requests.findIndex((request) => request.offset === offset) + 1;
+    const request = this.#requests.splice(0, answered).at(-1);
+    if (request === undefined) return;
+    this.#received = offset;
+    this.#inFlightSince = now;
+    const roundTripMs = now - request.sentAt;
+    const baseMs = request.remeasures ? roundTripMs : Math.min(this.#baseMs ?? roundTripMs, roundTripMs);
+    const queuedMs = roundTripMs - baseMs;
+    this.#baseMs = baseMs;
+    if (request.remeasures) this.#isRemeasuring = false;
+    this.#watchBase(queuedMs - busyMs, now);
+
+    const bytesPerMs = request.bytes / Math.max(1, now - request.since);
+    // A piece that passed in a fifth of its time suggests a link that is five times as fast.
+    const headroom = clamp(PIECE_MS / queuedMs, { min: 1, max: this.#growthMax });
+    const fitting = Math.min(bytesPerMs * (baseMs + QUEUE_MS + busyMs) * headroom, request.bytes * this.#growthMax);
+    // A low rate without a queue only means that there was little to send.
+    const kept = queuedMs > QUEUE_MS + busyMs ? 0.5 : 1;
+    this.#bytes = Math.floor(clamp(Math.max(fitting, this.#bytes * kept), WINDOW_BYTES));
+    const pieceBytes = Math.max(bytesPerMs * (PIECE_MS + busyMs), this.#pieceBytes * kept);
+    this.#pieceBytes = Math.floor(clamp(Math.min(pieceBytes, this.#bytes / 4), PIECE_BYTES));
+  }
+
+  /**
+   * A longer route looks like a queue that never empties, and would keep the window at its minimum. To tell them apart,
+   * the link is drained and one piece is timed. All of a node's windows use the same intervals, as they may share a queue.
+   */
+  #watchBase(queuedMs: number, now: number): void {
+    const number = Math.floor(now / REMEASURE_INTERVAL_MS);
+    const isQueued = queuedMs > PIECE_MS;
+    this.#interval.wasAlwaysQueued &&= isQueued;
+    if (number === this.#interval.number) return;
+    this.#isRemeasuring ||= this.#interval.wasAlwaysQueued;
+    this.#interval = { number, wasAlwaysQueued: isQueued };
+  }
+}
+
+function clamp(value: number, { min, max }: { readonly min: number; readonly max: number }): number {
+  return Math.min(max, Math.max(min, value));
+}

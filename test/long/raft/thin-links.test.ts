@@ -1,0 +1,143 @@
+import t from "tap";
+import { aFollower } from "../../raft/replica/harness/lagging-node.js";
+import {
+  burst,
+  catchUp,
+  drawAtOnce,
+  followerRead,
+  observe,
+  shapedCluster,
+  shapeLinks,
+  untilAnswered,
+} from "../../raft/replica/harness/thin-links.js";
+import { type Answer, VirtualCluster } from "../../raft/replica/harness/virtual-cluster.js";
+
+const THIN = { bitsPerSecond: 1_000_000, roundTripMs: 30 };
+const LARGE_DRAW = "".padEnd(2000);
+
+for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, roundTripMs: 200 }]) {
+  const link = `${shape.bitsPerSecond / 1e6} Mbit/s and ${shape.roundTripMs} ms`;
+  const neededMs = (bytes: number) => (bytes * 8000) / shape.bitsPerSecond;
+
+  t.test(`at ${link}, a burst completes without an election, and nothing is sent twice`, async (t) => {
+    t.match(await burst(shape), { failed: 0, campaigns: 0, resent: 0 });
+  });
+
+  t.test(`at ${link}, a voter catches up from the log and keeps hearing its leader`, async (t) => {
+    const outcome = await catchUp(shape);
+    t.match(outcome, { isReady: true, campaigns: 0, snapshots: [] });
+    t.ok(outcome.bytes < 1_150_000 && outcome.tookMs < 1.5 * neededMs(1_000_000), JSON.stringify(outcome));
+  });
+
+  t.test(`at ${link}, a voter catches up from a snapshot and keeps hearing its leader`, async (t) => {
+    const { snapshots, ...outcome } = await catchUp(shape, { logEntriesMax: 5, logTailEntries: 0 });
+    t.match(outcome, { isReady: true, campaigns: 0 });
+    t.equal(snapshots.length, 1);
+    t.ok(outcome.tookMs < 1.5 * neededMs(snapshots[0]?.bytes ?? 0), JSON.stringify(outcome));
+  });
+
+  t.test(`at ${link}, a command that takes seconds is forwarded and replicated once`, async (t) => {
+    const cluster = await shapedCluster(shape);
+    const [leader, follower] = [cluster.leader, aFollower(cluster)];
+    t.match(untilAnswered(cluster, [follower.propose("".padEnd(400_000))]), { failed: 0, campaigns: 0 });
+    cluster.time.advance(2000);
+    const bytes = [
+      cluster.network.bytesSent(leader.id, follower.id),
+      cluster.network.bytesSent(follower.id, leader.id),
+    ];
+    t.ok(Math.max(...bytes) < 500_000, `${bytes} bytes`);
+  });
+
+  t.test(`at ${link}, lasting overload still completes commands, and rejects the rest unsent`, async (t) => {
+    const cluster = await shapedCluster(shape);
+    const answers: Answer[] = [];
+    for (let step = 0; step < 300; step++) {
+      answers.push(...drawAtOnce(cluster.nodes, 10, LARGE_DRAW));
+      cluster.time.advance(100);
+    }
+    untilAnswered(cluster, answers);
+    const completed = answers.slice(answers.length / 2).filter(({ result }) => result !== undefined).length;
+    t.ok(neededMs(completed * LARGE_DRAW.length) > 10_000, `${completed} of the last 15 s completed`);
+    cluster.time.advance(2000);
+    t.equal(cluster.settledLines().length, answers.filter(({ failure }) => failure !== "NOT_EXECUTED").length);
+  });
+}
+
+t.test("callers that give up at once leave no lasting backlog", async (t) => {
+  const cluster = await shapedCluster(THIN);
+  for (let step = 0; step < 150; step++) {
+    drawAtOnce(cluster.nodes, 20, LARGE_DRAW, 100);
+    cluster.time.advance(100);
+  }
+  t.match(untilAnswered(cluster, drawAtOnce(cluster.nodes, 1, "next", 4000)), { failed: 0, campaigns: 0 });
+});
+
+t.test("a follower 200 ms from its leader reads in two round trips", async (t) => {
+  const { outcome, tookMs } = await followerRead({ roundTripMs: 200 });
+  t.equal(outcome, "ready");
+  t.ok(tookMs < 450, `${tookMs} ms`);
+});
+
+t.test("on a fast link, 256 callers need one round trip per draw, also after the route got longer", async (t) => {
+  const cluster = await shapedCluster({ roundTripMs: 80 });
+  const rounds = (count: number) =>
+    Array.from({ length: count }, () => untilAnswered(cluster, drawAtOnce([cluster.leader], 16, LARGE_DRAW)).tookMs);
+  t.ok(Math.max(...rounds(10).slice(2)) < 2 * 80);
+  shapeLinks(cluster, { roundTripMs: 200 });
+  t.ok(Math.max(...rounds(20).slice(15)) < 2 * 200);
+});
+
+t.test("windows that grew on fast links shrink when the links become thin", async (t) => {
+  const cluster = await shapedCluster({ roundTripMs: 1 });
+  untilAnswered(cluster, drawAtOnce(cluster.nodes, 300, LARGE_DRAW));
+  shapeLinks(cluster, THIN);
+  untilAnswered(cluster, drawAtOnce(cluster.nodes, 100, LARGE_DRAW));
+  cluster.time.advance(10_000);
+  t.match(untilAnswered(cluster, drawAtOnce(cluster.nodes, 100, LARGE_DRAW)), { failed: 0, campaigns: 0 });
+});
+
+t.test("slow disks take a burst at nearly an entry per write", async (t) => {
+  const cluster = await shapedCluster({ roundTripMs: 1 });
+  for (const node of cluster.nodes) node.syncMs = 400;
+  // 22 full entries, of the 25 that fit before the deadline.
+  t.match(untilAnswered(cluster, drawAtOnce([aFollower(cluster)], 22 * 32, LARGE_DRAW)), { failed: 0 });
+});
+
+t.test("a leader that steps down stops sending its backlog, so another is elected", async (t) => {
+  const cluster = await shapedCluster(THIN);
+  const { leader, followers } = cluster;
+  leader.propose("".padEnd(1_000_000));
+  cluster.network.filter = (_from, to, messages) =>
+    messages.filter(({ type }) => to !== leader.id || type === "receipt");
+  const { tookMs } = observe(cluster, () => followers.some(({ replica }) => replica?.isLeader));
+  t.ok(tookMs < 3000, `${tookMs} ms`);
+});
+
+for (const lost of ["piece", "receiptRequest", "receipt"]) {
+  t.test(`a large command executes once although each ${lost} is lost for a while`, async (t) => {
+    const cluster = await shapedCluster(THIN);
+    const answers = drawAtOnce([cluster.leader, aFollower(cluster)], 1, "".padEnd(100_000));
+    cluster.time.advance(200);
+    cluster.network.filter = (_from, _to, messages) => messages.filter(({ type }) => type !== lost);
+    cluster.time.advance(400);
+    cluster.network.filter = (_from, _to, messages) => messages;
+    t.match(untilAnswered(cluster, answers), { failed: 0, campaigns: 0 });
+    t.equal(cluster.settledLines().length, 2);
+  });
+}
+
+t.test("a node of level 12 gets no message that it doesn't know", async (t) => {
+  const cluster = new VirtualCluster(3);
+  cluster.node(3).newestLevel = 12;
+  const types = new Set<string>();
+  cluster.network.filter = (_from, to, messages) => {
+    if (to === 3) for (const { type } of messages) types.add(type);
+    return messages;
+  };
+  (await cluster.start()).untilReady();
+  t.match(untilAnswered(cluster, drawAtOnce(cluster.nodes, 2, "".padEnd(200_000))), { failed: 0 });
+  t.same(
+    ["piece", "receiptRequest", "receipt", "status"].filter((type) => types.has(type)),
+    ["status"],
+  );
+});
