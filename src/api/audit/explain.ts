@@ -33,11 +33,16 @@ export const EXPLAIN = defineEndpoint({
     response: { message_id: "57-0" },
   },
   handler: async (request, { backend, propose }) => {
-    const { prefix, reason, document_ref: documentRef = "", full_number: fullNumber, message_id: drawId } = request;
+    const {
+      prefix,
+      reason,
+      document_ref: documentRef = "",
+      full_number: fullNumber,
+      message_id: drawId = "",
+    } = request;
     if (fullNumber !== undefined && documentRef !== "")
       throw invalidField("document_ref", "omitted when full_number is set");
-    if (fullNumber === undefined && drawId !== undefined)
-      throw invalidField("full_number", "set when message_id is set");
+    if (fullNumber === undefined && drawId !== "") throw invalidField("full_number", "set when message_id is set");
     const about = fullNumber === undefined ? { documentRef } : await findUse(backend, prefix, fullNumber, drawId);
     const { messageId } = await propose({ kind: "explain", prefix, reason, ...about }, "explained");
     return { message_id: messageId };
@@ -45,9 +50,9 @@ export const EXPLAIN = defineEndpoint({
 });
 
 /** Any use of a number can be explained, even one that can no longer be changed, such as the first of a repeat. */
-async function findUse(backend: Backend, prefix: string, text: string, drawId: string | undefined) {
+async function findUse(backend: Backend, prefix: string, text: string, drawId: string) {
   const { numbers } = (await backend.query({ kind: "number", prefix, fullNumber: text }, "linearizable")).answer;
-  const found = numbers.findLast(({ draw }) => drawId === undefined || draw.messageId === drawId);
+  const found = numbers.findLast(({ draw }) => drawId === "" || draw.messageId === drawId);
   if (found === undefined) {
     const [field, by] = numbers.length === 0 ? ["full_number", `from ${prefix}`] : ["message_id", `by ${drawId}`];
     const message = `${text} was never drawn ${by}`;

@@ -162,8 +162,9 @@ export const cursorField = Type.String({ maxLength: 500, description: CURSOR_EXP
 
 export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
 
+/** Always optional. Empty means absent, as in gRPC and in responses. */
 export const messageIdField = Type.String({
-  pattern: `^${MESSAGE_ID_SYNTAX}$`,
+  pattern: `^${MESSAGE_ID_SYNTAX}$|^$`,
   description: "the message_id of a record",
 });
 

@@ -12,6 +12,7 @@ const ERRORS_MAX = 10;
 interface SchemaNode {
   readonly description?: string;
   readonly type?: string;
+  readonly pattern?: string;
   readonly properties?: Readonly<Record<string, SchemaNode>>;
   /** The schema of an array's elements. */
   readonly items?: SchemaNode;
@@ -71,7 +72,7 @@ function describeIssue(issue: SchemaIssue, schema: TSchema, value: unknown): Fie
     case "additionalProperties":
       return named(issue.params, "additionalProperties").map((name) => unknownField([...path, name], schema));
     case "required":
-      return named(issue.params, "requiredProperties").map((name) => missingField([...path, name], schema));
+      return named(issue.params, "requiredProperties").map((name) => missingField([...path, name], schema, value));
     default:
       return [wrongField(path, schema, value)];
   }
@@ -123,10 +124,40 @@ export function nearName(name: string, known: readonly string[]): string | undef
   return same ?? known.find((one) => isTypoOf(plainName(one)));
 }
 
-function missingField(path: readonly string[], schema: TSchema): FieldError {
+function missingField(path: readonly string[], schema: TSchema, value: unknown): FieldError {
   const expected = nodeAt(schema, path)?.description ?? "present";
   const field = displayPath(path);
-  return { field, expected, message: `${field} is missing; it must be ${expected}` };
+  const parent = path.slice(0, -1);
+  const known = Object.keys(nodeAt(schema, parent)?.properties ?? {});
+  const misspelt = Object.keys(Object(memberAt(value, parent)))
+    .slice(0, known.length + ERRORS_MAX)
+    .find((name) => !known.includes(name) && nearName(name, known) === path.at(-1));
+  const advice = misspelt === undefined ? `it must be ${expected}` : `the request spells it ${displayName(misspelt)}`;
+  return { field, expected, message: `${field} is missing; ${advice}` };
+}
+
+/** Characters that a caller can't see in its own value. */
+const UNSEEN = [/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]/gu, /[\p{C}\p{Z}]/gu];
+const CHARACTER_NAMES: Readonly<Record<string, string>> = {
+  "\n": "a line break",
+  "\r": "a line break",
+  "\t": "a tab",
+  " ": "a space",
+};
+const EXPLAINED_LENGTH_MAX = 2000;
+
+/** Names an unseen character, if the text would fit its pattern without such characters. */
+function unseenCause(pattern: string | undefined, sent: unknown): string {
+  if (pattern === undefined || typeof sent !== "string" || sent.length > EXPLAINED_LENGTH_MAX) return "";
+  const syntax = new RegExp(pattern, "u");
+  const unseen = syntax.test(sent) ? undefined : UNSEEN.find((kind) => syntax.test(sent.replace(kind, "")));
+  if (unseen === undefined) return "";
+  const at = sent.search(unseen);
+  const code = (sent.codePointAt(at) ?? 0).toString(16).toUpperCase().padStart(4, "0");
+  const where = at === 0 ? "starts with" : sent.slice(at).replace(unseen, "") === "" ? "ends with" : "contains";
+  // A space between words is plain to see.
+  if (where === "contains" && sent.charAt(at) === " ") return "";
+  return `, but it ${where} ${CHARACTER_NAMES[sent.charAt(at)] ?? `the character U+${code}`}`;
 }
 
 function wrongField(path: readonly string[], schema: TSchema, value: unknown): FieldError {
@@ -137,7 +168,11 @@ function wrongField(path: readonly string[], schema: TSchema, value: unknown): F
   const described = node?.description ?? (node?.type === undefined ? "valid" : `of type ${node.type}`);
   const expected = withType(described, node?.type, memberAt(value, path));
   const field = displayPath(path);
-  return { field, expected, message: `${field} must be ${expected}` };
+  return {
+    field,
+    expected,
+    message: `${field} must be ${expected}${unseenCause(node?.pattern, memberAt(value, path))}`,
+  };
 }
 
 /** A number or boolean that was sent in quotes. In a query, the same text would have been accepted. */

@@ -22,7 +22,7 @@ import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue } from "../base/dates.js";
 import { asCommandFailure, createFolder } from "../base/file-errors.js";
-import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, rejectDryRun } from "../base/many-sequences.js";
+import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { widthOf } from "../output/box-table.js";
 import { writeListing } from "../output/output.js";
@@ -75,7 +75,7 @@ export function closeCommand(): Command {
 
 async function close(prefix: string, period: string, options: CloseOptions): Promise<void> {
   if (isPattern(prefix)) return closeMany(prefix, period, options);
-  rejectDryRun(options);
+  if (options.dryRun) return previewClose(prefix, period, options);
   const reviewed = await review(prefix, period, options);
   await createFolder(options.folder);
   const { report, path } = await saveReport(prefix, period, options, async () => {
@@ -89,6 +89,23 @@ async function close(prefix: string, period: string, options: CloseOptions): Pro
   process.stderr.write(`Saved the report as ${path}.txt, and the auditor's file as ${path}.json.\n`);
 }
 
+function describeFigures({ total, gaps }: PeriodReport): string {
+  return `Numbers: ${total}, gaps: ${gaps.length}.`;
+}
+
+function isClosed({ mode }: PeriodReport, { hard }: CloseOptions): boolean {
+  return mode === "hard" || (mode === "soft" && !hard);
+}
+
+function previewClose(prefix: string, period: string, options: CloseOptions): Promise<void> {
+  return previewOne(prefix, options, async (_, note) => {
+    const report = await connect(options, REPORT_DEADLINE_MS).call("reportPeriod", { ...orShared(prefix), period });
+    if (isClosed(report, options)) return { detail: "already closed", isDone: true };
+    note(await readWarnings(report, options));
+    return { detail: describeFigures(report), isDone: false };
+  });
+}
+
 /** A rerun skips the sequences that are closed and have their report, and saves the reports that are missing. */
 function closeMany(pattern: string, period: string, options: CloseOptions): Promise<void> {
   const closed = new Set<string>();
@@ -98,9 +115,9 @@ function closeMany(pattern: string, period: string, options: CloseOptions): Prom
     question: (count) => `Close ${periodName(period)} of ${count} sequences${how}`,
     preview: async ({ prefix }, note) => {
       const report = await readReport(prefix, period, options);
-      if (report.mode !== "hard" && (report.mode !== "soft" || options.hard)) {
+      if (!isClosed(report, options)) {
         note(await readWarnings(report, options));
-        return { detail: `Numbers: ${report.total}, gaps: ${report.gaps.length}.`, isDone: false };
+        return { detail: describeFigures(report), isDone: false };
       }
       closed.add(prefix);
       const isDone = await hasSavedReport(join(options.folder, reportName(report)), report.mode);

@@ -5,10 +5,10 @@ import { Command, Option } from "commander";
 import { trailOf } from "../../admin/audit-reader.js";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode } from "../../admin/exit-code.js";
-import { items, pages } from "../../admin/pages.js";
+import { first, items, pages } from "../../admin/pages.js";
 import type { Request } from "../../admin/responses.js";
 import { fileStem, isPattern } from "../../sequence/tenants.js";
-import { BackupTarget } from "../base/backup-target.js";
+import { BackupTarget, requireWritablePath } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { from, period, until } from "../base/dates.js";
 import { asCommandFailure } from "../base/file-errors.js";
@@ -18,7 +18,7 @@ import {
   listSequences,
   type ManyOptions,
   PATTERN_HELP,
-  rejectDryRun,
+  previewOne,
   requireMatch,
 } from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
@@ -67,7 +67,7 @@ export function exportCommand(): Command {
   ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
     const { format = options.output === "csv" ? "csv" : formatFromPath(path) } = options;
     if (isPattern(prefix)) return exportMany(prefix, path, { ...options, format });
-    rejectDryRun(options);
+    if (options.dryRun) return previewExport(prefix, options, path);
     if (path === undefined || path === "-") {
       for await (const chunk of await download(prefix, { ...options, format })) {
         if (!process.stdout.write(chunk)) await once(process.stdout, "drain");
@@ -76,6 +76,15 @@ export function exportCommand(): Command {
     }
     await save(prefix, path, { ...options, format });
     for (const line of formatNotes(format)) process.stderr.write(`${line}\n`);
+  });
+}
+
+function previewExport(prefix: string, options: ExportOptions, path = "-"): Promise<void> {
+  return previewOne(prefix, options, async () => {
+    if (path !== "-") await requireWritablePath(path, options.force === true);
+    // Fails as the export would, if the sequence is unknown or the key can't read it.
+    await first(pages(connect(options), "listRecords", { prefix, limit: 1 }));
+    return { detail: path === "-" ? "standard output" : path, isDone: false };
   });
 }
 

@@ -1,6 +1,7 @@
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { Command } from "commander";
 import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeHelp } from "../../admin/exit-code.js";
@@ -29,12 +30,19 @@ interface VerifyOptions {
   readonly output: OutputFormat;
 }
 
+/** A file to check. */
+interface Source {
+  readonly path: string;
+  /** Set for a file from a ZIP file, whose path is only a name. */
+  readonly content?: Buffer;
+}
+
 export function verifyCommand(): Command {
   const command = new Command("verify")
     .description("check that an export or a closed period's audit file is unchanged and complete; works offline")
     .argument(
       "<file>",
-      "a file from `folio close`, an NDJSON export or a backup; - reads an export from standard input",
+      "a file from `folio close`, an NDJSON export, a backup, or a ZIP file of these; - reads an export from standard input",
     )
     .argument("[files...]", "more files, each checked on its own")
     .option(
@@ -60,20 +68,47 @@ export function verifyCommand(): Command {
 async function verify(first: string, more: readonly string[], options: VerifyOptions): Promise<void> {
   const saved: SavedCheckpoints[] = [];
   for (const file of options.checkpoint) saved.push(await loadCheckpoints(file, options.key));
-  if (more.length > 0) return verifyMany([...new Set([first, ...more])], saved, options);
-  const outcome = await verifyOne(first, saved, options);
+  const packed = more.length > 0 ? undefined : await readZip(first);
+  if (more.length > 0 || packed) return verifyMany(packed ?? listSources([first, ...more]), saved, options);
+  const outcome = await verifyOne({ path: first }, saved, options);
   if (!outcome.valid) process.exitCode = exitCode.conflict;
   if (options.output === "json") writeJson(outcome);
 }
 
+const ZIP_STARTS = ["PK\x03\x04", "PK\x05\x06"];
+
+/** The files in a ZIP file; undefined for any other file. */
+async function readZip(path: string): Promise<readonly Source[] | undefined> {
+  if (!ZIP_STARTS.includes((await readStart({ path })).slice(0, 4))) return undefined;
+  const zip = await readFile(path).catch((error: unknown) => {
+    throw asCommandFailure(explainFileError(path, error));
+  });
+  const { unpack } = await import("../../admin/verify/zip.js");
+  return unpack(path, zip)?.map(([name, bytes]) => ({ path: `${path}/${name}`, content: Buffer.from(bytes) }));
+}
+
+/** `failure` says why a file can't be read. */
+type Listed = Source & { readonly failure?: unknown };
+
+/** Unpacks one ZIP file at a time. */
+async function* listSources(paths: readonly string[]): AsyncGenerator<Listed> {
+  for (const path of new Set(paths)) yield* (await readZip(path).catch((failure) => [{ path, failure }])) ?? [{ path }];
+}
+
+function openSource({ path, content }: Source): Readable {
+  if (content !== undefined) return Readable.from(content);
+  return path === "-" ? process.stdin : createReadStream(path);
+}
+
 /** Like `verifyOne`, but a file that can't be checked doesn't stop the others. */
 async function verifyAmongMany(
-  path: string,
+  source: Listed,
   saved: readonly SavedCheckpoints[],
   options: VerifyOptions,
 ): Promise<Outcome> {
   try {
-    const outcome = await verifyOne(path, saved, options);
+    if (source.failure !== undefined) throw source.failure;
+    const outcome = await verifyOne(source, saved, options);
     if (!outcome.valid) process.exitCode = exitCode.conflict;
     return outcome;
   } catch (error) {
@@ -85,17 +120,23 @@ async function verifyAmongMany(
   }
 }
 
-async function verifyMany(paths: readonly string[], saved: readonly SavedCheckpoints[], options: VerifyOptions) {
+async function verifyMany(
+  sources: Iterable<Listed> | AsyncIterable<Listed>,
+  saved: readonly SavedCheckpoints[],
+  options: VerifyOptions,
+) {
   const isTable = options.output === "table";
   const files: (Outcome & { readonly file: string })[] = [];
-  for (const file of paths) {
+  for await (const source of sources) {
+    const file = source.path;
     if (isTable) writeLine(`${formatCell(file)}:`);
-    files.push({ file, ...(await verifyAmongMany(file, saved, options)) });
+    files.push({ file, ...(await verifyAmongMany(source, saved, options)) });
     if (isTable) writeLine("");
   }
   const failed = files.filter(({ valid }) => !valid).map(({ file }) => formatCell(file));
   if (!isTable) writeJson({ valid: failed.length === 0, files });
-  else if (failed.length === 0) writeLine(`All ${files.length} files are valid.`);
+  else if (failed.length === 0)
+    writeLine(files.length === 1 ? "The file is valid." : `All ${files.length} files are valid.`);
   else writeLine(`${failed.length} of ${files.length} files failed: ${failed.join(", ")}`);
 }
 
@@ -103,14 +144,14 @@ async function verifyMany(paths: readonly string[], saved: readonly SavedCheckpo
 type Outcome = { readonly valid: boolean } & Readonly<Record<string, unknown>>;
 
 /** Checks a file, and prints the result if the output is a table. */
-async function verifyOne(path: string, saved: readonly SavedCheckpoints[], options: VerifyOptions): Promise<Outcome> {
+async function verifyOne(source: Source, saved: readonly SavedCheckpoints[], options: VerifyOptions): Promise<Outcome> {
   const checkpoints = saved.flatMap((file) => file.checkpoints);
-  const start = await readStart(path);
-  if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(path, checkpoints, options.output);
-  const file = EXPORT_START.test(start) || !start.trimStart().startsWith("{") ? undefined : await readReport(path);
+  const start = await readStart(source);
+  if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(source, checkpoints, options.output);
+  const file = EXPORT_START.test(start) || !start.trimStart().startsWith("{") ? undefined : await readReport(source);
   const { report, checked, notes } = file
-    ? verifyFile(path, file, checkpoints, options)
-    : await verifyExport(path, saved, options);
+    ? verifyFile(source.path, file, checkpoints, options)
+    : await verifyExport(source, saved, options);
   if (checkpoints.length > 0 && !checkpoints.some(({ prefix }) => prefix === report.prefix)) {
     throw new CommandFailure(exitCode.usage, `none of the checkpoints belongs to ${report.prefix}`);
   }
@@ -156,10 +197,11 @@ function verifyFile(
 }
 
 async function verifyExport(
-  path: string,
+  source: Source,
   saved: readonly SavedCheckpoints[],
   { part }: VerifyOptions,
 ): Promise<Verdict> {
+  const { path } = source;
   const chain = new ExportCheck(
     saved.flatMap((file) => file.checkpoints),
     part === true,
@@ -169,7 +211,7 @@ async function verifyExport(
     report && own ? [{ report, own, check: new ReportCheck(report, own, zone) }] : [],
   );
   try {
-    const input = path === "-" ? process.stdin : createReadStream(path);
+    const input = openSource(source);
     for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
       const record = chain.read(line);
       if (record !== undefined) for (const { check } of reports) check.read(record);
@@ -208,14 +250,16 @@ function confirmation(saved: SavedReport): readonly string[] {
 }
 
 /** undefined if the file isn't a report. */
-async function readReport(path: string): Promise<{ text: string; body: SavedReport } | undefined> {
-  const text = await readFile(path, "utf8").catch((error: unknown) => {
-    const advice = `is too large to read at once. Verify an export instead, and pass the report as --checkpoint`;
-    const isTooLarge = error instanceof RangeError || Object(error).code === "ERR_STRING_TOO_LONG";
-    throw isTooLarge
-      ? new CommandFailure(exitCode.usage, `${path} ${advice}`)
-      : asCommandFailure(explainFileError(path, error));
-  });
+async function readReport({ path, content }: Source): Promise<{ text: string; body: SavedReport } | undefined> {
+  const text =
+    content?.toString() ??
+    (await readFile(path, "utf8").catch((error: unknown) => {
+      const advice = `is too large to read at once. Verify an export instead, and pass the report as --checkpoint`;
+      const isTooLarge = error instanceof RangeError || Object(error).code === "ERR_STRING_TOO_LONG";
+      throw isTooLarge
+        ? new CommandFailure(exitCode.usage, `${path} ${advice}`)
+        : asCommandFailure(explainFileError(path, error));
+    }));
   try {
     const body: unknown = JSON.parse(text);
     return isReport(body) ? { text, body } : undefined;
@@ -226,14 +270,14 @@ async function readReport(path: string): Promise<{ text: string; body: SavedRepo
 }
 
 /** A backup holds the records of all sequences, including those from before each had its own chain. */
-async function verifyBackup(path: string, checkpoints: readonly SignedCheckpoint[], output: OutputFormat) {
+async function verifyBackup(source: Source, checkpoints: readonly SignedCheckpoint[], output: OutputFormat) {
   const found = new BackupCheck(checkpoints);
   try {
-    for await (const part of readSnapshotFile(createReadStream(path))) {
+    for await (const part of readSnapshotFile(openSource(source))) {
       if (part.kind === "rows") for (const row of part.rows) found.read(row);
     }
   } catch (error) {
-    throw asCommandFailure(explainFileError(path, error));
+    throw asCommandFailure(explainFileError(source.path, error));
   }
   const { entries, last, provenTo, faults } = found.end();
   const isValid = faults.length === 0;
@@ -262,7 +306,8 @@ function writeVerdict(found: {
 }
 
 /** The first bytes of a file, which show its kind. */
-async function readStart(path: string): Promise<string> {
+async function readStart({ path, content }: Source): Promise<string> {
+  if (content !== undefined) return content.toString("latin1", 0, 200);
   if (path === "-") return "";
   try {
     let text = "";

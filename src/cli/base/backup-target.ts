@@ -78,7 +78,7 @@ const NO_STDOUT =
   "cannot write a backup to stdout, because it must be verified first. " +
   "To stream it, use GET /api/v1/cluster/backup. For a file named -, use ./-";
 
-async function requireWritablePath(path: string, replaces: boolean): Promise<void> {
+export async function requireWritablePath(path: string, replaces: boolean): Promise<void> {
   if (path === "") throw usageError("the file name is empty: specify where to write the backup");
   if (path === "-") throw usageError(NO_STDOUT);
   const target = await ifExists(stat(path));

@@ -69,12 +69,12 @@ export const PATTERN_HELP =
   "the sequence, or a pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant";
 
 export function addDryRun(command: Command): Command {
-  return command.option("--dry-run", "show what would happen without changing anything (requires a pattern)");
+  return command.option("--dry-run", "show what would happen without changing anything");
 }
 
-/** @throws CommandFailure for --dry-run without a pattern, which would otherwise make the change */
-export function rejectDryRun({ dryRun }: ManyOptions): void {
-  if (dryRun) throw new CommandFailure(exitCode.usage, "--dry-run requires a pattern, such as 'acme:*'");
+/** Prints the dry run for one sequence in the same form as for a pattern. */
+export function previewOne(prefix: string, options: ManyOptions, preview: Task<Named>["preview"]): Promise<void> {
+  return forEach([{ prefix }], options, { preview });
 }
 
 export async function listSequences(pattern: string, options: ConnectionOptions): Promise<Definition[]> {

@@ -26,7 +26,7 @@ import {
   type ManyOptions,
   type Note,
   PATTERN_HELP,
-  rejectDryRun,
+  previewOne,
 } from "../base/many-sequences.js";
 import { counter, version } from "../base/option-values.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -114,7 +114,7 @@ function setCommand(): Command {
     const settings = { ...changes, allow_overlap: options.allowOverlap };
     if (options.updateCopies) return setWithCopies(prefix, settings, options);
     if (isPattern(prefix)) return setMany(prefix, settings, options);
-    rejectDryRun(options);
+    if (options.dryRun) return previewSet(prefix, settings, options);
     writeRecord(options.output, await set(prefix, settings, options), CSV_COLUMNS.definition);
   });
 }
@@ -122,6 +122,19 @@ function setCommand(): Command {
 function set(prefix: string, settings: object, options: SetOptions): Promise<Definition> {
   const headers = options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` };
   return connect(options).call("setDefinition", { ...settings, prefix, client_id: options.clientId }, { headers });
+}
+
+function previewSet(prefix: string, settings: object, options: SetOptions): Promise<void> {
+  return previewOne(prefix, options, async () => {
+    const planned = await previewChange(prefix, settings, options);
+    requireVersion(prefix, planned.version, options);
+    return planned;
+  });
+}
+
+function requireVersion(prefix: string, current: number, { ifVersion = current }: SetOptions): void {
+  if (ifVersion !== current)
+    throw new CommandFailure(exitCode.conflict, `${prefix} has version ${current}, not ${ifVersion}`);
 }
 
 function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
@@ -153,10 +166,12 @@ export async function planFor(client: Api, sequences: readonly { prefix: string;
 }
 
 async function previewChange(prefix: string, settings: object, options: SetOptions) {
-  const [{ outcome, changes, code, detail }] = (await planFor(connect(options), [{ prefix, settings }])) as [Planned];
+  const [{ outcome, version, changes, code, detail }] = (await planFor(connect(options), [{ prefix, settings }])) as [
+    Planned,
+  ];
   if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
   const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);
-  return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", changes };
+  return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", version, changes };
 }
 
 /** With the listed version, a sequence that was changed or deleted after the preview fails. */
@@ -181,9 +196,7 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
       `--update-copies needs a definition with per_tenant, and ${prefix} isn't one`,
     );
   }
-  if ((options.ifVersion ?? shared.version) !== shared.version) {
-    throw new CommandFailure(exitCode.conflict, `${prefix} has version ${shared.version}, not ${options.ifVersion}`);
-  }
+  requireVersion(prefix, shared.version, options);
   const { changes } = await previewChange(prefix, settings, options);
   const inherited = { ...settings, per_tenant: undefined, tenant_required: undefined };
   const names = Object.keys(inherited).filter((name) => property(inherited, name) !== undefined);

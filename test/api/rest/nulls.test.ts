@@ -3,6 +3,7 @@ import { defaultDefinition } from "../../../src/sequence/definition/definition.j
 import type { FoundNumber } from "../../../src/sequence/query.js";
 import { NOBODY } from "../../sequence/world.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 interface BodySchema {
   readonly properties?: Readonly<Record<string, unknown>>;
@@ -137,4 +138,31 @@ t.test("the error for a wrong type names the expected type", async (t) => {
   }
   const query = await call(app, { url: "/api/v1/preview/SG?count=1.5" });
   t.equal(query.body["detail"], "count must be an integer from 1 to 1000");
+});
+
+t.test("an error names a misspelled required field, and a character that the caller can't see", async (t) => {
+  const { app } = await startTestServer(t);
+  const wrong: readonly (readonly [string, object, RegExp])[] = [
+    ["next", { Prefix: "SG" }, /^prefix is missing; the request spells it Prefix$/],
+    ["void", { prefix: "SG", counter: 1, reasn: "x" }, /^reason is missing; the request spells it reasn$/],
+    ["sequences/plan", { sequences: [{ PREFIX: "SG" }] }, /prefix is missing; the request spells it PREFIX$/],
+    ["next", { prefix: "SG", document_ref: "order 7\r\n" }, /^document_ref .*, but it ends with a line break$/],
+    ["next", { prefix: "SG", site: "a\tb" }, /^site .*, but it contains a tab$/],
+    ["next", { prefix: "\ufeffSG" }, /, but it starts with the character U\+FEFF$/],
+    ["next", { prefix: "SG", document_date: "2026-11-20 " }, /, but it ends with a space$/],
+    ["next", { prefix: "SG", document_ref: "a b".repeat(100) }, /at most 200 printable characters$/],
+  ];
+  for (const [path, body, detail] of wrong) {
+    t.match(await call(app, postText(`/api/v1/${path}`, JSON.stringify(body))), { status: 400, body: { detail } });
+  }
+});
+
+t.test("an empty message id counts as absent", async (t) => {
+  const { asked } = await startServerWithKeys(t);
+  for (const path of ["/confirm", "/release", "/void", "/audit/INV"]) {
+    const { full_number } = (await asked("POST", "/next", { prefix: "INV" })).body;
+    const reason = path === "/confirm" ? undefined : "spoilt";
+    t.match(await asked("POST", path, { prefix: "INV", full_number, reason, message_id: "" }), { status: 200 }, path);
+  }
+  t.same((await asked("GET", "/audit/INV?after=")).body, (await asked("GET", "/audit/INV")).body);
 });

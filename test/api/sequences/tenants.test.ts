@@ -257,7 +257,7 @@ t.test(
     t.same(outcomes(await script(`${set} --dry-run`)), ["acme:INV failed", "globex:INV planned"]);
     t.match(await script(set), { code: 2, stderr: /pass --yes/ });
     t.match(await types(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
-    t.match(await script("config set globex:INV --maximum 1 --dry-run"), { code: 2, stderr: /requires a pattern/ });
+    t.same(outcomes(await script("config set globex:INV --maximum 1 --dry-run")), ["globex:INV planned"]);
     t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });
 
     const done = await script(`${set} --yes`);

@@ -1,5 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { zipSync } from "fflate";
 import t from "tap";
 import { batch, confirm, draw, voided } from "../../sequence/world.js";
 import { person } from "../harness/terminal-user.js";
@@ -95,4 +97,55 @@ t.test("gaps and unconfirmed name the sequence only under a pattern", async (t) 
     t.same(await csv("*:I"), [`${header},prefix`, `${row},a:I`]);
     t.match((await types(`${name} *:I${filter}`)).stdout, /SEQUENCE.*a:I/s);
   }
+});
+
+t.test("--dry-run previews a single sequence, and changes nothing", async (t) => {
+  const { world, script, asked } = await person(t);
+  world.apply(batch("INV", 3));
+  const folder = t.testdir({ taken: "" });
+  const before = (await asked("GET", "/audit")).body;
+  const dry = (...words: string[]) => script([...words, "--dry-run"]);
+  t.match(await dry("close", "INV", "2026", "--yes", "--folder", folder), { code: 0, stdout: /Numbers: 3, gaps: 0/ });
+  t.match(await dry("export", "INV", join(folder, "new")), { code: 0, stdout: /"planned"/ });
+  t.match(await dry("config", "set", "NEW", "--start", "5"), { code: 0, stdout: /start: 1 -> 5/ });
+  for (const words of [
+    ["close", "NONE", "2026", "--yes", "--folder", folder],
+    ["export", "NONE"],
+    ["export", "INV", join(folder, "taken")],
+    ["config", "set", "INV", "--maximum", "1"],
+    ["config", "set", "INV", "--start", "5", "--if-version", "9"],
+  ]) {
+    const { code } = await dry(...words);
+    t.same([code === 0, code], [false, (await script(words)).code], `${words.join(" ")} fails as it would for real`);
+  }
+  t.same([readdirSync(folder), (await asked("GET", "/audit")).body], [["taken"], before]);
+});
+
+t.test("verify checks every file in a ZIP file", async (t) => {
+  const { world, script } = await person(t);
+  world.apply(batch("INV", 3));
+  const folder = t.testdir();
+  await script(["close", "INV", "2026-11", "--yes", "--folder", folder]);
+  const plain = join(folder, "INV-2026-11.json");
+  const good = readFileSync(plain);
+  const exported = Buffer.from((await script("export INV")).stdout);
+  const forged = Buffer.from(good.toString().replace('"total": 3', '"total": 2'));
+  const verify = (zip: Uint8Array, ...more: string[]) => {
+    writeFileSync(join(folder, "all.zip"), zip);
+    return script(["verify", join(folder, "all.zip"), ...more, "-o", "table"]);
+  };
+  const both = zipSync({ "a.json": good, exports: { "b.ndjson": exported } });
+  t.match(await verify(both), { code: 0, stdout: /all.zip\/a.json:.*Fingerprint.*All 2 files are valid/s });
+  t.match(await verify(both, plain), { code: 0, stdout: /All 3 files are valid/ });
+  const mixed = Buffer.from(zipSync({ "a.json": forged, "b.json": good }));
+  t.match(await verify(mixed), { code: 4, stdout: /1 of 2 files failed: .*all.zip\/a.json/ });
+  const twins = Buffer.from(mixed.toString("latin1").replaceAll("b.json", "a.json"), "latin1");
+  t.match(await verify(twins), { code: 4, stderr: /several files with the same name/ });
+  t.match(await verify(zipSync({})), { code: 2, stderr: /contains no files/ });
+  t.match(await verify(both.subarray(0, 100), plain), { code: 2, stdout: /damaged.*1 of 2 files failed/s });
+  t.match(await verify(zipSync({ "[Content_Types].xml": good })), { code: 2, stderr: /not CSV or xlsx/ });
+  const large = Buffer.from(zipSync({ "a.json": randomBytes(300_000) }));
+  // The unpacked size, in the central directory.
+  large.writeUInt32LE(300_000_000, large.lastIndexOf("PK\x01\x02") + 24);
+  t.match(await verify(large), { code: 2, stderr: /too large/ });
 });
