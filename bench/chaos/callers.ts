@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import type { Call, Request } from "./history.js";
 import { type CallerStyle, type Connection, type System, withRetries } from "./system.js";
 
@@ -52,13 +53,20 @@ export const PATIENCE_MS = 60_000;
 /** Longer than Folio's and etcd's own deadlines, so that a burst measures the cluster and not its callers' timeouts. */
 const PATIENT_ATTEMPT_MS = 15_000;
 
+const ATTEMPTS_PER_TURN = 25;
+
 /** Chooses the node of each attempt itself, so that followers have to forward their share. */
 function patientConnection(system: System): Connection {
   const direct = system.connect({ protocol: "grpc", retries: false, attemptMs: PATIENT_ATTEMPT_MS });
-  return {
-    ...direct,
-    call: (request, nodes) => withRetries(nodes, (node) => direct.call(request, [node]), PATIENCE_MS),
+  let attempts = 0;
+  let turn = Promise.resolve();
+  const attempt = async (request: Request, node: number) => {
+    // The proxies run on this thread, so starting thousands of calls without a break would stall every link.
+    if (++attempts % ATTEMPTS_PER_TURN === 0) turn = turn.then(() => setImmediate());
+    await turn;
+    return direct.call(request, [node]);
   };
+  return { ...direct, call: (request, nodes) => withRetries(nodes, (node) => attempt(request, node), PATIENCE_MS) };
 }
 
 function rotated(nodes: readonly number[], turn: number): number[] {

@@ -1,3 +1,4 @@
+import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { http2Load } from "../http2-load.js";
 import { disagreement, rate } from "../load.js";
@@ -98,8 +99,15 @@ async function measureBurst(trial: Trial): Promise<void> {
   // Opens the connections.
   await callers.burst(nodes.length);
   const links = nodes.flatMap((from) => nodes.map((to) => meter(trial, [from], [to])));
+  const stalls = monitorEventLoopDelay();
+  stalls.enable();
+  // The monitor only measures from its first tick on.
+  await waitUntil("the monitor didn't start", () => stalls.count > 0);
   const startMs = performance.now();
-  await callers.burst(burst);
+  await callers.burst(burst).finally(() => {
+    stalls.disable();
+    record("ms longest stall of the proxies", stalls.max / 1e6);
+  });
   record("ms", performance.now() - startMs);
   record("bytes per draw, busiest link", Math.max(...links.map((bytes) => bytes())) / burst);
 }
