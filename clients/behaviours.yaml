@@ -777,7 +777,9 @@
     - status: { prefix: "${prefix}" }
       gives: { unfinished_imports: [{ last_full_number: "${prefix}-9999", last_counter: 9999, skipped: false }] }
     - give_up_import: { prefix: "${prefix}", last_full_number: "${prefix}-9999", reason: a typo }
-      gives: { message: "${prefix} no longer skips to ${prefix}-9999" }
+      gives:
+        message: "${prefix} no longer skips to ${prefix}-9999"
+        warning: "the next number is ${prefix}-1001, and your previous system may have used it: if it did, import its remaining numbers before the next draw"
     - next: { prefix: "${prefix}" }
       gives: { counter: 1001 }
 

@@ -80,7 +80,7 @@ records:
   DrawnMeanwhile: { of: DrawnMeanwhile }
   ImportedNumbers:
     { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
-  GivenUpImport: { of: GiveUpImportResponse }
+  GivenUpImport: { of: GiveUpImportResponse, later: warning }
   Checkpoint: { of: Checkpoint }
   CheckpointPage: { of: ListCheckpointsResponse, later: earlier }
   CounterRange: { of: CounterRange }

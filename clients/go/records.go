@@ -758,12 +758,15 @@ type GivenUpImport struct {
 	Message string
 	// The id of the audit record.
 	MessageID string
+	// Names the next number, which the previous system may have used.
+	Warning string
 }
 
 func givenUpImportOf(message *sequentialid.GiveUpImportResponse) GivenUpImport {
 	return GivenUpImport{
 		Message:   message.GetMessage(),
 		MessageID: message.GetMessageId(),
+		Warning:   message.GetWarning(),
 	}
 }
 

@@ -97,6 +97,7 @@ export function reportDocument(report: PeriodReport, name = reportName(report)):
   );
   const reserved = report.open.map((entry) => [entry, at(entry.expires_at), authorText(entry)] as const);
   const open = rangeTable("Still reserved", ["Reserved until", "By"], reserved);
+  const notGranted = (report.not_granted ?? []).map((range) => [range, "not granted"] as const);
   const closedBy = closed === null ? [] : [`Closed on ${at(closed.time)} by ${authorText(closed)}: ${closed.reason}`];
   return {
     title: `${description === "" ? prefix : `${description} (${prefix})`}, ${periodName(report.period)}`,
@@ -104,6 +105,7 @@ export function reportDocument(report: PeriodReport, name = reportName(report)):
     sections: [
       numbersSection(report),
       rangeTable("Gaps", ["State", "When", "By", "Document", "Reason"], gaps),
+      ...(notGranted.length === 0 ? [] : [rangeTable("Numbers between granted ranges", ["Why"], notGranted)]),
       rangeTable("Numbers in this range that belong to other periods", ["Why"], rowsBetween(report)),
       report.is_over ? open : { ...open, notes: [`The period isn't over: its last day is ${lastDay}.`] },
       changes("Counter changes, settings, corrections and explanations", report.changes),

@@ -35,7 +35,9 @@ async function writeReports(
         record: Number.MAX_SAFE_INTEGER,
         time: NOW,
       } as const;
-      reports.push(JSON.stringify(await queries.run(query, NOW, level)));
+      // Version 0.12.0 lacks this list.
+      const shared = (name: string, value: unknown) => (name === "not_granted" ? undefined : value);
+      reports.push(JSON.stringify(await queries.run(query, NOW, level), shared));
     }
   }
   await replayer.finish();

@@ -1,4 +1,6 @@
+import { type GrantedRanges, grantedParts, NO_RANGES, ungrantedParts } from "../../sequence/definition/ranges.js";
 import { foldedDocument } from "../../sequence/state/normalize.js";
+import type { NumberRange } from "../../sequence/state/series.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { Line } from "../spreadsheet/rows.js";
 import type { PlacedNumber } from "./match-numbers.js";
@@ -19,6 +21,8 @@ export interface SeriesList {
   readonly missing: number;
   /** The first few missing counters. */
   readonly missingCounters: readonly number[];
+  /** The counters between the first and the last that are in no granted range. They aren't missing. */
+  readonly notGranted: readonly NumberRange[];
 }
 
 export interface Repeated {
@@ -29,7 +33,11 @@ export interface Repeated {
 const SHOWN_MAX = 10;
 
 /** Groups numbers by series. @param step the sequence's step; counters between two steps aren't missing */
-export function groupBySeries(numbers: readonly PlacedNumber[], step: number): readonly SeriesList[] {
+export function groupBySeries(
+  numbers: readonly PlacedNumber[],
+  step: number,
+  ranges = NO_RANGES,
+): readonly SeriesList[] {
   const bySeries = new Map<string, PlacedNumber[]>();
   for (const number of numbers) {
     const key = `${number.place.period}/${number.place.scopeKey}`;
@@ -38,15 +46,13 @@ export function groupBySeries(numbers: readonly PlacedNumber[], step: number): r
     else same.push(number);
   }
   const keys = [...bySeries.keys()].sort();
-  return keys.map((key) => seriesList(bySeries.get(key) ?? [], step));
+  return keys.map((key) => seriesList(bySeries.get(key) ?? [], step, ranges));
 }
 
-function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
+function seriesList(listed: readonly PlacedNumber[], step: number, ranges: GrantedRanges): SeriesList {
   const sorted = [...listed].sort((a, b) => a.counter - b.counter || compareTexts(a.fullNumber, b.fullNumber));
   const numbers: PlacedNumber[] = [];
   const repeated: Record<"twice" | Clash, Repeated[]> = { twice: [], disputed: [], dateConflicts: [] };
-  const missingCounters: number[] = [];
-  let missing = 0;
   for (let begin = 0, end = 0; begin < sorted.length; begin = end) {
     const first = sorted[begin] as PlacedNumber;
     // Two texts with one counter stay two numbers, so that the node rejects the list instead of dropping one.
@@ -55,15 +61,28 @@ function seriesList(listed: readonly PlacedNumber[], step: number): SeriesList {
     const { number, clash } = first.exported === undefined ? mergeRows(first, rows) : mergeRecords(first, rows);
     if (clash !== undefined || rows.filter(({ exported }) => !isEnding(exported)).length > 1)
       repeated[clash ?? "twice"].push({ fullNumber: first.fullNumber, lines: rows.map(({ line }) => line) });
-    const before = numbers.at(-1)?.counter ?? first.counter - step;
-    for (let counter = before + step; counter < first.counter && missingCounters.length < SHOWN_MAX; counter += step) {
-      missingCounters.push(counter);
-    }
-    missing += Math.max(0, Math.ceil((first.counter - before) / step) - 1);
     numbers.push(number);
   }
   const { period = "", scopeKey = "" } = numbers[0]?.place ?? {};
-  return { period, scopeKey, numbers, ...repeated, missing, missingCounters };
+  return { period, scopeKey, numbers, ...repeated, ...findHoles(numbers, step, ranges) };
+}
+
+/** Accounts for the counters between ascending numbers. */
+function findHoles(numbers: readonly PlacedNumber[], step: number, ranges: GrantedRanges) {
+  const missingCounters: number[] = [];
+  const notGranted: NumberRange[] = [];
+  let missing = 0;
+  for (const [index, { counter: next }] of numbers.entries()) {
+    const hole = { first: (numbers[index - 1]?.counter ?? next) + step, last: next - 1 };
+    notGranted.push(...ungrantedParts(ranges, hole));
+    for (const part of ranges.length === 0 ? [hole] : grantedParts(ranges, hole)) {
+      for (let counter = part.first; counter <= part.last && missingCounters.length < SHOWN_MAX; counter += step) {
+        missingCounters.push(counter);
+      }
+      missing += Math.max(0, Math.floor((part.last - part.first) / step) + 1);
+    }
+  }
+  return { missing, missingCounters, notGranted };
 }
 
 function compareTexts(a: string, b: string): number {

@@ -62,7 +62,7 @@ export function planImport(
   });
   const shared = hasDocumentIds ? undefined : sharedDocument(numbers);
   const kept = shared === undefined ? numbers : numbers.map((number) => ({ ...number, documentRef: "" }));
-  const series = groupBySeries(kept, definition.step);
+  const series = groupBySeries(kept, definition.step, definition.ranges);
   const runs = series.flatMap((group) => toRuns(group, definition.step));
   const voids = series.flatMap((group) =>
     group.numbers.filter(({ isVoid }) => isVoid).map(({ fullNumber }) => fullNumber),

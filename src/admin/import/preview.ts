@@ -38,6 +38,10 @@ export function planLines(
       ...remarks(group.twice, "is in"),
       ...remarks(group.disputed, "has several documents:"),
       ...remarks(group.dateConflicts, "has several dates:"),
+      ...firstFew(
+        group.notGranted,
+        ({ first, last }) => `  ${first === last ? first : `${first} to ${last}`} not granted`,
+      ),
     );
     if (missing > 0)
       lines.push(`  missing: no. ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);

@@ -23,7 +23,7 @@ export type SavedReport = Readonly<Record<string, unknown>>;
 export type ZoneLookup = (name: string) => Definition["zoneTransitions"];
 
 /** An old report has no seal, and none of the fields that came with it. */
-const SEALED_FIELDS = ["seal", "calendars", "first_record", "records", "jumps"];
+const SEALED_FIELDS = ["seal", "calendars", "first_record", "records", "jumps", "not_granted"];
 const NUMBER_LISTS = ["series", "gaps", "open"] as const;
 
 /** Tells a period's report from a plain list of checkpoints. */

@@ -1,7 +1,12 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
+import { civilFromDays } from "../../sequence/definition/civil-date.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { dayOfPeriod, periodEndDays, periodStartDays } from "../../sequence/definition/period.js";
+import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import type { UnfinishedImport } from "../../sequence/query.js";
 import { refused } from "../../sequence/refusal.js";
+import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import { isPattern } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -110,14 +115,21 @@ export const GIVE_UP_IMPORT = defineEndpoint({
   response: Type.Object({
     message: Type.String(),
     message_id: Type.String({ description: "The id of the audit record" }),
+    warning: Type.Optional(
+      Type.String({ description: "Names the next number, which the previous system may have used" }),
+    ),
   }),
   example: {
     request: { last_full_number: "INV2025-9999999", reason: "a typo in the list" },
-    response: { message: "INV no longer skips to INV2025-9999999", message_id: "58-0" },
+    response: {
+      message: "INV no longer skips to INV2025-9999999",
+      message_id: "58-0",
+      warning: reuseWarning("INV2025-0348"),
+    },
   },
   handler: async ({ prefix, last_full_number: given, reason }, { backend, propose, readOptions }) => {
     const fullNumber = given.normalize("NFC");
-    await queryExisting(backend, { kind: "definition", prefix }, "linearizable");
+    const { definition } = await queryExisting(backend, { kind: "definition", prefix }, "linearizable");
     const query = { kind: "unfinishedImports", prefix, fullNumber, seriesMax: Number.MAX_SAFE_INTEGER } as const;
     const { imports } = (await backend.query(query, "local", readOptions)).answer;
     const end = imports.find(({ isSkipped }) => !isSkipped) ?? imports[0];
@@ -127,9 +139,36 @@ export const GIVE_UP_IMPORT = defineEndpoint({
     const { period, scopeKey, counter } = end;
     const command = { kind: "giveUpImport", prefix, period, scopeKey, counter, fullNumber, reason } as const;
     const { messageId } = await propose(command, "importGivenUp", fieldName);
-    return { message: `${prefix} no longer skips to ${fullNumber}`, message_id: messageId };
+    // The change is made, so a failed read must not fail the call.
+    const next = await nextNumberIn(backend, definition, end).catch(() => undefined);
+    return {
+      message: `${prefix} no longer skips to ${fullNumber}`,
+      message_id: messageId,
+      warning: reuseWarning(next),
+    };
   },
 });
+
+function reuseWarning(next: string | undefined): string {
+  const risk =
+    next === undefined
+      ? "your previous system may have used this counter's next number"
+      : `the next number is ${next}, and your previous system may have used it`;
+  return `${risk}: if it did, import its remaining numbers before the next draw`;
+}
+
+/** The next number of an import's series; undefined if a draw would be refused. */
+async function nextNumberIn(backend: Backend, definition: Definition, { prefix, period, scopeKey }: UnfinishedImport) {
+  const scope = scopeValuesOf(definition.scope, scopeKey) ?? EMPTY_SCOPE;
+  const day = period === "" ? undefined : dayOfPeriod(period, definition);
+  // A chronological series may refuse its period's first day, and next year's last day is too far ahead.
+  const ends = day === undefined ? [] : [periodEndDays(day, definition), periodStartDays(day, definition)];
+  for (const date of [undefined, ...ends.map(civilFromDays)]) {
+    const preview = await queryExisting(backend, { kind: "preview", prefix, scope, count: 1, date }, "local");
+    if (preview.period === period && preview.refusal === undefined) return preview.fullNumbers[0];
+  }
+  return undefined;
+}
 
 function fieldName(field: string): string {
   return field === "fullNumber" ? "last_full_number" : field;

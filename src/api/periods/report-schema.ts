@@ -101,6 +101,11 @@ export const periodReport = Type.Object({
   jumps: Type.Array(Type.Object({ ...range, count: Type.Integer(), reason: Type.String() }), {
     description: "Counter values that were neither drawn nor skipped, because a settings change raised the counter",
   }),
+  not_granted: Type.Optional(
+    Type.Array(Type.Object({ ...range, count: Type.Integer() }), {
+      description: "Numbers between two granted ranges. They are no gaps, so no total includes them",
+    }),
+  ),
   changes: Type.Array(change, { description: "Resets, changed settings, corrected dates and explanations" }),
   mode: Type.String({ description: "open, soft or hard" }),
   hard_until: textOrNull("The last day of the period that is permanently closed"),

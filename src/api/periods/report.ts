@@ -48,6 +48,7 @@ const example = {
   after_close: [],
   omitted: 0,
   jumps: [],
+  not_granted: [],
   hard_until: null,
   previous_open_month: null,
   first_record: 1099,

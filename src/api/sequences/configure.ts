@@ -4,7 +4,7 @@ import type { Configure } from "../../sequence/command.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { definitionWarning, expiredRangeWarning } from "../../sequence/definition/warnings.js";
+import { definitionWarning, droppedRangeWarning, expiredRangeWarning } from "../../sequence/definition/warnings.js";
 import { rulesAt } from "../../sequence/levels.js";
 import type { Configured } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
@@ -184,16 +184,33 @@ async function configure(
 ) {
   const level = await currentLevel(context.backend, context.writeOptions);
   const change = changeForOlderMembers(command.change, rulesAt(level));
-  const hasEnds = change.ranges?.some(({ validUntil }) => validUntil !== "") === true;
-  const before = hasEnds ? await findDefinition(context.backend, command.prefix, context.writeOptions) : undefined;
+  const setsRanges = change.ranges !== undefined;
+  const before = setsRanges ? await findDefinition(context.backend, command.prefix, context.writeOptions) : undefined;
   const configured = await proposeUnlessOverlap(
     { ...command, change, ...(allowsOverlap && { allowsOverlap }) },
     context,
     fieldName,
   );
   const hint = await startHint(context.backend, command, configured, context.writeOptions);
-  const warning = hasEnds ? expiredRangeWarning(configured.definition, before) : "";
+  const warning = setsRanges ? await rangesWarning(context.backend, configured.definition, before) : "";
   return { definition: configured.definition, message: describeConfigured(configured, warning) + hint, warning };
+}
+
+/** Warns about a change of ranges that was just made or planned; "" if it needs no warning. */
+export async function rangesWarning(
+  backend: Backend,
+  definition: Definition,
+  before: Definition | undefined,
+): Promise<string> {
+  const warnings = [expiredRangeWarning(definition, before)];
+  // Most changes drop nothing, wherever the counter stands.
+  if (before !== undefined && droppedRangeWarning(definition, before, -1) !== "") {
+    const { answer } = await backend.query({ kind: "status", prefix: definition.prefix, scope: EMPTY_SCOPE }, "local");
+    // An unused counter stands just below the first range, even if that is the new one.
+    const counter = answer.kind === "status" && answer.totalGenerated > 0 ? answer.currentCounter : -1;
+    warnings.push(droppedRangeWarning(definition, before, counter));
+  }
+  return warnings.filter((warning) => warning !== "").join("; ");
 }
 
 /**

@@ -20,8 +20,8 @@ import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
-import { configureCommand, currentLevel } from "./configure.js";
-import { settingProperties } from "./definition-schema.js";
+import { configureCommand, currentLevel, rangesWarning } from "./configure.js";
+import { definitionJson, settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
 
@@ -44,6 +44,7 @@ const planned = Type.Object({
   }),
   code: { ...nullableText, description: "The error code, if the change would be rejected" },
   detail: nullableText,
+  warning: Type.Optional(Type.String({ description: "The warning that the change would return" })),
 });
 
 const sequence = Type.Object(
@@ -111,6 +112,12 @@ export const PLAN_SEQUENCES = defineEndpoint({
         ? describeOutcome(outcome)
         : rejectedOutcome(outcome, "CONFLICT", conflict);
     });
+    for (const [index, { before, result }] of outcomes.entries()) {
+      const one = sequences[index];
+      if (one === undefined || one.outcome === "refused" || result.kind === "refused") continue;
+      const { warning } = definitionJson(result.definition, await rangesWarning(backend, result.definition, before));
+      if (warning) one.warning = warning;
+    }
     return { sequences };
   },
 });

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
+import { referenceLimit } from "../../sequence/definition/reference-length.js";
 import type { Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
@@ -91,7 +92,13 @@ function validityRemedy({ definition }: ValidityLimit): string {
 }
 
 function rangeProblem({ cause, awaitedDay, definition, laterPeriod, left, usedShare }: RangeLimit): string {
-  if (cause === "tooEarly") return `its next range is only valid from ${awaitedDay}, so draws for today fail`;
+  if (cause === "tooEarly") {
+    const effect =
+      left === 0
+        ? "so draws for today fail"
+        : `and ${left} ${left === 1 ? "number is" : "numbers are"} left until then`;
+    return `its next range is only valid from ${awaitedDay}, ${effect}`;
+  }
   if (cause === "belowStart")
     return `its counter is below the granted range, which starts at ${definition.start}, so draws fail`;
   const granted = definition.ranges.length > 0 ? "in its valid ranges" : "up to its maximum";
@@ -102,12 +109,13 @@ function rangeProblem({ cause, awaitedDay, definition, laterPeriod, left, usedSh
 }
 
 function rangeRemedy(limit: RangeLimit): string {
-  const { prefix, profile, maximum } = limit.definition;
+  const { prefix, profile, start, step, maximum } = limit.definition;
   if (limit.cause === "belowStart")
     return `move the counter there: ${reset(limit, limit.definition.start - 1, "new range")}`;
   if (limit.cause === "tooEarly") {
     const add = command("config add-range", [prefix, "FIRST", "LAST"], "--valid-until DATE");
-    return `wait for that day, or add a range below it that is valid now: ${add}`;
+    const choice = limit.left === 0 ? "wait for that day, or" : "if you need more before that day,";
+    return `${choice} add a range below it that is valid now: ${add}`;
   }
   if (limit.cause === "format") {
     const reformat = command("config set", [prefix], "--template FORMAT");
@@ -119,7 +127,13 @@ function rangeRemedy(limit: RangeLimit): string {
     const extend = command("config set", [prefix], "--maximum LAST --valid-until DATE");
     return `ask for the next range now. If it continues this one, enter it: ${extend}. ${retirement(prefix)}`;
   }
-  const raised = Math.min(Number.MAX_SAFE_INTEGER, 10 ** (String(Math.max(maximum, limit.reach)).length + 1) - 1);
+  const needed = Math.max(maximum, limit.reach);
+  const reference = referenceLimit(limit.definition);
+  if (reference !== undefined && reference.maximum <= needed) {
+    const reformat = command("config set", [prefix], "--template FORMAT");
+    return `a longer counter makes references with ${reference.token} invalid, so start a new series. Change the format's fixed digits, but not its length: ${reformat}. Then restart the counter: ${reset(limit, Math.max(0, start - step), "new series")}`;
+  }
+  const raised = Math.min(reference?.maximum ?? Number.MAX_SAFE_INTEGER, 10 ** (String(needed).length + 1) - 1);
   return `raise the maximum: ${command("config set", [prefix], `--maximum ${raised}`)}`;
 }
 

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeRecord } from "../output/output.js";
@@ -22,5 +23,6 @@ export function giveUpImportCommand(): Command {
     const response = await connect(options).call("giveUpImport", request);
     if (options.output === "table") writeLine(`${response.message}.`);
     else writeRecord(options.output, response, CSV_COLUMNS.importGivenUp);
+    if (response.warning) process.stderr.write(`Warning: ${escapeInvisible(response.warning)}\n`);
   });
 }

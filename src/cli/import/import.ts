@@ -362,18 +362,21 @@ function toJson(
 ): object {
   return {
     ...outcomeJson(outcome, voids.length),
-    series: series.map(({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing, missingCounters }) => ({
-      period,
-      scope_key: scopeKey,
-      count: numbers.length,
-      first_full_number: numbers[0]?.fullNumber,
-      last_full_number: numbers.at(-1)?.fullNumber,
-      twice: twice.map(repeatedToJson),
-      disputed: disputed.map(repeatedToJson),
-      date_conflicts: dateConflicts.map(repeatedToJson),
-      missing,
-      first_missing_counters: missingCounters,
-    })),
+    series: series.map(
+      ({ period, scopeKey, numbers, twice, disputed, dateConflicts, missing, missingCounters, notGranted }) => ({
+        period,
+        scope_key: scopeKey,
+        count: numbers.length,
+        first_full_number: numbers[0]?.fullNumber,
+        last_full_number: numbers.at(-1)?.fullNumber,
+        twice: twice.map(repeatedToJson),
+        disputed: disputed.map(repeatedToJson),
+        date_conflicts: dateConflicts.map(repeatedToJson),
+        missing,
+        first_missing_counters: missingCounters,
+        not_granted: notGranted.map(({ first, last }) => ({ first_counter: first, last_counter: last })),
+      }),
+    ),
     misfits,
     scattered_documents: scattered.map(({ documentRef, fullNumbers }) => ({
       document_ref: documentRef,

@@ -35,7 +35,7 @@ export const CSV_COLUMNS = {
   suspension: ["tenant", "suspended", "changed", "warning"],
   reset: ["success", "message", "old_value", "new_value", "reset_id"],
   skippingEnded: ["message", "was_skipping"],
-  importGivenUp: ["message", "message_id"],
+  importGivenUp: ["message", "message_id", "warning"],
   closing: ["message", "period", "mode", "first_day", "last_day"],
   correctedDate: ["full_number", "old_document_date", "document_date", "changed", "warnings"],
   key: ["name", "role", "prefixes", "sites", "calls_per_minute", "key", "warning"],

@@ -4,6 +4,7 @@ import { CommandFailure } from "../../admin/errors.js";
 import { exitCode, exitCodeOf } from "../../admin/exit-code.js";
 import type { Planned } from "../../admin/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { SequencesFileError } from "../../node/bootstrap/read-text.js";
 import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -35,6 +36,7 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
   const plan = await planFor(client, sequences);
   const rejected = plan.find(({ outcome }) => outcome === "refused");
   const isApplied = rejected === undefined && options.dryRun !== true;
+  for (const { warning } of plan) if (warning) process.stderr.write(`Warning: ${escapeInvisible(warning)}\n`);
   if (isApplied) await applyChanges(client, plan, { sequences, clientId: options.clientId });
   if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
   else if (options.output === "csv") writeCsv(planRows(plan), ["prefix", "outcome", "setting", "from", "to"]);

@@ -144,7 +144,7 @@ function setMany(pattern: string, settings: object, options: SetOptions): Promis
   if (hint !== undefined) process.stderr.write(`${escapeInvisible(hint)}\n`);
   return forEachSequence(pattern, options, {
     question: (count) => `Change ${count} sequences?`,
-    preview: ({ prefix }) => previewChange(prefix, settings, options),
+    preview: ({ prefix }, note) => previewChange(prefix, settings, options, note),
     run: (sequence, note) => setListed(sequence, settings, options, note),
   });
 }
@@ -165,11 +165,12 @@ export async function planFor(client: Api, sequences: readonly { prefix: string;
   return (await client.call("planSequences", request, { repeatability: "read" })).sequences;
 }
 
-async function previewChange(prefix: string, settings: object, options: SetOptions) {
-  const [{ outcome, version, changes, code, detail }] = (await planFor(connect(options), [{ prefix, settings }])) as [
+async function previewChange(prefix: string, settings: object, options: SetOptions, note?: Note) {
+  const [{ outcome, version, changes, code, detail, warning }] = (await planFor(connect(options), [{ prefix, settings }])) as [
     Planned,
   ];
   if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
+  if (warning && outcome !== "unchanged") note?.([warning]);
   const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);
   return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", version, changes };
 }
@@ -235,10 +236,10 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
         ? `Check ${prefix} with folio config get: if it has changed, a rerun leaves new copies with the old values alone`
         : undefined,
     report: () => ({ left_alone: leftAlone }),
-    preview: async (sequence) => {
+    preview: async (sequence, note) => {
       const own = ownSettings(sequence).map((name) => `${name} is ${JSON.stringify(property(sequence, name))}`);
       if (own.length > 0) return { detail: `left alone: its ${own.join(", ")}`, isDone: true };
-      return previewChange(sequence.prefix, sequence === shared ? settings : inherited, options);
+      return previewChange(sequence.prefix, sequence === shared ? settings : inherited, options, note);
     },
     run: async (sequence, note) => {
       if (sequence !== shared) return setListed(sequence, inherited, options, note);

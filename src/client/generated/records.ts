@@ -485,6 +485,8 @@ export interface GivenUpImport {
   readonly message: string;
   /** The id of the audit record. */
   readonly messageId: string;
+  /** Names the next number, which the previous system may have used. */
+  readonly warning: string;
 }
 
 export const givenUpImportOf: (message: wire.GiveUpImportResponse) => GivenUpImport = toNumbers;

@@ -307,17 +307,20 @@ function Preview({ fields }: { readonly fields: Fields }) {
   const isLocked = error instanceof CallFailure && error.needsKey;
   const problem = error instanceof CallFailure ? error.message : value?.detail;
   return (
-    <output class="preview" aria-live="polite">
-      {isLocked ? (
-        <span class="aside">The preview needs a key. You'll be asked for one when you save.</span>
-      ) : problem !== undefined && problem !== null ? (
-        <span class="bad-text">{problem}</span>
-      ) : value === undefined ? (
-        <span class="aside">Enter a prefix to see the next numbers.</span>
-      ) : (
-        value.next_full_numbers.map((number) => <span key={number}>{number}</span>)
-      )}
-    </output>
+    <>
+      <output class="preview" aria-live="polite">
+        {isLocked ? (
+          <span class="aside">The preview needs a key. You'll be asked for one when you save.</span>
+        ) : problem !== undefined && problem !== null ? (
+          <span class="bad-text">{problem}</span>
+        ) : value === undefined ? (
+          <span class="aside">Enter a prefix to see the next numbers.</span>
+        ) : (
+          value.next_full_numbers.map((number) => <span key={number}>{number}</span>)
+        )}
+      </output>
+      {value?.warning && <p class="aside">Warning: {value.warning}</p>}
+    </>
   );
 }
 

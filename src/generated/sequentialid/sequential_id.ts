@@ -852,6 +852,8 @@ export interface GiveUpImportResponse {
   message: string;
   /** The id of the audit record. */
   messageId: string;
+  /** Names the next number, which the previous system may have used. */
+  warning: string;
 }
 
 export interface ExportRecordsRequest {
@@ -9194,7 +9196,7 @@ export const GiveUpImportRequest: MessageFns<GiveUpImportRequest> = {
 };
 
 function createBaseGiveUpImportResponse(): GiveUpImportResponse {
-  return { message: "", messageId: "" };
+  return { message: "", messageId: "", warning: "" };
 }
 
 export const GiveUpImportResponse: MessageFns<GiveUpImportResponse> = {
@@ -9204,6 +9206,9 @@ export const GiveUpImportResponse: MessageFns<GiveUpImportResponse> = {
     }
     if (message.messageId !== "") {
       writer.uint32(18).string(message.messageId);
+    }
+    if (message.warning !== "") {
+      writer.uint32(26).string(message.warning);
     }
     return writer;
   },
@@ -9237,6 +9242,14 @@ export const GiveUpImportResponse: MessageFns<GiveUpImportResponse> = {
             message.messageId = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.warning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9256,6 +9269,7 @@ export const GiveUpImportResponse: MessageFns<GiveUpImportResponse> = {
     const message = createBaseGiveUpImportResponse();
     message.message = object.message ?? "";
     message.messageId = object.messageId ?? "";
+    message.warning = object.warning ?? "";
     return message;
   },
 };

@@ -46,7 +46,7 @@ export function watchRanges(logger: Logger): (drawn: Drawn) => void {
     reported.add(counter);
     logger.warn(
       { prefix, period, left, maximum: definition.maximum },
-      "a sequence is about to run out of numbers: raise its maximum, or prepare its next range",
+      "a sequence is about to run out of numbers: folio doctor says what to do",
     );
   };
 }

@@ -2,7 +2,8 @@ import { type CivilDate, daysFromCivil, formatCivilDate, parseCivilDate } from "
 import type { Definition } from "./definition.js";
 import { templateOf } from "./definition-template.js";
 import { fiscalYear, periodEndDays } from "./period.js";
-import { type GrantedRanges, hasExpired } from "./ranges.js";
+import { type GrantedRanges, hasExpired, ungrantedParts } from "./ranges.js";
+import { referenceLimit } from "./reference-length.js";
 import { checksOf } from "./template/template.js";
 import { localDate } from "./time-zone.js";
 
@@ -37,14 +38,35 @@ export function expiryWarning(definition: Definition, time: number): string {
 export function expiredRangeWarning(definition: Definition, before: Definition | undefined): string {
   const { prefix, ranges, timeZone, updatedAt, zoneTransitions } = definition;
   const today = formatCivilDate(localDate(updatedAt, zoneTransitions));
-  // Without a list, the definition's own settings were its only range.
-  const known: GrantedRanges = before === undefined ? [] : before.ranges.length > 0 ? before.ranges : [before];
+  const known = before === undefined ? [] : listOf(before);
   const knownEnds = new Map(known.map(({ start, validUntil }) => [start, validUntil]));
   const expired = ranges.filter((range) => hasExpired(range, today) && knownEnds.get(range.start) !== range.validUntil);
   const [first] = expired;
   if (first === undefined) return "";
   const others = expired.length > 1 ? `. In all, ${expired.length} of the new ranges have expired` : "";
   return `the range ${first.start} to ${first.maximum} of ${prefix} has already expired: its last valid day was ${first.validUntil} (${timeZone})${others}`;
+}
+
+/** Without a list, a definition's own settings are its only range. */
+function listOf(definition: Definition): GrantedRanges {
+  return definition.ranges.length > 0 ? definition.ranges : [definition];
+}
+
+/**
+ * Warns if a change takes away granted numbers that could still be drawn; otherwise "". A change replaces the whole list, so
+ * an outdated file drops every range that was added since.
+ * @param counter where the sequence's counter stands
+ */
+export function droppedRangeWarning(definition: Definition, before: Definition, counter: number): string {
+  const today = formatCivilDate(localDate(definition.updatedAt, definition.zoneTransitions));
+  const [dropped, ...others] = before.ranges
+    .filter((range) => !hasExpired(range, today))
+    .flatMap(({ start, maximum }) =>
+      ungrantedParts(listOf(definition), { first: Math.max(start, counter + 1), last: maximum }),
+    );
+  if (dropped === undefined) return "";
+  const more = others.length === 0 ? "" : `, and ${others.length} more ${others.length === 1 ? "range" : "ranges"}`;
+  return `this change removes the unused numbers ${dropped.first} to ${dropped.last} from ${definition.prefix}${more}: if you still need them, list them in its ranges`;
 }
 
 /**
@@ -74,12 +96,26 @@ function checkWarning(definition: Definition): string {
   return `${token} in the format of ${definition.prefix} only covers the text before it, and not the counter: move it after the counter, or use RF{CHECK:rf} for an ISO 11649 reference`;
 }
 
+/** Warns of a maximum that lets the counter outgrow its reference; otherwise "". */
+function lengthWarning(definition: Definition): string {
+  const { prefix, maximum } = definition;
+  const limit = maximum === Number.MAX_SAFE_INTEGER ? undefined : referenceLimit(definition);
+  if (limit === undefined || maximum <= limit.maximum) return "";
+  return `counters above ${limit.maximum} make the numbers of ${prefix} too long for a reference with ${limit.token}, but its maximum is ${maximum}: lower it to ${limit.maximum}`;
+}
+
 /**
  * A warning about the definition for administrators, or "".
  * @param ofChange a warning about the change that led to it
  */
 export function definitionWarning(definition: Definition, time: number, ofChange = ""): string {
-  return [ofChange, zoneWarning(definition, time), expiryWarning(definition, time), checkWarning(definition)]
+  return [
+    ofChange,
+    zoneWarning(definition, time),
+    expiryWarning(definition, time),
+    checkWarning(definition),
+    lengthWarning(definition),
+  ]
     .filter((text) => text !== "")
     .join("; ");
 }

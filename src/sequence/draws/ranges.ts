@@ -104,6 +104,19 @@ export function countUsable(ranges: GrantedRanges, first: number, day: string): 
   return (known.totals[index] ?? 0) - passed;
 }
 
+/** For each list, its ranges that aren't valid yet on a day. Every draw asks, so they are picked once. */
+const futureRanges = new WeakMap<GrantedRanges, { readonly day: string; readonly ranges: GrantedRanges }>();
+
+/** The first range from the counter `first` on that isn't valid yet. This day's draws stop there, even if a later one is valid. */
+export function firstFutureRange(ranges: GrantedRanges, first: number, day: string): GrantedRange | undefined {
+  let known = futureRanges.get(ranges);
+  if (known?.day !== day) {
+    known = { day, ranges: ranges.filter(({ validFrom }) => validFrom > day) };
+    futureRanges.set(ranges, known);
+  }
+  return known.ranges[rangeIndex(known.ranges, first)];
+}
+
 /** Whether a draw for this date may take released numbers. With ranges, those belong to the counter's own (slots/pool.ts). */
 export function mayReuseOn({ ranges }: Definition, series: Series, date: CivilDate): boolean {
   if (ranges.length === 0) return true;

@@ -3,19 +3,27 @@ import type { Definition } from "../definition/definition.js";
 import { rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { lastAllowedCounter, profiledMaximum } from "../definition-checks/profiles.js";
-import { countUsable, todayOf } from "./ranges.js";
+import { countUsable, firstFutureRange, todayOf } from "./ranges.js";
 
 /** Once less than this share of its numbers is left, a sequence warns. */
 export const WARNING_SHARE = 0.1;
 
 /** How much of its range a counter has used. */
-export interface RangeUse {
+interface Share {
   /** Numbers that can still be drawn. */
   readonly left: number;
   readonly all: number;
   /** The share of all numbers that is used, 0 to 1. */
   readonly usedShare: number;
   readonly isEnding: boolean;
+}
+
+export interface RangeUse extends Share {
+  /**
+   * The numbers before a range that isn't valid yet, and its first day. With 1 to 100, and 501 to 600 from March, a counter
+   * at 99 has 101 numbers left, but only one until March. Warnings are about that one.
+   */
+  readonly untilNextRange: (Share & { readonly day: string }) | undefined;
   /** The profile's rules end the range before the maximum does. */
   readonly isLimitedByProfile: boolean;
 }
@@ -48,11 +56,23 @@ export function rangeUse(
       ? Math.min(maximum, profiledMaximum(definition))
       : lastAllowedCounter(definition, passed, appearance);
   if (end === Number.MAX_SAFE_INTEGER) return undefined;
-  const { fresh, total } = countUpTo(definition, last, end, time);
-  const left = Math.max(0, fresh) + (countReusable?.() ?? 0);
+  const reusable = countReusable?.() ?? 0;
+  const future = ranges.length === 0 ? undefined : firstFutureRange(ranges, last + 1, todayOf(definition, time));
+  const untilNextRange =
+    future !== undefined && last < future.start && future.start <= end
+      ? { ...toShare(countUpTo(definition, last, future.start - 1, time), reusable), day: future.validFrom }
+      : undefined;
+  return {
+    ...toShare(countUpTo(definition, last, end, time), reusable),
+    untilNextRange,
+    isLimitedByProfile: end < maximum,
+  };
+}
+
+function toShare({ fresh, total }: ReturnType<typeof countUpTo>, reusable: number): Share {
+  const left = Math.max(0, fresh) + reusable;
   const all = Math.max(1, total);
-  const usedShare = Math.max(0, (all - left) / all);
-  return { left, all, usedShare, isEnding: left < all * WARNING_SHARE, isLimitedByProfile: end < maximum };
+  return { left, all, usedShare: Math.max(0, (all - left) / all), isEnding: left < all * WARNING_SHARE };
 }
 
 /** Ranges that are used up don't count towards the total, or a sequence with many would always seem to be ending. */
@@ -75,5 +95,6 @@ export function fewLeft(
   // Every draw asks. A format only runs out where the counter gains a digit, so most draws needn't try it.
   const mayOutgrow = definition.profile !== "" && last + 1 >= (1 - WARNING_SHARE) * 10 ** String(last).length;
   const use = rangeUse(definition, last, time, mayOutgrow ? appearance : undefined);
-  return use?.isEnding === true ? use.left : undefined;
+  const nearest = use?.untilNextRange ?? use;
+  return nearest?.isEnding === true ? nearest.left : undefined;
 }

@@ -66,6 +66,10 @@ export function rangeLimit(
   if (day !== undefined) {
     return { kind: "range", cause: "tooEarly", awaitedDay: day, definition, ...series, left: 0, usedShare: 1, reach };
   }
+  if (stored !== undefined && use.untilNextRange !== undefined) {
+    const { day, left, usedShare } = use.untilNextRange;
+    return { kind: "range", cause: "tooEarly", awaitedDay: day, definition, ...series, left, usedShare, reach };
+  }
   const isBelow = definition.profile === "granted" && reach + definition.step < definition.start;
   const cause = !use.isLimitedByProfile ? "maximum" : isBelow ? "belowStart" : "format";
   return { kind: "range", cause, definition, ...series, left: use.left, usedShare: use.usedShare, reach };

@@ -9,9 +9,13 @@ export interface CounterLookups {
   /** Lists the skipped numbers in a range between two runs, with the day that they count for. */
   skipped(series: SeriesName, range: SlotRange): Promise<readonly (SlotRange & { readonly day: number })[]>;
   /** Lists the counters that resets and imports moved over, ascending, including those between two steps. */
-  passed(series: SeriesName): readonly SlotRange[];
+  passed(series: SeriesName): readonly PassedRange[];
   /** Anything shorter is only the room between two steps, in every series. */
   readonly shortestJump: number;
+}
+
+interface PassedRange extends SlotRange {
+  readonly isUngranted?: boolean | undefined;
 }
 
 interface RunOrFill extends SlotRange {
@@ -19,9 +23,9 @@ interface RunOrFill extends SlotRange {
   readonly isFill?: true;
 }
 
-/** Counters that were drawn or skipped for another period, or that the series jumped over to pass a floor. */
+/** Counters that were drawn or skipped for another period, that were never granted, or that the series jumped over to pass a floor. */
 export interface Between {
-  readonly kind: "drawn" | "skipped" | "jump";
+  readonly kind: "drawn" | "skipped" | "notGranted" | "jump";
   readonly range: SlotRange;
   /** The day that skipped counters count for. */
   readonly skippedOn?: number;
@@ -46,6 +50,7 @@ export async function* countersBetween(
     for (const hole of without(before && holeBetween(before, run), own)) {
       const skipped = await lookups.skipped(series, hole);
       for (const range of skipped) yield { kind: "skipped", range, skippedOn: range.day };
+      yield* notGrantedParts(hole, skipped, lookups.passed(series));
       const unexplained = unexplainedParts(hole, run, skipped, lookups.passed(series));
       for (const range of unexplained) if (sizeOf(range) * range.step >= shortestJump) yield { kind: "jump", range };
     }
@@ -53,6 +58,14 @@ export async function* countersBetween(
     for (const range of without(drawn, own)) yield { kind: "drawn", range };
     before = run;
   }
+}
+
+/** The parts of a hole that lay between two granted ranges when the counter passed them, and haven't become gaps since. */
+function notGrantedParts(hole: SlotRange, skipped: readonly SlotRange[], passed: readonly PassedRange[]) {
+  return passed
+    .slice(indexFrom(passed, hole.first), indexFrom(passed, hole.last) + 1)
+    .flatMap((range) => (range.isUngranted ? without(within(hole, range), skipped) : []))
+    .map((range): Between => ({ kind: "notGranted", range }));
 }
 
 /** The slots between two runs, in the later one's step. */

@@ -55,6 +55,7 @@ export async function writeReport(sources: Sources, now: number) {
     after_close: await described(figures.after_close, afterClose),
     other_periods: between.otherPeriods,
     jumps: between.jumps,
+    not_granted: between.notGranted,
     omitted: figures.omitted + between.omitted,
   };
 }
@@ -82,6 +83,8 @@ async function listBetween(sources: Sources, listed: Figures["series"], all: rea
   const own = new Map(all.map(({ name, ranges }) => [seriesId(name), ranges]));
   const otherPeriods: Awaited<ReturnType<typeof writeOtherPeriod>>[] = [];
   const jumps: Awaited<ReturnType<typeof writeJump>>[] = [];
+  const notGranted: (Counters & Awaited<ReturnType<typeof undrawnTexts>>)[] = [];
+  const lists = { drawn: otherPeriods, skipped: otherPeriods, jump: jumps, notGranted };
   let omitted = 0;
   for (const series of listed) {
     const name = seriesName(series);
@@ -89,12 +92,14 @@ async function listBetween(sources: Sources, listed: Figures["series"], all: rea
     const bounds = { first: previous ?? series.first_counter, last: series.last_counter };
     for await (const found of countersBetween(sources.lookups, name, own.get(seriesId(name)) ?? [], bounds)) {
       const counters = { ...name, ...rangeFigures(found.range) };
-      if ((found.kind === "jump" ? jumps : otherPeriods).length >= LISTED_MAX) omitted++;
+      if (lists[found.kind].length >= LISTED_MAX) omitted++;
       else if (found.kind === "jump") jumps.push(await writeJump(sources, counters));
+      else if (found.kind === "notGranted")
+        notGranted.push({ ...counters, ...(await undrawnTexts(sources, counters)) });
       else otherPeriods.push(await writeOtherPeriod(sources, counters, found));
     }
   }
-  return { otherPeriods, jumps, omitted };
+  return { otherPeriods, jumps, notGranted, omitted };
 }
 
 async function writeJump(sources: Sources, range: Counters) {

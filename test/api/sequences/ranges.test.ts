@@ -96,3 +96,77 @@ t.test("a sequences file lists ranges, and an error in one names the list's line
   t.same(sequence?.change.ranges, [{ start: 501, maximum: 600, validFrom: "", validUntil: "2027-06-30" }]);
   t.throws(() => parseSequences(file("{ start: 501, maximum: many }")), /^line 4: FE: ranges.0.maximum/);
 });
+
+t.test("warnings count only the numbers before a range that isn't valid yet", async (t) => {
+  const { send } = await serve(t);
+  const later = [
+    { start: 501, maximum: 600, valid_from: "2099-01-01" },
+    { start: 701, maximum: 800 },
+  ];
+  await send("/config/FE", { ranges: [{ start: 1, maximum: 100 }, ...later] });
+  await send("/config/UNUSED", { ranges: later });
+  t.equal((await send("/batch", { prefix: "FE", count: 50 }))["remaining"], undefined);
+  t.match(await send("/batch", { prefix: "FE", count: 49 }), { remaining: 1 });
+  t.match(await send("/warnings"), {
+    warnings: [{ prefix: "FE", remaining: 1, problem: /from 2099-01-01, and 1 number is left/, remedy: /add-range/ }],
+  });
+  t.match(await send("/status/FE"), { remaining: 201 });
+  t.match(await send("/next", { prefix: "FE" }), { remaining: 0 });
+});
+
+t.test("no remedy lets a counter outgrow its reference, and such a maximum gets a warning", async (t) => {
+  for (const [template, fits] of [
+    ["+++010/{YYYY}/{SEQ:3}{CHECK:ogm}+++", 999],
+    ["5901034{SEQ:5}{CHECK:gs1}", 99_999],
+    [`010${"0".repeat(20)}{SEQ:3}{CHECK:qr}`, 999],
+    ["RF{CHECK:rf}01000000000000{YYYY}{SEQ:3}", 999],
+  ] as const) {
+    const { send } = await serve(t);
+    t.notMatch(await send("/config/REF", { format_template: template, maximum: fits }), { message: /too long/ });
+    await send("/reset", { prefix: "REF", new_value: fits - 1, reason: "nearly used up" });
+    const { length } = String((await send("/next", { prefix: "REF" }))["full_number"]);
+    t.match(await send("/warnings"), { warnings: [{ remedy: /^(?!.*--maximum).*--template FORMAT.*reset REF 0/ }] });
+    t.match(await send("/config/REF", { maximum: fits + 1 }), { warning: `counters above ${fits} make` });
+    await send("/config/REF", { format_template: template.replace("010", "011"), maximum: fits });
+    await send("/reset", { prefix: "REF", new_value: 0, reason: "new series" });
+    const { counter, full_number: next } = await send("/next", { prefix: "REF" });
+    t.same([counter, String(next).length], [1, length], "the remedy works");
+  }
+  const { send } = await serve(t);
+  await send("/config/REF", { format_template: "0102026{SEQ:3}{CHECK:ogm}", maximum: 100 });
+  await send("/batch", { prefix: "REF", count: 100 });
+  t.match(await send("/warnings"), { warnings: [{ remedy: /--maximum 999$/ }] });
+});
+
+t.test("a change and its plan warn of dropped numbers, unless they are used up or expired", async (t) => {
+  const { send } = await serve(t);
+  const expired = { start: 701, maximum: 800, valid_until: "2020-01-01" };
+  await send("/config/FE", { ranges: [FIRST, SECOND, expired] });
+  await send("/batch", { prefix: "FE", count: 2 });
+  t.equal((await send("/config/FE", { ranges: [SECOND] }))["warning"], undefined);
+  const ranges = [{ ...SECOND, maximum: 550 }];
+  const warning = /removes the unused numbers 551 to 600 from FE:/;
+  t.match(await send("/sequences/plan", { sequences: [{ prefix: "FE", ranges }] }), { sequences: [{ warning }] });
+  t.match(await send("/config/FE", { ranges }), { warning, message: warning });
+});
+
+t.test(
+  "giving up an end from level 11 names the next number, which a forgotten lower end doesn't protect",
+  async (t) => {
+    const { world, send } = await serve(t);
+    const { level } = world;
+    world.level = 11;
+    await send("/config/OLD", { format_template: "{SITE}-{SEQ}", scope: "site" });
+    for (const [number, end] of [
+      ["HQ-1", "HQ-50"],
+      ["HQ-2", "HQ-99999"],
+    ]) {
+      await send("/import/OLD", { reason: "old system", numbers: [{ full_number: number }], last_numbers: [end] });
+    }
+    world.level = level;
+    t.match(await send("/import/OLD/give-up", { last_full_number: "HQ-99999", reason: "a typo" }), {
+      warning: /next number is HQ-3, and your previous system may have used it/,
+    });
+    t.match(await send("/next", { prefix: "OLD", site: "HQ" }), { full_number: "HQ-3" });
+  },
+);

@@ -53,7 +53,11 @@ t.test("every command names a mistyped end, and the one that they print gives it
   printed.push(...(await readOpenEnds(client)).map(({ remedy }) => remedy));
   const command = ["give-up-import", "acme:INV", typo, "--reason", "TEXT"];
   t.same(printed.map(printedCommand), Array(5).fill(command));
-  t.match(await script([...command, ...TABLE]), { code: 0, stdout: `acme:INV no longer skips to ${typo}.\n` });
+  t.match(await script([...command, ...TABLE]), {
+    code: 0,
+    stdout: `acme:INV no longer skips to ${typo}.\n`,
+    stderr: /next number is INV2026-0004, and your previous system may have used it/,
+  });
   t.match(await script(command), { code: 3, stderr: /no unfinished import of acme:INV ends at/ });
   t.same(await readOpenEnds(client), []);
   t.equal(await next(), "INV2026-0004");
@@ -63,7 +67,10 @@ t.test("the printed command gives up a mistyped year, also if the number needs q
   const template = { format_template: "INV {YYYY} {SEQ}" };
   const { script, next } = await interrupted(t, ["Number", "INV 2026 1", "INV 2026 5", "INV 2027 4001"], template);
   const { stdout } = await script(["status", "acme:INV", ...TABLE]);
-  t.match(await script(printedCommand(stdout.trim().split("\n").at(-1) ?? "")), { code: 0 });
+  t.match(await script(printedCommand(stdout.trim().split("\n").at(-1) ?? "")), {
+    code: 0,
+    stderr: /next number is INV 2027 1,/,
+  });
   t.equal(await next({ document_date: "2027-01-02" }), "INV 2027 1");
   t.equal(await next(), "INV 2026 6", "the other year keeps its end");
 });

@@ -22,6 +22,7 @@ const FILE = `sequences:
   INV:
     format_template: "{PREFIX}{YYYY}-{SEQ:4}"
     reset_rule: yearly
+    time_zone: UTC
   SG:
     description: 2026
 `;

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import t from "tap";
 import { person } from "../harness/terminal-user.js";
 
@@ -56,4 +57,33 @@ t.test("the range that a sequence had before its list isn't reported as new", as
   const { script, world } = await person(t);
   world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 200, validUntil: "2020-12-31" });
   t.has(await script("config add-range FE 501 600 --valid-until 2099-12-31"), { code: 0, stderr: "" });
+});
+
+t.test("apply and a preview under a pattern warn before they drop a range", async (t) => {
+  const { script } = await person(t);
+  const ranges = '[{"start":1,"maximum":100}]';
+  const file = join(t.testdir({ "old.yaml": `sequences:\n  acme:FE:\n    ranges: ${ranges}\n` }), "old.yaml");
+  t.same((await script(["apply", file])).stderr, "");
+  await script("config add-range acme:FE 501 600 --valid-from 2099-01-01");
+  for (const words of [
+    ["config", "set", "*:FE", "--ranges", ranges, "--dry-run"],
+    ["apply", file, "--dry-run"],
+    ["apply", file],
+  ]) {
+    t.match(await script([...words, "-o", "table"]), { code: 0, stderr: /removes the unused numbers 501 to 600/ });
+  }
+});
+
+t.test("an import's preview and the signed report name the numbers between two ranges", async (t) => {
+  const { script, world } = await person(t);
+  const rows = [101, 102, 103, 501, 503].map((counter) => `FE${counter},2026-10-05\n`);
+  const folder = t.testdir({ "old.csv": `Number,Date\n${rows.join("")}` });
+  world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 103 });
+  await script("config add-range FE 501 600");
+  const words = ["import", "FE", join(folder, "old.csv"), "-o", "table"];
+  t.match((await script(words)).stdout, /5 numbers, 1 missing.*\n {2}104 to 500 not granted\n {2}missing: no. 502\n/);
+  await script([...words, "--write", "--reason", "old system"]);
+  const closed = await script(["close", "FE", "2026-10", "--yes", "--folder", folder, "-o", "table"]);
+  t.match(closed.stdout, /FE104 to FE500 \(397\).*not granted/);
+  t.match(await script(["verify", join(folder, "FE-2026-10.json")]), { code: 0 });
 });

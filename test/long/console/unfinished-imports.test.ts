@@ -39,7 +39,10 @@ t.test("doctor and the console show an unfinished import, and give it up", { ski
   await button("Give up OLD2025-500").click();
   await page.getByRole("dialog").getByLabel("Reason").fill("a typo");
   await button("Give up").click();
-  t.equal(await page.locator(".toast:visible").textContent(), "OLD no longer skips to OLD2025-500");
+  t.match(
+    await page.locator(".toast:visible").textContent(),
+    /^OLD no longer skips to OLD2025-500. Warning: the next number is OLD2025-/,
+  );
   await warning.waitFor({ state: "detached" });
   t.same(await remedies(), []);
 });

@@ -770,12 +770,15 @@ class GivenUpImport:
     message: str
     #: The id of the audit record.
     message_id: str
+    #: Names the next number, which the previous system may have used.
+    warning: str = ""
 
 
 def given_up_import_of(message: wire.GiveUpImportResponse) -> GivenUpImport:
     return GivenUpImport(
         message=message.message,
         message_id=message.message_id,
+        warning=message.warning,
     )
 
 

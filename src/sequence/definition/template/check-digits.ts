@@ -5,6 +5,8 @@ interface Check {
   /** Ignores characters that it doesn't use. */
   readonly digitsOf: (text: string) => string;
   readonly needs?: Rule;
+  /** Its standard fixes the length of a number, so the counter must not gain a digit. */
+  readonly hasFixedLength?: true;
 }
 
 const ALGORITHMS = {
@@ -14,11 +16,11 @@ const ALGORITHMS = {
   /** ISO 7064 MOD 97-10, which also uses the letters A to Z in either case (A = 10 … Z = 35). */
   mod97: { width: 2, digitsOf: mod97 },
   /** GS1 General Specifications, section 7.9.1. */
-  gs1: { width: 1, digitsOf: gs1, needs: "referenceChecks" },
+  gs1: { width: 1, digitsOf: gs1, needs: "referenceChecks", hasFixedLength: true },
   /** The Swiss QR reference: modulo 10, recursive. */
-  qr: { width: 1, digitsOf: qr, needs: "referenceChecks" },
+  qr: { width: 1, digitsOf: qr, needs: "referenceChecks", hasFixedLength: true },
   /** The Belgian structured reference. */
-  ogm: { width: 2, digitsOf: ogm, needs: "referenceChecks" },
+  ogm: { width: 2, digitsOf: ogm, needs: "referenceChecks", hasFixedLength: true },
   /** ISO 11649. The only check that covers the text after it. */
   rf: { width: 2, digitsOf: (text) => mod97(`${text}RF`), needs: "referenceChecks" },
 } satisfies Record<string, Check>;

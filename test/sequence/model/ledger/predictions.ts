@@ -107,17 +107,26 @@ export async function judgePreview(books: Books, folio: Folio, sequence: Sequenc
   }
 }
 
+/** The numbers that a counter in use can't reach today, because a range before them, or their own, isn't valid yet. */
+function numbersOutOfReach({ sequence: { settings }, series, date }: Target, next: number | undefined): number {
+  const future = settings.ranges.find(({ start, validFrom }) => start > (next ?? NO_LIMIT) && validFrom > date);
+  return series === undefined || future === undefined ? 0 : countUsable(settings, future.start, date);
+}
+
 /** With a list of ranges, the one in use and those after it. */
-function numbersInAll({ sequence: { settings }, date }: Target, next: number | undefined): number {
+function numbersInAll(target: Target, next: number | undefined): number {
+  const { settings } = target.sequence;
   const range = rangeOf(settings, next);
-  if (range !== undefined) return countUsable(settings, range.start, date);
+  if (range !== undefined) return countUsable(settings, range.start, target.date) - numbersOutOfReach(target, next);
   return Math.floor((settings.maximum - settings.start) / settings.step) + 1;
 }
 
 /** A counter that waits for its next range to become valid has stopped, however many numbers that range has. */
 function numbersBeforeStop(books: Books, target: Target, next: number | undefined): number | undefined {
   const validFrom = rangeOf(target.sequence.settings, next)?.validFrom ?? "";
-  return target.series !== undefined && validFrom > target.date ? 0 : countRemaining(books, target);
+  if (target.series !== undefined && validFrom > target.date) return 0;
+  const left = countRemaining(books, target);
+  return left === undefined ? left : left - numbersOutOfReach(target, next);
 }
 
 /** Today's counters that are used up must be listed, and every listed limit must be true. */

@@ -206,12 +206,26 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
 
 type Report = Awaited<ReturnType<typeof read<"periodReport">>>["lists"];
 
-function seriesOf({ period, scope_key: scopeKey, epoch }: Report["series" | "gaps" | "jumps"][number]): string {
+function seriesOf({ period, scope_key: scopeKey, epoch }: Report["series" | "not_granted"][number]): string {
   return nameOf({ period, scopeKey, epoch });
 }
 
-function reportedCounters({ first_counter: first, last_counter: last, count }: Report["gaps"][number]): number[] {
+function reportedCounters({
+  first_counter: first,
+  last_counter: last,
+  count,
+}: Report["not_granted"][number]): number[] {
   return countersOf({ first, last, count });
+}
+
+/** Between a period's first and last number, the report names exactly the counters that were passed without being granted. */
+function compareNotGranted(found: Report, series: Series, what: string): void {
+  const line = found.series.find((one) => seriesOf(one) === nameOf(series));
+  if (line === undefined || !series.hasKnownGaps) return;
+  const isInside = (counter: number) => line.first_counter < counter && counter < line.last_counter;
+  const listed = found.not_granted.filter((one) => seriesOf(one) === nameOf(series)).flatMap(reportedCounters);
+  const expected = [...series.ungranted].filter((counter) => !series.slots.has(counter)).sort((a, b) => a - b);
+  same(`numbers that weren't granted in the ${what}`, listed.filter(isInside), expected.filter(isInside));
 }
 
 function compareFigures(found: Report, epochs: readonly Series[], days: Days): void {
@@ -221,6 +235,7 @@ function compareFigures(found: Report, epochs: readonly Series[], days: Days): v
   const counts = { total: 0, in_use: 0, void: 0, released: 0, reserved: 0, ...(hasKnownGaps && { skipped: 0 }) };
   for (const series of epochs) {
     const name = nameOf(series);
+    compareNotGranted(found, series, what);
     const own = slotsOf(series).filter(({ date }) => includes(days, date));
     if (own.length > 0) lines.push([name, own[0]?.text, own.at(-1)?.text, own.length].join(" "));
     for (const holding of own) {

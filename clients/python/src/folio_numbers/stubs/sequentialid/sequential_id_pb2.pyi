@@ -692,12 +692,14 @@ class GiveUpImportRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., last_full_number: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class GiveUpImportResponse(_message.Message):
-    __slots__ = ["message", "message_id"]
+    __slots__ = ["message", "message_id", "warning"]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     message: str
     message_id: str
-    def __init__(self, message: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
+    warning: str
+    def __init__(self, message: _Optional[str] = ..., message_id: _Optional[str] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class GrantedRange(_message.Message):
     __slots__ = ["maximum", "start", "valid_from", "valid_until"]

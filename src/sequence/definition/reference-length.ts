@@ -1,0 +1,42 @@
+import type { Definition } from "./definition.js";
+import { templateOf } from "./definition-template.js";
+import { CHECKS } from "./template/check-digits.js";
+import { checksOf, DATE_WIDTHS, type TemplateItem } from "./template/template.js";
+
+/** ISO 11649 allows this many letters and digits after RF and the check digits. */
+const RF_LENGTH_MAX = 21;
+
+/**
+ * The highest counter that fits the standard behind a format's check digits; undefined if it sets no length.
+ * A Belgian reference has twelve digits, so `010/{YYYY}/{SEQ:3}{CHECK:ogm}` ends at 999.
+ */
+export function referenceLimit(
+  definition: Definition,
+): { readonly token: string; readonly maximum: number } | undefined {
+  if (!definition.template.includes("{CHECK:")) return undefined;
+  const { items } = templateOf(definition);
+  const checks = checksOf(items);
+  const at = items.findIndex(({ kind }) => kind === "counter");
+  const limit = (check: string, digits: number) => ({
+    token: `{CHECK:${check}}`,
+    maximum: Math.min(Number.MAX_SAFE_INTEGER, 10 ** Math.max(0, digits) - 1),
+  });
+  const fixed = checks.slice(at).find((check) => check !== undefined && CHECKS[check].hasFixedLength);
+  if (fixed !== undefined) {
+    const digits = Math.max(leastLength(items[at] as TemplateItem), String(definition.start).length);
+    // A counter without padding was probably reset to its real first number, so only the maximum shows its length.
+    return limit(fixed, digits > 1 ? digits : String(definition.maximum).length);
+  }
+  const rf = checks.indexOf("rf");
+  if (rf < 0 || rf > at) return undefined;
+  const others = items.slice(rf + 1).filter(({ kind }) => kind !== "counter");
+  return limit("rf", RF_LENGTH_MAX - others.reduce((sum, item) => sum + leastLength(item), 0));
+}
+
+/** The fewest letters and digits that an item writes. */
+function leastLength(item: TemplateItem): number {
+  if (item.kind === "literal") return item.text.replace(/[^A-Za-z0-9]/g, "").length;
+  if (item.kind === "check") return CHECKS[item.algorithm].width;
+  if (item.kind === "date") return DATE_WIDTHS[item.token] ?? 1;
+  return item.kind === "counter" ? item.width : 1;
+}
