@@ -103,7 +103,7 @@ export const periodReport = Type.Object({
   }),
   not_granted: Type.Optional(
     Type.Array(Type.Object({ ...range, count: Type.Integer() }), {
-      description: "Numbers between two granted ranges. They are no gaps, so no total includes them",
+      description: "Numbers between two granted ranges. They aren't gaps, so no total includes them",
     }),
   ),
   changes: Type.Array(change, { description: "Resets, changed settings, corrected dates and explanations" }),
