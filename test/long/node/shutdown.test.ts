@@ -257,3 +257,36 @@ t.test(
     t.same([...reasons], [""]);
   },
 );
+
+/** Breaks the link until the test ends. @returns the leader, once it knows */
+async function breakFollowersLink(t: Test, trio: Trio) {
+  const leader = await trio.settledLeader();
+  const [one = 0, other = 0] = IDS.filter((id) => id !== leader);
+  trio.block(t, one, other);
+  const linksOf = () => trio.life(leader).node.backend.cluster().nodes.find(({ id }) => id === other)?.links;
+  await until(() => linksOf()?.find(({ nodeId }) => nodeId === one)?.isUp === false);
+  return trio.life(leader);
+}
+
+t.test("a stopping voter serves until the others reach each other", async (t) => {
+  const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "2000", SHUTDOWN_WAIT_MS: String(HOUR_MS) });
+  let stopped = Promise.resolve();
+  await t.test("while their link is down", async (t) => {
+    const { node, restUrl } = await breakFollowersLink(t, trio);
+    stopped = node.stop(HOUR_MS);
+    trio.lives.delete(node.backend.cluster().nodeId);
+    for (let draws = 0; draws < 5; draws++) t.equal((await draw(restUrl)).status, 200);
+    t.equal((await fetch(`${restUrl}/ready`)).status, 200);
+    const metrics = await (await fetch(`${restUrl}/metrics`)).text();
+    t.equal(metrics.match(/^raft_peer_(up\S+ 1|round_trip_seconds\S+ |streams_replaced_total\S+ )/gm)?.length, 6);
+  });
+  await within("the stop", stopped);
+  for (const { restUrl } of trio.lives.values()) t.equal((await draw(restUrl)).status, 200);
+});
+
+t.test("a voter stops waiting for a link at its limit", async (t) => {
+  const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "2000", SHUTDOWN_WAIT_MS: "100" });
+  const { node } = await breakFollowersLink(t, trio);
+  trio.lives.delete(node.backend.cluster().nodeId);
+  await t.resolves(within("the stop", node.stop(0)));
+});
