@@ -63,7 +63,7 @@ t.test("a silent link is down at the end that hears nothing, and an idle one sta
   t.same(replicaOf(cluster, 1).bridgedPairs, [[2, 3]]);
 });
 
-t.test("a handover prefers the near voter, unless it lacks committed entries or is stopping", async (t) => {
+t.test("a handover prefers the near voter, unless it lacks committed entries, isn't ready or is stopping", async (t) => {
   const withFarNode = async () => {
     const cluster = await ledBy(2);
     cluster.setLatency(40, (from, to) => from === 1 || to === 1);
@@ -76,6 +76,11 @@ t.test("a handover prefers the near voter, unless it lacks committed entries or 
   lagging.node(3).syncMs = 3000;
   draw(lagging, 500);
   t.equal(handOver(lagging), 1);
+
+  const unready = await withFarNode();
+  replicaOf(unready, 3).setGate("test", { scope: "writes", reason: "Closed." });
+  unready.time.advance(1500);
+  t.equal(handOver(unready), 1);
 
   const stopping = await withFarNode();
   replicaOf(stopping, 3).announceStop();
@@ -186,6 +191,17 @@ t.test("a node that is always behind but makes progress stays ready", async (t) 
     reasons.add(replicaOf(cluster, 3).view().reason);
   }
   t.same([...reasons], [""]);
+});
+
+t.test("a node stays ready and linked while one large entry takes many seconds to arrive", async (t) => {
+  const cluster = await ledBy(1);
+  cluster.network.weather(1, 3).bitsPerSecond = 1e6;
+  const before = replicaOf(cluster, 3).appliedIndex;
+  cluster.leader.propose("".padEnd(1_200_000));
+  cluster.time.advance(8500);
+  t.match(replicaOf(cluster, 3).view(), { appliedIndex: before, ready: true });
+  t.ok(replicaOf(cluster, 1).appliedIndex > before);
+  t.equal(linkOf(cluster, 3, 1)?.isUp, true);
 });
 
 t.test("a lost leader counts as an election for ten minutes, and a handover doesn't", async (t) => {

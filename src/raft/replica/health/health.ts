@@ -142,6 +142,10 @@ export class Health implements ApplyObserver {
     this.#skew.heard(peer, now, peerWall);
   }
 
+  heardPiece(from: NodeId, offset: number, now: number): void {
+    if (from === this.#membership.core?.leader) this.#stalledReplication.heardPiece(offset, now);
+  }
+
   heardStatus(core: RaftCore, from: NodeId, status: PeerStatus, now: number): void {
     this.#membership.peers.heard(from, status);
     if (this.#membership.counts(from)) this.#check.heard(from, status);

@@ -9,7 +9,7 @@ const STALLED = `The node is behind the leader, and has received no entries for 
 export class ReplicationStall {
   readonly #observer: Pick<ReplicaObserver, "notice">;
   /** Where the node stood when it last made progress while behind, and since when in monotonic ms. */
-  #behind: { readonly position: string; readonly since: number } | undefined;
+  #behind: { readonly position: string; since: number; pieceOffset: number } | undefined;
   #watchedAt = 0;
   #isStalled = false;
 
@@ -26,6 +26,13 @@ export class ReplicationStall {
     return this.#isStalled ? STALLED : "";
   }
 
+  /** A large entry may take many seconds. Its pieces are progress, unless the same ones arrive again and again. */
+  heardPiece(offset: number, now: number): void {
+    if (this.#behind === undefined || offset <= this.#behind.pieceOffset) return;
+    this.#behind.pieceOffset = offset;
+    this.#behind.since = now;
+  }
+
   /**
    * Called periodically. A node with entries left to write or apply is only busy.
    * @param committed the highest commit index that another member has reported
@@ -40,7 +47,7 @@ export class ReplicationStall {
     const isBusy = own.isFetching || own.appliedIndex < commitIndex || durableIndex < lastIndex;
     const position = `${commitIndex} ${lastIndex}`;
     if (isBusy || commitIndex >= committed || core.roleName === "leader") this.#behind = undefined;
-    else if (this.#behind?.position !== position) this.#behind = { position, since: now };
+    else if (this.#behind?.position !== position) this.#behind = { position, since: now, pieceOffset: -1 };
     // Use the previous call's time: after a pause, timers fire before the waiting entries are read.
     const isOverdue = this.#behind !== undefined && this.#watchedAt - this.#behind.since >= STALL_MS;
     this.#watchedAt = now;

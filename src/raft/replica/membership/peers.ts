@@ -62,7 +62,7 @@ export class PeerStatuses {
 
   /**
    * The reachable voters that may lead, best first: those that stay and reach a majority, of these the ones with all
-   * committed entries, and of these the ones near a majority.
+   * committed entries, then the ready ones, and then the ones near a majority.
    */
   successors(leader: RaftCore): readonly NodeId[] {
     const { topology, staying } = this.#survey(leader);
@@ -70,13 +70,16 @@ export class PeerStatuses {
     const matchOf = (id: NodeId) => leader.matchIndexOf(id) ?? 0;
     const committedAt = (id: NodeId) => Math.min(matchOf(id), leader.commitIndex);
     const couldLead = (id: NodeId) => Number(topology.couldLead(id, staying));
-    const distanceOf = (id: NodeId) => topology.roundTripToMajority(id) ?? 0;
+    const isReady = (id: NodeId) => Number(this.statusOf(id)?.ready === true);
+    // An older version isn't measured, and is neither nearer nor farther than another voter.
+    const distanceOf = (id: NodeId) => topology.roundTripToMajority(id) ?? Number.NaN;
     const nearerThan = (id: NodeId) =>
       candidates.filter((other) => isFarther(distanceOf(id), distanceOf(other))).length;
     return candidates.toSorted(
       (a, b) =>
         couldLead(b) - couldLead(a) ||
         committedAt(b) - committedAt(a) ||
+        isReady(b) - isReady(a) ||
         nearerThan(a) - nearerThan(b) ||
         matchOf(b) - matchOf(a),
     );
