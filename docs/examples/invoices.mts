@@ -79,8 +79,14 @@ export function issue(company: string, id: string): Promise<string | undefined> 
 /** Draws an invoice's number. If the draft drew before and was redated since, Folio returns the earlier date too. */
 async function numberFor(prefix: string, id: string, dated: string): Promise<string> {
   const options = { documentRef: id, documentDate: dated, deadlineMs: 5000 };
-  const { fullNumber, documentDate, period, messageId } = await folio.next(prefix, options);
+  const { fullNumber, documentDate, period, messageId, generatedAt } = await folio.next(prefix, options);
   if (documentDate === undefined) return fullNumber;
+  // After a restore of this database, a draft may be an invoice that was already sent.
+  if (!(await isUnconfirmed(prefix, messageId, generatedAt))) {
+    throw new Error(
+      `this invoice was already issued as ${fullNumber}, dated ${documentDate}: give the draft that date`,
+    );
+  }
   const change = { reason: `the draft was redated from ${documentDate} to ${dated}`, deadlineMs: 5000 };
   // The sequence restarts yearly, so its period is a year.
   if (dated.startsWith(period)) {
@@ -89,6 +95,17 @@ async function numberFor(prefix: string, id: string, dated: string): Promise<str
   }
   await folio.void({ prefix, fullNumber, messageId }, change);
   return (await folio.next(prefix, options)).fullNumber;
+}
+
+/** Looks for a draw among the unconfirmed ones of its millisecond. Imported numbers are never among them. */
+async function isUnconfirmed(prefix: string, messageId: string, drawnSince: string): Promise<boolean> {
+  const drawnBefore = new Date(Date.parse(drawnSince) + 1).toISOString();
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: UnconfirmedPage = await folio.unconfirmed(prefix, { drawnSince, drawnBefore, after, deadlineMs: 5000 });
+    if (page.numbers.some((entry) => entry.messageId === messageId)) return true;
+    after = page.next;
+  }
+  return false;
 }
 
 /** Issues an invoice, and tells Folio once it is committed. After an error, call it again. */

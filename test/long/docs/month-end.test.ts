@@ -188,6 +188,37 @@ t.test(
       t.match(await service.settleAll(ANY_TIME), { voided: 0, problems: [] });
     });
 
+    await t.test("after a restore of the database, confirmed numbers are neither redated nor voided", async (t) => {
+      const plan = [`${MONTH}-15`, `${Number(MONTH.slice(0, 4)) - 1}-12-30`].map((dated) => ({
+        dated,
+        company: random.pick(COMPANIES),
+      }));
+      const drafts = () =>
+        Promise.all(plan.map(async (one) => ({ ...one, id: await draft(one.company, "10.00", one.dated) })));
+      // The backup has two of the invoices as drafts, and lacks the other two.
+      const invoices = await drafts();
+      await db.query("CREATE TABLE backup AS TABLE invoices");
+      invoices.push(...(await drafts()));
+      const numbers = new Map<string, string | undefined>();
+      for (const { company, id } of invoices) numbers.set(id, await service.issueAndConfirm(company, id));
+      await db.query("TRUNCATE invoices; INSERT INTO invoices TABLE backup");
+
+      const newestRecord = async () => (await folio.audit({ newestFirst: true, limit: 1 })).records;
+      const before = await newestRecord();
+      const redate = (id: string, day: string) => db.query("UPDATE invoices SET dated = $2 WHERE id = $1", [id, day]);
+      for (const { company, id, dated } of invoices) {
+        const form = { id, amount: "10.00", dated: `${MONTH}-${random.integer(16, 28)}` };
+        await redate(id, form.dated);
+        await t.rejects(service.submitted(company, form), {
+          message: new RegExp(`${numbers.get(id)}, dated ${dated}`),
+        });
+        t.same(await service.settleAll(ANY_TIME), { confirmed: 0, voided: 0, problems: [] });
+        await redate(id, dated);
+        t.equal(await service.issueAndConfirm(company, id), numbers.get(id));
+      }
+      t.same(await newestRecord(), before, "nothing changed in Folio");
+    });
+
     await t.test("the books match, every gap has a reason, and the month closes and verifies", async (t) => {
       const folder = t.testdir();
       const list = join(folder, "invoices.csv");
@@ -202,9 +233,10 @@ t.test(
       for (const company of COMPANIES) {
         const verified = await run(["verify", join(folder, `${company}@INV-${MONTH}.json`)]);
         t.match(JSON.parse(verified.stdout), { valid: true, checked_reports: 1 });
-        const { rowCount } = await db.query("SELECT FROM invoices WHERE company = $1 AND number IS NOT NULL", [
-          company,
-        ]);
+        const { rowCount } = await db.query(
+          "SELECT FROM invoices WHERE company = $1 AND number IS NOT NULL AND dated >= $2",
+          [company, `${MONTH}-01`],
+        );
         const report = JSON.parse((await run(`report ${company}:INV ${MONTH}`)).stdout);
         t.match(report, { mode: "hard", unconfirmed: 0, in_use: rowCount });
         t.comment(`${company}: ${report.in_use} invoices, ${report.void} void, ${report.released} released`);
