@@ -1,11 +1,13 @@
 import { stat, statfs } from "node:fs/promises";
 import { Command } from "commander";
 import { type Api, isUnsupported } from "../../admin/calls.js";
+import { callerNotes } from "../../admin/doctor/callers.js";
 import { archiveNotes, diagnose, type Finding, formatFinding, slowdowns } from "../../admin/doctor/diagnose.js";
 import { unchecked } from "../../admin/doctor/finding.js";
 import type { NodeReport } from "../../admin/doctor/node-report.js";
 import { outageVerdict, readyAddresses } from "../../admin/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../admin/doctor/security-report.js";
+import { settingNotes } from "../../admin/doctor/settings.js";
 import { readStops } from "../../admin/doctor/stops.js";
 import { readOverlaps, readTypos } from "../../admin/doctor/typos.js";
 import { readOpenEnds } from "../../admin/doctor/unfinished-imports.js";
@@ -65,7 +67,13 @@ export function doctorCommand(): Command {
           : { findings: [], notes: [] };
       const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
       const verdict = outageVerdict(reports);
-      const notes = [...archiveNotes(reports), ...slowdowns(reports).map(formatFinding), ...numbers.notes];
+      const notes = [
+        ...archiveNotes(reports),
+        ...settingNotes(reports),
+        ...callerNotes(reports),
+        ...slowdowns(reports).map(formatFinding),
+        ...numbers.notes,
+      ];
       const findings = [...diagnose(reports, Date.now()), ...numbers.findings, ...folderFindings];
       const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
       const safety = securityReport(reports);
