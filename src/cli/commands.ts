@@ -8,6 +8,7 @@ import { checkpointsCommand, exportCommand, summaryCommand } from "./audit/expor
 import { gapsCommand, unconfirmedCommand, validateCommand } from "./audit/gaps.js";
 import { periodsCommand } from "./audit/periods.js";
 import { verifyCommand } from "./audit/verify.js";
+import { endSkippingCommand } from "./backup/end-skipping.js";
 import { clockCommand } from "./cluster/clock.js";
 import { keysCommand } from "./cluster/keys.js";
 import { membersCommand } from "./cluster/members.js";
@@ -21,7 +22,7 @@ import { findCommand, previewCommand } from "./numbers/find.js";
 import { confirmCommand, releaseCommand, reserveCommand, voidCommand } from "./numbers/settle.js";
 import { buildProgram, runProgram } from "./program.js";
 import { configCommand } from "./sequences/config.js";
-import { endSkippingCommand, resetCommand } from "./sequences/reset.js";
+import { resetCommand } from "./sequences/reset.js";
 import { tenantsCommand } from "./sequences/tenants.js";
 
 /** Runs `folio` with these arguments. @returns the exit code */

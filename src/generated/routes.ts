@@ -26,6 +26,7 @@ export const DECLARED_ROUTES = {
   getCluster: "GET /cluster",
   getDefinition: "GET /config/:prefix",
   getSequence: "GET /sequences/:prefix",
+  getSkipping: "GET /cluster/skipping",
   getStatus: "GET /status/:prefix",
   giveUpImport: "POST /import/:prefix/give-up",
   listActivity: "GET /sequences/activity",

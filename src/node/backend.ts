@@ -25,6 +25,8 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   definitions: false,
   tenants: false,
   unfinishedImports: false,
+  // Ending the skipping must not wait for reports.
+  pendingSkips: false,
   keyHolders: false,
   document: false,
   otherDate: false,

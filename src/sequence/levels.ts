@@ -144,6 +144,16 @@ const SINCE = {
 
   /** An administrator can change AUTO_CREATE and IDEMPOTENCY_KEYS_MAX. */
   settingsChanges: 13,
+  /** After a restore, a counter skips again where a change of its ranges takes it (draws/skip-points.ts). */
+  skipsAtChangedRanges: 13,
+  /** The slots that only a restore has passed needn't stay in the ranges. */
+  rangesIgnoreRestore: 13,
+  /** Until the skipping ends, a list may go beyond Folio's own draws. */
+  importsPastRetries: 13,
+  /** Until the skipping ends, a series remembers that it had an import. */
+  notesImportsAfterRestore: 13,
+  /** An import that is rejected for the maximum or the valid dates names its number and a remedy. */
+  importRemedies: 13,
 } as const;
 
 export type Rule = keyof typeof SINCE;

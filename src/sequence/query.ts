@@ -10,6 +10,7 @@ import type { Definition } from "./definition/definition.js";
 import type { SharedNumber } from "./definition/overlap-index.js";
 import type { ScopeValues } from "./definition/template/template.js";
 import type { UnfinishedImport } from "./draws/list-ends.js";
+import type { SeriesName } from "./draws/since-restore.js";
 import type { Limit } from "./draws/stops.js";
 import type { NumberSlot } from "./format/parse.js";
 import type { Refused } from "./refusal.js";
@@ -165,6 +166,9 @@ interface Queries {
     },
     { imports: readonly UnfinishedImport[]; isMore: boolean }
   >;
+
+  /** The counters that have yet to skip for a restore, and have had no import since. */
+  pendingSkips: Kind<unknown, { isSkipping: boolean; counters: readonly SeriesName[]; isMore: boolean }>;
 
   /** The callers that have API keys stored in the cluster. */
   keyHolders: Kind<unknown, { holders: readonly KeyHolder[] }>;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { RULE_MUTANTS } from "../sequence/model/mutants.js";
-import { playLives } from "../sequence/model/run.js";
+import { type Family, playLives } from "../sequence/model/run.js";
 import { withMutatedModule } from "../simulation/mutants/mirror.js";
 
 type ModelModule = typeof import("../sequence/model/run.js");
@@ -62,8 +62,9 @@ const FOCUSED = [
   "promised-rest",
 ];
 
-function familyOf(bug: string) {
+function familyOf(bug: string): Family {
   if (bug.startsWith("range-")) return "ranges";
+  if (bug.startsWith("disaster-")) return "restores";
   if (bug.startsWith("settings-")) return "settings";
   return FOCUSED.includes(bug) ? "focused" : "general";
 }

@@ -48,6 +48,7 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
 }
 
 function familyOf(seed: number) {
+  if (seed % 8 === 6) return "restores";
   if (seed % 8 === 0) return "ranges";
   if (seed % 8 === 4) return "focused";
   return seed % 16 === 2 ? "settings" : "general";

@@ -6,7 +6,7 @@ import { instantText } from "../../lib/time.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
-import { consistencyField, reasonField } from "../schema/fields.js";
+import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { instant, problemResponses } from "../schema/responses.js";
@@ -72,26 +72,5 @@ export const NOTE_BACKUP = defineEndpoint({
   handler: async ({ index, bytes }, { propose }) => {
     const { time } = await propose({ kind: "noteBackup", index, bytes }, "backupNoted");
     return { time: instantText(time) };
-  },
-});
-
-export const END_SKIPPING = defineEndpoint({
-  name: "endSkipping",
-  route: "POST /cluster/end-skipping",
-  access: "administrator",
-  tag: "administration",
-  summary: "Turn off the safety distance that makes new counters skip ahead after a restore",
-  request: { reason: reasonField, ...authorProperties },
-  response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean() }),
-  example: {
-    request: { reason: "all lists are imported" },
-    response: { message: "new sequences, sites and periods no longer skip the safety distance", was_skipping: true },
-  },
-  handler: async ({ reason }, { propose }) => {
-    const { wasSkipping } = await propose({ kind: "endSkipping", reason }, "skippingEnded");
-    const message = wasSkipping
-      ? "new sequences, sites and periods no longer skip the safety distance"
-      : "no numbers were being skipped";
-    return { message, was_skipping: wasSkipping };
   },
 });

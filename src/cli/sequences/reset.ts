@@ -9,7 +9,7 @@ import { period } from "../base/dates.js";
 import { counter, version } from "../base/option-values.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
-import { writeLine, writeRecord } from "../output/output.js";
+import { writeRecord } from "../output/output.js";
 
 interface ResetOptions extends ConnectionOptions, ScopeOptions {
   readonly reason: string;
@@ -50,24 +50,5 @@ export function resetCommand(): Command {
       client_id: options.clientId,
     });
     writeRecord(options.output, body, CSV_COLUMNS.reset);
-  });
-}
-
-interface EndSkippingOptions extends ConnectionOptions {
-  readonly reason: string;
-  readonly clientId?: string;
-}
-
-export function endSkippingCommand(): Command {
-  const command = new Command("end-skipping")
-    .description("after a restore, stop skipping numbers for new sequences, sites and periods (administrators)")
-    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
-    .option("--client-id <text>", "the client id to record in the audit trail");
-  return addServerOptions(command, [
-    "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
-  ]).action(async ({ reason, clientId, ...options }: EndSkippingOptions) => {
-    const body = await connect(options).call("endSkipping", { reason, client_id: clientId });
-    if (options.output === "table") writeLine(body.message);
-    else writeRecord(options.output, body, CSV_COLUMNS.skippingEnded);
   });
 }

@@ -1,5 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { renewSkipForFirstRanges } from "../compat/old-rules.js";
 import {
   type Definition,
   type DefinitionChange,
@@ -13,7 +14,7 @@ import type { NumberFormat } from "../definition/definition-template.js";
 import { templateOf } from "../definition/definition-template.js";
 import { isSameFormat, mayOverlap } from "../definition/overlap-index.js";
 import { profileRefusal } from "../definition-checks/profiles.js";
-import { rangeInUseRefusal } from "../definition-checks/ranges.js";
+import { issuedBelowDistance, rangeInUseRefusal } from "../definition-checks/ranges.js";
 import { changeForm, datedYearsOf, type FormChange } from "../definition-checks/uniqueness.js";
 import {
   buildSequence,
@@ -22,7 +23,7 @@ import {
   tenantCopy,
   versionRefusal,
 } from "../definition-checks/validate.js";
-import { renewSkipForFirstRanges } from "../draws/skips.js";
+import { addSkipPoints } from "../draws/skip-points.js";
 import type { Rules } from "../levels.js";
 import { supports } from "../levels.js";
 import { isRefused, type Refused, refused } from "../refusal.js";
@@ -117,12 +118,13 @@ function define(
   const isNewFormat = context.rules.overlapRecords && (current === undefined || !isSameFormat(current, next));
   const raced = isNewFormat ? raceRefusal(state, next, command.formatChanges) : undefined;
   if (raced !== undefined) return raced;
+  const before = current ?? initialDefinition(state, prefix, context.time);
   const target = sequence ?? buildSequence(state, next, context);
   if (next !== current) {
     const refusal = sequence && amend(state, sequence, next, context.rules);
     if (refusal !== undefined) return refusal;
     put(state, target, context);
-    if (current !== undefined) renewSkipForFirstRanges(state, current, next, context.time);
+    renewSkip(state, before, next, context);
   }
   if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
   if (isNewFormat) state.putFormatChange(next);
@@ -138,6 +140,11 @@ function define(
     changed: next !== current,
     ...(unused && { unused }),
   };
+}
+
+function renewSkip(state: SequenceState, before: Definition, next: Definition, context: CommandContext): void {
+  if (!context.rules.skipsAtChangedRanges) renewSkipForFirstRanges(state, before, next, context.time);
+  else if (!isSameValue(before.ranges, next.ranges)) addSkipPoints(state, before, next, context);
 }
 
 /**
@@ -172,10 +179,14 @@ function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rul
   const versions = (version: number) => state.definitionVersion(wanted.prefix, version);
   const isOtherRule = rules.datedYears && identityText(wanted) !== identityText(definition);
   const next = isOtherRule ? { ...wanted, datedYears: datedYearsOf(ledger, wanted, versions) } : wanted;
-  const inUse = rangeInUseRefusal(definition, next, state.series(next.prefix, "", "")?.current ?? NO_FLOOR);
+  const series = state.series(next.prefix, "", "");
+  const issued = rules.rangesIgnoreRestore && next.ranges.length > 0 ? issuedBelowDistance(state, series) : undefined;
+  const inUse = issued === undefined ? rangeInUseRefusal(definition, next, series?.current ?? NO_FLOOR) : undefined;
   if (inUse !== undefined) return inUse;
   const form = changeForm(ledger, definition, next, versions);
-  const highest = rules.maximumPerSeries && !isRefused(form) ? highestInUse(state, next, ledger, form) : ledger.highest;
+  const reached = rules.maximumPerSeries && !isRefused(form) ? highestInUse(state, next, ledger, form) : ledger.highest;
+  const highest =
+    issued === undefined || isRefused(form) ? reached : Math.min(reached, Math.max(issued, form.floor.counter));
   if (next.maximum < highest) {
     return refused("CONFLICT", "maximum", "maximumBelowIssued", { maximum: next.maximum, highest });
   }

@@ -12,6 +12,7 @@ import { type Allocation, createSequence, indexInAudit, takeNumbers } from "../d
 import {
   drawnMeanwhile,
   futureRefusal,
+  grantRefusal,
   hasDrawn,
   holeAfter,
   type ImportRequest,
@@ -19,8 +20,8 @@ import {
   orderRefusal,
 } from "../draws/import-rules.js";
 import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
-import { ownRangeRefusal } from "../draws/ranges.js";
 import { dateOf, resolveDrawTarget, seriesFloor } from "../draws/select-series.js";
+import { noteImport } from "../draws/since-restore.js";
 import { notGrantedIn } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
@@ -94,6 +95,10 @@ function applyImport(state: SequenceState, given: Import, context: CommandContex
   const result = checkAndImport(state, given, context);
   const sequence = result.kind === "refused" ? undefined : state.sequence(given.prefix);
   if (result.kind === "refused" || sequence === undefined) return result;
+  if (context.rules.notesImportsAfterRestore) {
+    const { prefix, period, definition, scope } = result;
+    noteImport(state, { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) }, context.index);
+  }
   const notedEnds = noteEnds(state, sequence, given, context);
   if (notedEnds.length === 0) return result;
   indexInAudit(state, sequence, context.index);
@@ -114,7 +119,7 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
     copyRefusal(state, definition, given, context.rules);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
-  if (first > maximum - (count - 1) * step) return invalid("first", "importPastMaximum", { prefix, maximum });
+  if (first > maximum - (count - 1) * step) return maximumRefusal(definition, first, context.rules);
   const range = { first, last: first + (count - 1) * step };
   const scope = normalizedScope(given, context.rules);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, context.time);
@@ -135,12 +140,19 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
     futureRefusal(definition, documentDate, place.day, context.time) ??
     closedRefusal(sequence, place.day, given.provenance) ??
     frozenGapRefusal(state, old, parts.skipped, { field: "first", rules: context.rules }) ??
-    ownRangeRefusal(definition, [...parts.skipped, parts.unreached ?? []].flat(), place.date, "first") ??
+    grantRefusal(old, parts, context.rules) ??
     orderRefusal(state, old, parts, floor, context.rules) ??
     profiledDrawRefusal(definition, range, { ...place, scope }, context.rules);
   if (violation !== undefined) return violation;
   if (known === undefined) createSequence(state, sequence, context.rules);
   return importNumbers(state, old, parts, floor, context);
+}
+
+function maximumRefusal({ prefix, maximum, step, ranges }: Definition, first: number, rules: Rules): Refused {
+  if (!rules.importRemedies) return invalid("first", "importPastMaximum", { prefix, maximum });
+  const counter = first > maximum ? first : maximum - ((maximum - first) % step) + step;
+  if (ranges.length > 0) return invalid("first", "notGranted", { prefix, counter });
+  return invalid("first", "counterPastMaximum", { prefix, maximum, counter });
 }
 
 /** A sequence's first version can have any settings, so its number doesn't prove that they are those of the parser. */

@@ -115,7 +115,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
-  waiveSkipIfForced(state, series, plan, context.index);
+  waiveSkipIfForced(state, definition, series, plan, context.index);
   if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
   ledger.auditedIndex = context.index;
   state.indexAudit(prefix, context.index);

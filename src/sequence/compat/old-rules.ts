@@ -2,11 +2,15 @@ import type { Days } from "../definition/closed-periods.js";
 import { dayText } from "../definition/closed-periods.js";
 import {
   DEFINITION_SETTINGS,
+  type Definition,
   type DefinitionChange,
   isSameValue,
   SETTING_NAMES,
   settingNeeds,
 } from "../definition/definition.js";
+import { hasExpired } from "../definition/ranges.js";
+import { todayOf } from "../draws/ranges.js";
+import { isSkipping } from "../draws/since-restore.js";
 import { type Rules, supports } from "../levels.js";
 import type { Refused } from "../refusal.js";
 import { refused } from "../refusal.js";
@@ -42,4 +46,17 @@ export function closedForGood(prefix: string, { first, last }: Days): Refused {
 /** Before `documentsKeepNumbers`, a document's retry had to repeat even its date. */
 export function anyChangeMismatch(prefix: string): Refused {
   return refused("IDEMPOTENCY_MISMATCH", "documentRef", "documentChanged", { prefix });
+}
+
+/** Before `skipsAtChangedRanges`, a series only skipped again if it had expired when it got its first ranges. */
+export function renewSkipForFirstRanges(
+  state: SequenceState,
+  before: Definition,
+  next: Definition,
+  time: number,
+): void {
+  const areFirst = before.ranges.length === 0 && next.ranges.length > 0;
+  if (!areFirst || !isSkipping(state.restore()) || !hasExpired(before, todayOf(before, time))) return;
+  const series = state.series(next.prefix, "", "");
+  if (series !== undefined) state.putSeries(Object.assign(series, { restoredIndex: 0 }));
 }

@@ -10,6 +10,8 @@ import {
   spanOf,
 } from "../definition/ranges.js";
 import { invalid, type Refused, refused } from "../refusal.js";
+import { NO_FLOOR, type Series } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
 import { snakeCase } from "../text.js";
 
 /** Checks the ranges on their own. */
@@ -63,4 +65,17 @@ export function rangeInUseRefusal(current: Definition, next: Definition, counter
   const { start, maximum } = inUse;
   if (counter === maximum && rangesWith(next.ranges, { first: start, last: maximum }).length === 0) return undefined;
   return refused("CONFLICT", "ranges", "rangeInUse", { prefix: next.prefix, counter, start });
+}
+
+/**
+ * If the counter stands where a restore put it, the highest number that is known to be issued; otherwise undefined. Such a
+ * counter has no range in use: a restore moves an unused sequence to 20, although its lost first range was 501 to 600.
+ */
+export function issuedBelowDistance(state: SequenceState, series: Series | undefined): number | undefined {
+  if (series?.firstAfterRestore === undefined) return undefined;
+  const { current, guard, run, listEnd, firstAfterRestore } = series;
+  const issued = Math.max(run?.last ?? NO_FLOOR, state.fills.of(series).at(-1)?.last ?? NO_FLOOR);
+  // An operator's reset leaves the guard behind.
+  const isRestored = current === guard && current >= firstAfterRestore && current > issued;
+  return isRestored ? Math.max(issued, listEnd?.counter ?? NO_FLOOR) : undefined;
 }

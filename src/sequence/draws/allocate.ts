@@ -45,7 +45,7 @@ import {
   seriesFloor,
   validityRefusal,
 } from "./select-series.js";
-import { assertSkipped, markRestored, type PendingSkip, skipBeforeDraw } from "./skips.js";
+import { assertSkipped, type PendingSkip, settleRestoreSkip, skipBeforeDraw } from "./skips.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -202,7 +202,8 @@ export function takeNumbers(
   const { sequence, place, pending, skipped, reuse } = allocation;
   const series = openSeries(state, allocation, context.rules);
   if (pending !== undefined) skipPending(state, allocation, series, context);
-  if (allocation.fresh !== undefined && !allocation.isImport) assertSkipped(state, series, allocation.fresh.first);
+  if (allocation.fresh !== undefined && !allocation.isImport)
+    assertSkipped(state, sequence.definition, series, allocation.fresh);
   if (skipped !== undefined) {
     state.indexSlot(series, skipped.first, context.index);
     dateSkipped(state, series, skipped, { day: place.day, definition: sequence.definition, rules: context.rules });
@@ -233,7 +234,8 @@ function skipPending(state: SequenceState, allocation: Allocation, series: Serie
   const skipped = pending?.range;
   invariant(fresh !== undefined, "a draw that skips must have fresh numbers");
   if (pending?.cause === "restore") {
-    markRestored(series, (skipped ?? fresh).first, context.index);
+    const done = { skipped: (skipped ?? fresh).first, drawn: fresh.first, index: context.index };
+    settleRestoreSkip(state, allocation.sequence.definition, series, done);
     freezePool(state, series, context.steadyTime);
   }
 }

@@ -8,7 +8,7 @@ import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.j
 import { localDate } from "../definition/time-zone.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
-import { invalid, type Refused, refused } from "../refusal.js";
+import { invalid, messageOf, type Refused, refused } from "../refusal.js";
 import { currentRecord, documentRecords, numberedIn } from "../retries/documents.js";
 import type { DocumentAndScope } from "../retries/earlier-draw.js";
 import { replay, toEarlierDraw } from "../retries/earlier-draw.js";
@@ -30,7 +30,9 @@ import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
+import { ownRangeRefusal } from "./ranges.js";
 import { type DrawTarget, farDateRefusal } from "./select-series.js";
+import { isSkipping } from "./since-restore.js";
 
 /** The numbers of one import command, and the series they belong to. */
 export interface ImportRequest {
@@ -245,6 +247,24 @@ export function hasDrawn(series: Series): boolean {
   return series.run !== undefined && series.run.last !== series.takenUntil;
 }
 
+/**
+ * Whether no list may go beyond the counter, because Folio drew that number: two systems would be numbering at once. After
+ * a restore, the list is Folio's own. If a retry drew 21 and the lost data 501 to 503, rejecting those would repeat them.
+ */
+export function endsLists(state: SequenceState, series: Series | undefined, rules: Rules): boolean {
+  if (rules.importsPastRetries && isSkipping(state.restore())) return false;
+  return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
+}
+
+/** Rejects numbers that were never granted, or not for their date. */
+export function grantRefusal(old: ImportRequest, { skipped, unreached }: Parts, rules: Rules): Refused | undefined {
+  const added = [...skipped, unreached ?? []].flat();
+  const refusal = ownRangeRefusal(old.sequence.definition, added, old.place.date, "first");
+  if (refusal?.field !== "documentDate" || !rules.importRemedies) return refusal;
+  const number = written(old, old.range.first);
+  return refused(refusal.code, refusal.field, "importNotValid", { why: messageOf(refusal), number });
+}
+
 /** Why the new numbers cannot join their series. */
 export function orderRefusal(
   state: SequenceState,
@@ -257,8 +277,7 @@ export function orderRefusal(
   const fills = [...skipped];
   if (unreached !== undefined) {
     if (series !== undefined && hasDrawn(series)) {
-      // A list may go beyond a safety distance, as long as nothing was drawn since.
-      if (!rules.fills || series.current === series.run?.last) return drawnByFolio(old, series);
+      if (!rules.fills || endsLists(state, series, rules)) return drawnByFolio(old, series);
       fills.push(unreached);
     }
     const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);

@@ -13,7 +13,7 @@ import { normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { type EndNote, type ListEnd, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { futureRefusal, hasDrawn } from "./import-rules.js";
+import { endsLists, futureRefusal } from "./import-rules.js";
 import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
 
 // An import takes many commands, and may stop after any of them. So its first one notes where the list ends in each
@@ -62,7 +62,7 @@ export function noteEnds(
     const name = { prefix, period: place.period, scopeKey: place.scopeKey };
     const series = state.series(prefix, name.period, name.scopeKey);
     const earlier = endOf(state, name, series);
-    if (counter <= (series?.guard ?? NO_FLOOR) || isDrawing(series)) continue;
+    if (counter <= (series?.guard ?? NO_FLOOR) || endsLists(state, series, context.rules)) continue;
     if (earlier !== undefined && counter <= earlier.counter) {
       if (!context.rules.recordsListEnds) continue;
       putEnd(state, name, series, withLowerEnd(earlier, counter, series));
@@ -146,11 +146,6 @@ function placeOf(
     profiledDrawRefusal(definition, { first: counter, last: counter }, { ...place, scope }, rules) ??
     (keyId === undefined ? undefined : keyRefusal(state.keyRing(), keyId, about, steadyTime));
   return refusal === undefined ? place : undefined;
-}
-
-/** Whether the counter stands at a number that Folio drew. No list may go beyond it. */
-function isDrawing(series: Series | undefined): boolean {
-  return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
 }
 
 /** Forgets the end once it is imported. The caller puts the series. */

@@ -18,7 +18,7 @@ import { type Allocation, planAllocation, planInSequence, rangesOf } from "./all
 import { mayReuseOn, nextGranted, rangeToDrawFrom } from "./ranges.js";
 import { type RangeUse, rangeUse } from "./remaining.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "./select-series.js";
-import { skipBeforeDraw } from "./skips.js";
+import { skipBeforeDraw, skipsWithin } from "./skips.js";
 
 // What a status, a preview and a warning say about the next draw. They plan it as a draw does, and take nothing.
 
@@ -125,6 +125,9 @@ export function upcomingNumbers(
   );
   for (const counter of countersOfLaterRanges(first, counters[0] ?? 0, request.scope, context)) {
     if (counters.length >= count) break;
+    // What follows a skip point depends on whether the skipping has ended by then.
+    const { maximum = counter } = rangeHolding(sequence.definition.ranges, counter) ?? {};
+    if (skipsWithin(state, sequence.definition, (counters[0] ?? 0) + 1, maximum)) break;
     counters.push(counter);
   }
   const render = numberRenderer(sequence.definition, place.date, request.scope);

@@ -33,7 +33,7 @@ export function todayOf({ zoneTransitions }: Pick<Definition, "zoneTransitions">
  * document's date, so that a mistyped date can't throw it away.
  * @param next the first counter that the series hasn't passed, at most the definition's maximum
  */
-function nextRange(definition: Definition, next: number, date: CivilDate, time: number): GrantedRange {
+export function nextRange(definition: Definition, next: number, date: CivilDate, time: number): GrantedRange {
   const { ranges } = definition;
   const [earlier = ""] = [formatCivilDate(date), todayOf(definition, time)].sort();
   let index = rangeIndex(ranges, next);

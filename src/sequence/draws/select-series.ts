@@ -9,7 +9,7 @@ import {
 } from "../definition/civil-date.js";
 import { dayText } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition } from "../definition/definition.js";
-import { periodOf, periodStartDays } from "../definition/period.js";
+import { dayOfPeriod, periodOf, periodStartDays } from "../definition/period.js";
 import { isValidOn } from "../definition/ranges.js";
 import { dateTextRefusal } from "../definition/template/date-tokens.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template/template.js";
@@ -20,7 +20,7 @@ import type { Sequence } from "../state/ledger.js";
 import { floorFor } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import type { Series } from "../state/series.js";
-import { scopeKeyOf } from "../state/series-identity.js";
+import { scopeKeyOf, scopeValuesOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { isPrintable } from "../text.js";
 
@@ -161,4 +161,11 @@ function valueRefusal(template: Template, field: ScopeField, value: string): Ref
   const end = template.delimiters.find((delimiter) => delimiter.field === field && value.includes(delimiter.character));
   if (end === undefined) return undefined;
   return invalid(field, "scopeHasDelimiter", { name, character: end.character });
+}
+
+/** Whether the definition has a series with this period and scope. */
+export function reaches(definition: Definition, period: string, scopeKey: string): boolean {
+  const isPeriod =
+    definition.resetRule === "never" ? period === "" : period !== "" && dayOfPeriod(period, definition) !== undefined;
+  return isPeriod && scopeValuesOf(definition.scope, scopeKey) !== undefined;
 }

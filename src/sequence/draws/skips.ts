@@ -1,24 +1,30 @@
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../definition/definition.js";
-import { hasExpired } from "../definition/ranges.js";
-import { type DrawSkip, NO_FLOOR, nextCounter, roomFrom, type Series, type SeriesReset } from "../state/series.js";
+import {
+  type DrawSkip,
+  NO_FLOOR,
+  type NumberRange,
+  nextCounter,
+  roomFrom,
+  type Series,
+  type SeriesReset,
+} from "../state/series.js";
 import type { Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { endOf, openEnd } from "./list-ends.js";
-import { distanceInSlots, todayOf } from "./ranges.js";
+import { distanceInSlots } from "./ranges.js";
+import { isSkipping } from "./since-restore.js";
+import { passSkipPoints, reachedSkipPoint, skipPoints } from "./skip-points.js";
 
 // Some numbers were issued although the state doesn't have them: by draws that a restore lost, or by a previous system
 // whose list is only partly imported. A draw skips them first.
 //
 // The invariant (`assertSkipped`): a series only issues a number once it has skipped for every restore in
-// `Restore.skips`, and has passed the end of its unfinished import.
+// `Restore.skips`, again at the points where its ranges have changed since (skip-points.ts), and past the end of its
+// unfinished import.
 //
 // A restore resets the series that it knows: with a safety distance of 20, a counter at 7 continues with 28. But the lost
 // data may have begun another series, and drawn 1 to 3 there. So every series that the restore couldn't move by the whole
 // distance skips it at its next draw, which gets 21 here. `folio end-skipping` ends that by emptying `Restore.skips`.
-
-export function isSkipping(restore: Restore | undefined): restore is Restore {
-  return restore !== undefined && restore.skips.length > 0;
-}
 
 /**
  * Distances add up. Take two restores, with distances of 100 and 50. A series that was created between them skipped to
@@ -32,32 +38,23 @@ export function totalDistance({ skips }: Pick<Restore, "skips">): number {
  * Records that the series has skipped for every restore so far.
  * @param first the first counter that the restored state didn't know
  */
-export function markRestored(series: Series, first: number, index: number): void {
+function markRestored(series: Series, first: number, index: number): void {
   series.wasRestored = true;
   series.firstAfterRestore = first;
   series.restoredIndex = index;
 }
 
 /** An administrator who forces a reset to 0 has accepted that numbers repeat, and expects 1 next, not 21. */
-export function waiveSkipIfForced(state: SequenceState, series: Series, plan: SeriesReset, index: number): void {
-  if (plan.newEpoch && !plan.isNewSeries && isSkipping(state.restore()))
-    markRestored(series, series.current + 1, index);
-}
-
-/**
- * A sequence with the numbers 101 to 200 has expired at 110, and a restore skips to 130. The lost data added the range 501
- * to 600, and drew 501. Adding it again would repeat that, so the series skips once more.
- */
-export function renewSkipForFirstRanges(
+export function waiveSkipIfForced(
   state: SequenceState,
-  before: Definition,
-  next: Definition,
-  time: number,
+  definition: Definition,
+  series: Series,
+  plan: SeriesReset,
+  index: number,
 ): void {
-  const areFirst = before.ranges.length === 0 && next.ranges.length > 0;
-  if (!areFirst || !isSkipping(state.restore()) || !hasExpired(before, todayOf(before, time))) return;
-  const series = state.series(next.prefix, "", "");
-  if (series !== undefined) state.putSeries(Object.assign(series, { restoredIndex: 0 }));
+  if (!plan.newEpoch || plan.isNewSeries || !isSkipping(state.restore())) return;
+  markRestored(series, series.current + 1, index);
+  passSkipPoints(state, definition, definition.maximum, index);
 }
 
 /** What a series skips at its next draw. Until then it reuses no released number, since a lost draw may have taken that. */
@@ -88,12 +85,25 @@ interface Unknown {
   readonly distance: number;
 }
 
+const NOTHING_LOST: Unknown = { highest: NO_FLOOR, distance: 0 };
+
 /** What these restores may have lost of a sequence; undefined if they lost nothing. */
 function lostIn(skips: readonly RestoreSkip[], prefix: string): Unknown | undefined {
   if (skips.length === 0) return undefined;
   const highest = Math.max(...skips.map(({ lost }) => lost.find((one) => one.prefix === prefix)?.counter ?? NO_FLOOR));
   const distance = totalDistance({ skips });
   return distance === 0 && highest === NO_FLOOR ? undefined : { highest, distance };
+}
+
+/** Whether the series has yet to skip for a restore that may have lost some of its numbers. */
+export function owesRestoreSkip(state: SequenceState, prefix: string, series: Series | undefined): boolean {
+  return lostIn(owedSkips(state, series), prefix) !== undefined;
+}
+
+/** Whether a change of its ranges has left the sequence something to skip at a counter from `first` to `last`. */
+export function skipsWithin(state: SequenceState, definition: Definition, first: number, last: number): boolean {
+  const hasPoint = skipPoints(state, definition).some((point) => point >= first && point <= last);
+  return hasPoint && owesRestoreSkip(state, definition.prefix, undefined);
 }
 
 /** Plans the slots that the next draw skips: the rest of an unfinished import, a restore's safety distance, or both. */
@@ -107,16 +117,25 @@ export function skipBeforeDraw(
 ): PendingSkip | undefined {
   const { prefix, step } = definition;
   const end = openEnd(state, prefix, place, series);
-  const lost = lostIn(owedSkips(state, series), prefix);
-  if (lost === undefined && end === NO_FLOOR) return undefined;
+  const restore = state.restore();
+  if (end === NO_FLOOR && !isSkipping(restore)) return undefined;
   const first = nextCounter(definition, series?.current, floor);
   // With the slots 10, 20 and 30, a list that ends at 15 takes 20 too. Otherwise 10 and 20 could form a run that hides 15.
   const listed = end === NO_FLOOR ? end : end + step - 1;
-  if (lost !== undefined) {
-    // If a list ends at 500, a lost draw skipped to 501. So the distance begins there.
-    return skipPast("restore", definition, first, { ...lost, highest: Math.max(lost.highest, listed) }, time);
+  // If a list ends at 500, a lost draw skipped to 501. So the distance begins there.
+  const past = (cause: PendingSkip["cause"], { highest, distance }: Unknown) =>
+    skipPast(cause, definition, first, { highest: Math.max(highest, listed), distance }, time);
+
+  const owed = lostIn(owedSkips(state, series), prefix);
+  const skip = owed === undefined ? past("import", NOTHING_LOST) : past("restore", owed);
+  const next = nextCounter(definition, skip.range?.last ?? series?.current, floor);
+  const point = next === undefined ? undefined : reachedSkipPoint(state, definition, next, time);
+  if (point !== undefined) {
+    // Any of the restores may have lost the change. This skip replaces the owed one, and goes at least as far.
+    const lost = lostIn(restore?.skips ?? NO_SKIPS, prefix);
+    if (lost !== undefined) return past("restore", { ...lost, highest: Math.max(lost.highest, point - 1) });
   }
-  const skip = skipPast("import", definition, first, { highest: listed, distance: 0 }, time);
+  if (skip.cause === "restore") return skip;
   const noted = endOf(state, { ...place, prefix }, series);
   return skip.range && { ...skip, range: { ...skip.range, ...(noted?.note && { end: noted }) } };
 }
@@ -137,9 +156,26 @@ function skipPast(
   return { cause, slots, range: fitting === 0 ? undefined : { first, last: first + (fitting - 1) * step, cause } };
 }
 
-/** Checks the invariant for a draw that has done its skip, and whose new numbers begin at `first`. */
-export function assertSkipped(state: SequenceState, series: Series, first: number): void {
+/**
+ * Records that a draw has skipped for the restores.
+ * @param skipped the first slot that it passed
+ * @param drawn its first number
+ */
+export function settleRestoreSkip(
+  state: SequenceState,
+  definition: Definition,
+  series: Series,
+  { skipped, drawn, index }: { readonly skipped: number; readonly drawn: number; readonly index: number },
+): void {
+  // A second skip must not move `firstAfterRestore`. If a retry got 21 before it, a list with 21 still shows a duplicate.
+  if (owesRestoreSkip(state, series.prefix, series)) markRestored(series, skipped, index);
+  passSkipPoints(state, definition, drawn, index);
+}
+
+/** Checks the invariant for a draw that has done its skip, and takes these new numbers. */
+export function assertSkipped(state: SequenceState, definition: Definition, series: Series, fresh: NumberRange): void {
   const { prefix } = series;
-  invariant(lostIn(owedSkips(state, series), prefix) === undefined, "a series must skip for a restore before it draws");
-  invariant(first > openEnd(state, prefix, series, series), "a draw must pass the end of an unfinished import");
+  invariant(!owesRestoreSkip(state, prefix, series), "a series must skip for a restore before it draws");
+  invariant(!skipsWithin(state, definition, 0, fresh.first), "a draw must skip at each point that it has reached");
+  invariant(fresh.first > openEnd(state, prefix, series, series), "a draw must pass the end of an unfinished import");
 }

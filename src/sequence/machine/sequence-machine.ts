@@ -12,7 +12,8 @@ import type {
 } from "../../raft/machine.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
-import { isSkipping, totalDistance } from "../draws/skips.js";
+import { isSkipping } from "../draws/since-restore.js";
+import { totalDistance } from "../draws/skips.js";
 import { NumberRenderers } from "../format/render.js";
 import { rulesAt } from "../levels.js";
 import { keylessRefusal, keyRefusal } from "../state/api-keys.js";

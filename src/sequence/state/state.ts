@@ -47,6 +47,16 @@ export interface RestoreSkip {
   readonly lost: readonly LostCounter[];
 }
 
+/** What happened to a series since a restore, while the cluster was skipping. */
+export interface SinceRestore {
+  /** The entry that wrote it. */
+  readonly index: number;
+  /** The counters from which it skips the safety distance again (draws/skip-points.ts). Ascending, at most one per range. */
+  readonly skipPoints: readonly number[];
+  /** An entry that imported into it; 0 if none did. */
+  readonly importedIndex: number;
+}
+
 export interface LostCounter {
   readonly prefix: string;
   readonly counter: number;
@@ -144,6 +154,9 @@ export interface SequenceState {
   /** undefined if the cluster was never restored. */
   restore(): Restore | undefined;
   putRestore(restore: Restore): void;
+  /** May be outdated: read it through draws/since-restore.ts. */
+  sinceRestore(series: Pick<Series, "prefix" | "period" | "scopeKey">): SinceRestore | undefined;
+  putSinceRestore(series: Pick<Series, "prefix" | "period" | "scopeKey">, value: SinceRestore): void;
 
   /** Indexes the entry in the sequence's audit trail. */
   indexAudit(prefix: string, index: number): void;

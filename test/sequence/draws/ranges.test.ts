@@ -169,22 +169,6 @@ t.test("a restore's safety distance counts the granted numbers that haven't expi
   t.match(await gaps(world), [/^7-10 safety distance/, /^21-30 safety distance/, /^501-505 safety distance/]);
 });
 
-t.test("a first list that follows an expired range skips a restore's safety distance again", async (t) => {
-  const firstAfterRestore = (validUntil: string) => {
-    const world = new World();
-    world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 200, validUntil });
-    world.drawn(batch("FE", 10));
-    world.time += DAY_MS;
-    const skip = { since: world.index + 1, distance: 20, lost: [] };
-    world.reset("FE", 130, { mayBeIssued: true });
-    world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "restored" });
-    world.configured("FE", { ranges: [range(101, 200, validUntil), SECOND] });
-    return world.number("FE");
-  };
-  t.equal(firstAfterRestore("2026-11-20"), "FE521", "the lost data may have had the list, and drawn from 501 on");
-  t.equal(firstAfterRestore("2026-11-21"), "FE131");
-});
-
 t.test("a status counts the next range after the used-up one has been dropped", async (t) => {
   const next = range(501, 600, "2027-06-30");
   const world = withRanges([range(101, 200, "2027-06-30"), next], { profile: "granted" });

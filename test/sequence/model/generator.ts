@@ -281,7 +281,7 @@ export const CLUSTER_STEPS = {
 const STEPS: Readonly<Record<string, StepKind<unknown>>> = { ...SEQUENCE_STEPS, ...CLUSTER_STEPS };
 
 /** Only the lives with tenants have these. */
-const TENANT_STEPS = {
+export const TENANT_STEPS = {
   shareWith: kind(6, { change: pick(...SHARING), which: pick(0, 0, 1) }, ({ change, which }, fields, scene) =>
     configureOf({ change, ifAbsent: false, version: "any" }, { ...fields, prefix: which }, scene),
   ),

@@ -11,7 +11,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
 import type { QueryKind } from "../../../src/sequence/query.js";
 import { configure, NOBODY, World } from "../world.js";
-import { type CommandStep, type Life, type Scene, type Step, toCommand } from "./generator.js";
+import { type CommandStep, type Scene, type Step, toCommand } from "./generator.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL, type Sequence } from "./ledger/books.js";
 import { judge, restoreBooks } from "./ledger/commands.js";
 import { judgeReconciliation } from "./ledger/lists.js";
@@ -20,6 +20,8 @@ import { QUERY_JUDGES } from "./ledger/queries.js";
 import type { Folio } from "./ledger/reader.js";
 import { describe, numbersIn } from "./observe.js";
 import { type Request, type RestDriver, toRequest } from "./rest.js";
+import type { RestoreLife } from "./restore-lives.js";
+import { type Disaster, lossSince, RestoreProcedure } from "./restore-procedure.js";
 
 /** In the past, because the summary decides by the real clock which reservations have expired. */
 const YEAR = 2020;
@@ -50,7 +52,7 @@ export class LifeRun {
   }
 
   /** @returns every call so far and what went wrong, if Folio and the ledger disagree or Folio throws */
-  async play({ level, usesRest, definition, skipped, steps }: Life): Promise<string | undefined> {
+  async play({ level, usesRest, definition, skipped, steps }: RestoreLife): Promise<string | undefined> {
     const { world } = this;
     world.time = Date.UTC(YEAR, 11, 31, 8);
     world.level = level;
@@ -74,13 +76,14 @@ export class LifeRun {
     }
   }
 
-  async #take(step: Step): Promise<void> {
+  async #take(step: Step | Disaster): Promise<void> {
     const { world } = this;
     const isNewest = world.level === NEWEST_LEVEL;
     const isRecent = world.level >= TENANTS_LEVEL;
     if ("fields" in step) return this.#command(step, this.#usesRest && isNewest);
     this.#applyEntry();
     await this.#predict();
+    if (step.does === "disaster") return this.#survive(step);
     if (step.does === "read") return isRecent ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
     if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isRecent && this.#backup))) return;
     this.#transcript.push(() => Object.values(step).join(" ").trim());
@@ -161,14 +164,14 @@ export class LifeRun {
     this.#backup = { world, callCount: this.books.calls.length };
   }
 
-  /** Goes back to the backup, and runs the code of `folio restore`. Without an archive, its distance is beyond every counter so far. */
-  async #restore(archiveDistance: number | undefined): Promise<void> {
+  /** Goes back to the backup, and runs the code of `folio restore`. Without an archive, its default distance is beyond every counter so far. */
+  async #restore(archiveDistance: number | undefined, chosenDistance?: number): Promise<void> {
     const { world } = this;
     const backup = this.#backup;
     if (backup === undefined) return;
     const { time } = world;
     const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
-    const distance = archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
+    const distance = chosenDistance ?? archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
     const isArchived = archiveDistance !== undefined;
     await world.flush();
     const { index, state } = backup.world;
@@ -196,6 +199,21 @@ export class LifeRun {
     await skipAhead(node as OfflineNode, world.state, { distance, known, provenance, reason: "restored", window });
     this.#backup = undefined;
     await backup.world.state.close();
+  }
+
+  /** Restores the backup without an archive, and follows the disaster page. */
+  async #survive(disaster: Disaster): Promise<void> {
+    if (this.#backup === undefined || this.world.level !== NEWEST_LEVEL) return;
+    const loss = lossSince(this.books, this.#backup.callCount);
+    await this.#restore(undefined, loss.count + disaster.margin);
+    const procedure = new RestoreProcedure(this.books, loss, (command) => {
+      this.#send(command);
+      return this.#applyEntry()[0] as CommandResult;
+    });
+    await procedure.follow(disaster, async () => {
+      await this.#predict();
+      await this.#read("pendingSkips");
+    });
   }
 
   /** Like an idle node, flushes the state and loads the store's key filter, which takes a turn per page. */

@@ -9,6 +9,7 @@ import { CHANGES, FORMATS, PROFILED, RANGE_LISTS, SHARING } from "./values.js";
 
 const LIVES = 40;
 const RANGE_LIVES = 10;
+const RESTORE_LIVES = 10;
 const FOCUSED_LIVES = 16;
 const SETTINGS_LIVES = 6;
 
@@ -49,6 +50,10 @@ t.test("histories in which the cluster's settings change match the reference mod
     await playLives({ seed: 1, count: SETTINGS_LIVES, family: "settings", shrinks: true, onLife: note }),
     undefined,
   );
+});
+
+t.test("after a restore that follows the disaster page, no listed number is issued again", async (t) => {
+  t.equal(await playLives({ seed: 1, count: RESTORE_LIVES, family: "restores", shrinks: true }), undefined);
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {

@@ -4,6 +4,11 @@ function mutant(bug: string, name: string, file: string, find: string, replace: 
   return { bug, name, patches: [{ file: `src/sequence/${file}.js`, find, replace }] };
 }
 
+/** @param inLedger makes the ledger expect the old rule too, so that only a broken promise shows the fault */
+function withoutRule(bug: string, name: string, flag: string, ...inLedger: Mutant["patches"]): Mutant {
+  return { bug, name, patches: [...mutant(bug, name, "levels", `${flag}: 13`, `${flag}: 99`).patches, ...inLedger] };
+}
+
 /** Faults that the numbering rules once had, and others that they could have. The model must find each. */
 export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -390,6 +395,32 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
     patches: [{ file: "src/admin/import/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
   },
+  // Only the lives that follow the disaster page find these.
+  mutant(
+    "disaster-advice",
+    "a rejected draw advises ending the skipping before the import",
+    "messages",
+    "add a range, or import the lost numbers and only then run",
+    "add a range, or run",
+  ),
+  mutant(
+    "disaster-unnamed",
+    "ending the skipping doesn't name a counter whose ranges were redone",
+    "machine/queries/pending-skips",
+    "|| skipsWithin(",
+    "&& skipsWithin(",
+  ),
+  withoutRule("disaster-retry", "an early retry blocks the import of a later range", "importsPastRetries", {
+    file: "test/sequence/model/ledger/imports.js",
+    find: "level < 13",
+    replace: "true",
+  }),
+  withoutRule("disaster-expiry", "a redone change of the ranges leads to lost numbers", "skipsAtChangedRanges", {
+    file: "test/sequence/model/ledger/ranges.js",
+    find: "if (books.level < 13)",
+    replace: "if (true)",
+  }),
+  withoutRule("disaster-first-range", "a counter that only a restore has moved blocks a range", "rangesIgnoreRestore"),
   // Only the lives with granted ranges find these.
   mutant(
     "range-typo",

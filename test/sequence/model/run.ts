@@ -1,10 +1,11 @@
 import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { focusedLives } from "./focused-lives.js";
-import { type Life, lives } from "./generator.js";
+import { lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 import { rangeLives } from "./range-lives.js";
 import { RestDriver } from "./rest.js";
+import { type RestoreLife, restoreLives } from "./restore-lives.js";
 import { settingsLives } from "./settings-lives.js";
 
 /** About two in three lives start at an older level, which rises in the middle. */
@@ -14,7 +15,13 @@ const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 12, 11, 
 const REST = new RestDriver();
 
 /** A new step reshuffles all lives of its family, including those in which the mutants are known to show. */
-const FAMILIES = { general: lives, focused: focusedLives, ranges: rangeLives, settings: settingsLives };
+const FAMILIES = {
+  general: lives,
+  focused: focusedLives,
+  ranges: rangeLives,
+  settings: settingsLives,
+  restores: restoreLives,
+};
 export type Family = keyof typeof FAMILIES;
 
 export interface LivesOptions {
@@ -34,7 +41,8 @@ export interface LivesOptions {
 export async function playLives(options: LivesOptions): Promise<string | undefined> {
   const { seed, count, from = 0, family = "general", shrinks, onLife } = options;
   let failure: Failure | undefined;
-  const property = fc.asyncProperty(FAMILIES[family](LEVELS), async (life) => {
+  const chosen: fc.Arbitrary<RestoreLife> = FAMILIES[family](LEVELS);
+  const property = fc.asyncProperty(chosen, async (life) => {
     failure = await findFailure(life, onLife);
     return failure === undefined;
   });
@@ -50,11 +58,11 @@ export async function playLives(options: LivesOptions): Promise<string | undefin
 }
 
 interface Failure {
-  readonly life: Life;
+  readonly life: RestoreLife;
   readonly text: string;
 }
 
-async function findFailure(life: Life, onLife?: LivesOptions["onLife"]): Promise<Failure | undefined> {
+async function findFailure(life: RestoreLife, onLife?: LivesOptions["onLife"]): Promise<Failure | undefined> {
   const run = new LifeRun(REST);
   const text = await run.play(life);
   if (text !== undefined) return { life, text };

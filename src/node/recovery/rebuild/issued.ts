@@ -4,7 +4,7 @@ import type { Command } from "../../../sequence/command.js";
 import type { NumberFormat } from "../../../sequence/definition/definition-template.js";
 import { isSameFormat } from "../../../sequence/definition/overlap-index.js";
 import type { GrantedRanges } from "../../../sequence/definition/ranges.js";
-import { isSkipping } from "../../../sequence/draws/skips.js";
+import { isSkipping } from "../../../sequence/draws/since-restore.js";
 import { decodeCommand } from "../../../sequence/machine/codec/commands.js";
 import { ALL_SERIES } from "../../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../../sequence/machine/codec/rows.js";

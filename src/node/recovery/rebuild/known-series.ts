@@ -2,11 +2,11 @@ import { RecoveryRefused } from "../../../lib/recovery-errors.js";
 import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { civilFromDays, daysFromCivil } from "../../../sequence/definition/civil-date.js";
 import type { Definition } from "../../../sequence/definition/definition.js";
-import { dayOfPeriod, periodOf } from "../../../sequence/definition/period.js";
+import { periodOf } from "../../../sequence/definition/period.js";
 import { localDate } from "../../../sequence/definition/time-zone.js";
+import { reaches } from "../../../sequence/draws/select-series.js";
 import { definitionRange, seriesRange } from "../../../sequence/machine/codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../../../sequence/machine/codec/rows.js";
-import { scopeValuesOf } from "../../../sequence/state/series-identity.js";
 
 /** Identifies one counter of a sequence, as its row key does. */
 export interface CounterName {
@@ -90,13 +90,6 @@ export function assertPlausible({ from, to }: Pick<Window, "from" | "to">): void
     `The newest entry is dated ${day}, more than ${DAYS_MAX} days ago ` +
       "according to this machine's clock. Correct the clock first.",
   );
-}
-
-/** Whether the definition has a series with this period and scope. */
-export function reaches(definition: Definition, period: string, scopeKey: string): boolean {
-  const isPeriod =
-    definition.resetRule === "never" ? period === "" : period !== "" && dayOfPeriod(period, definition) !== undefined;
-  return isPeriod && scopeValuesOf(definition.scope, scopeKey) !== undefined;
 }
 
 /** The periods that contain today or a day of the window, in the definition's time zone. */

@@ -8,6 +8,7 @@ import { countUngranted } from "../../../sequence/definition/ranges.js";
 import { localDate } from "../../../sequence/definition/time-zone.js";
 import { openEnd } from "../../../sequence/draws/list-ends.js";
 import { distanceInSlots } from "../../../sequence/draws/ranges.js";
+import { reaches } from "../../../sequence/draws/select-series.js";
 import { skipBeforeDraw } from "../../../sequence/draws/skips.js";
 import type { SequenceTables } from "../../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../../sequence/result.js";
@@ -24,14 +25,7 @@ import {
   inheritFromReplaced,
 } from "./inherited-skips.js";
 import { byPrefix, counterId, mergeReaches, type Reach, type ReplacedData, type Skipping } from "./issued.js";
-import {
-  type CandidateSeries,
-  type CounterName,
-  candidateSeries,
-  definitionsOf,
-  reaches,
-  type Window,
-} from "./known-series.js";
+import { type CandidateSeries, type CounterName, candidateSeries, definitionsOf, type Window } from "./known-series.js";
 import type { OfflineNode } from "./offline-node.js";
 
 /** The outcome of skipping one series. */

@@ -23,6 +23,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/s/prefix/period/scope | StoredSeries |
  * | m1/listed/prefix/period/scope | StoredListEnd of a series that doesn't exist yet |
  * | m1/unfinished/prefix/period/scope | StoredUnfinished: the series has a list's end, or had one when its sequence was deleted |
+ * | m1/since/prefix/period/scope | StoredSinceRestore |
  * | m1/left/prefix/period/scope/epoch/first/last/document | empty: these numbers were imported without their listed document |
  * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that a new series ended |
  * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
@@ -140,6 +141,10 @@ export function seriesKey(series: SeriesRef): string {
 
 export function listEndKey(series: SeriesRef): string {
   return `m1/listed/${seriesPath(series)}`;
+}
+
+export function sinceRestoreKey(series: SeriesRef): string {
+  return `m1/since/${seriesPath(series)}`;
 }
 
 export function unfinishedKey(series: SeriesRef): string {

@@ -38,6 +38,7 @@ import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
 import { findOtherDate } from "./other-date.js";
 import { OverlapSearch } from "./overlaps.js";
+import { listPendingSkips } from "./pending-skips.js";
 import { PeriodQueries } from "./period-report.js";
 import { SlotHistory } from "./slot-history.js";
 import { StopScan } from "./stop-scan.js";
@@ -136,6 +137,7 @@ export class SequenceQueries {
       return listTenants(this.#state, query, pause);
     },
     unfinishedImports: (query, { pause }) => listUnfinishedImports(this.#state, this.#tables, query, pause),
+    pendingSkips: (_query, reading) => listPendingSkips(this.#state, this.#tables, reading),
     keyHolders: ({ kind }) => ({ kind, holders: this.#tables.keyRing().holders }),
     document: this.#ofSequence((_, query, { rules }) => ({
       kind: "document",

@@ -87,7 +87,7 @@ function importIn(tables: SequenceTables, name: SeriesRef, asked: string | undef
   return { prefix, period, scopeKey, counter, fullNumber, isSkipped, note };
 }
 
-function daysOfSeries(definition: Definition, period: string): Days {
+export function daysOfSeries(definition: Definition, period: string): Days {
   const day = period === "" ? undefined : dayOfPeriod(period, definition);
   return day === undefined
     ? ALL_DAYS

@@ -9,6 +9,7 @@ import {
   StoredRestore,
   Segment as StoredRun,
   StoredSettings,
+  StoredSinceRestore,
   StoredSlotIndex,
   StoredUnfinished,
 } from "../../../generated/folio/sequence/v1/sequence.js";
@@ -33,7 +34,7 @@ import type { Reservation } from "../../state/reservation.js";
 import { type ListEnd, type NumberRange, newSeries, type Run, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
-import type { DefinitionListener, LastBackup, Restore, SequenceState } from "../../state/state.js";
+import type { DefinitionListener, LastBackup, Restore, SequenceState, SinceRestore } from "../../state/state.js";
 import { tenantOf } from "../../tenants.js";
 import { decodeClock, encodeClock } from "../codec/clock.js";
 import {
@@ -64,6 +65,7 @@ import {
   runKey,
   SETTINGS_KEY,
   type SeriesRef,
+  sinceRestoreKey,
   slotKey,
   suspensionKey,
   unfinishedKey,
@@ -486,6 +488,16 @@ export class SequenceTables implements SequenceState {
     const skips = restore.skips.map((skip) => ({ ...skip, lost: [...skip.lost] }));
     const stored = { ...restore, predecessors: [...restore.predecessors], skips, ends: [...restore.ends] };
     this.#state.put(RESTORE_KEY, StoredRestore.encode(stored).finish());
+  }
+
+  sinceRestore(series: SeriesRef): SinceRestore | undefined {
+    const bytes = this.#state.get(sinceRestoreKey(series));
+    return bytes && StoredSinceRestore.decode(bytes);
+  }
+
+  putSinceRestore(series: SeriesRef, value: SinceRestore): void {
+    const stored = { ...value, skipPoints: [...value.skipPoints] };
+    this.#state.put(sinceRestoreKey(series), StoredSinceRestore.encode(stored).finish());
   }
 
   putLastBackup(backup: LastBackup): void {

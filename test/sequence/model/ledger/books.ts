@@ -182,6 +182,10 @@ export interface Sequence {
   readonly listEnds: Map<string, ListEnd>;
   /** The list entries that were imported without their document, which had drawn meanwhile. */
   readonly leftOut: Set<string>;
+  /** The counters at which a change of its ranges makes it skip the safety distance again. */
+  skipPoints: number[];
+  /** The counters that have had an import since the last restore, by period and scope. */
+  readonly importedSinceRestore: Set<string>;
   /** Every epoch of every counter, oldest first. */
   readonly epochs: Series[];
   /** Every use of every number, oldest first. */
@@ -281,6 +285,7 @@ export class Books {
   readonly lostTexts = new Set<string>();
   /** What each restore has left for the counters that it didn't advance. */
   skips: NoteRestore["skip"][] = [];
+  restoreTime = 0;
   /** The suspended tenants, each with its colon. */
   readonly suspended = new Set<string>();
   /** The callers that have an API key. */
@@ -317,6 +322,8 @@ export class Books {
       series: new Map(),
       listEnds: new Map(),
       leftOut: new Set(),
+      skipPoints: [],
+      importedSinceRestore: new Set(),
       epochs: [],
       holdings: [],
       closedDays: new Map(),

@@ -82,12 +82,16 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
     }),
   noteRestore: (books, call) => {
     const { skip } = call.command;
-    if (books.wasAccepted(call, {}) && skip.distance + skip.lost.length > 0) books.skips.push(skip);
+    books.restoreTime = call.time;
+    if (!books.wasAccepted(call, {}) || skip.distance + skip.lost.length === 0) return;
+    books.skips.push(skip);
+    for (const sequence of books.living) sequence.importedSinceRestore.clear();
   },
   endSkipping: (books, call) => {
     books.wasAccepted(call, {});
     expectSame(call, "was skipping", "wasSkipping" in call.result && call.result.wasSkipping, books.skips.length > 0);
     books.skips = [];
+    for (const sequence of books.living) sequence.skipPoints = [];
     books.lostTexts.clear();
   },
 };
@@ -220,6 +224,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   for (const form of sequence.forms.slice(0, -1)) form.isSuperseded ||= isNewSeries;
   sequence.wasForced ||= repeats;
   if (repeats) books.lostTexts.clear();
+  if (repeats) sequence.skipPoints = [];
   if (startsOver) series = Object.assign(startSeries(sequence, target), { guard: newValue, floor: sequence.floor });
   else moveCounter(books, call, series, { oldValue, skipped, days });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);

@@ -23,7 +23,7 @@ import {
   spellingOf,
   tenantPart,
 } from "./formats.js";
-import { rangeListReasons, withSpan } from "./ranges.js";
+import { issuedBeforeDistance, rangeListReasons, skipAgainAfterChange, withSpan } from "./ranges.js";
 
 /** The template and `padding` always agree on the counter's width. */
 export function changeSettings(before: Settings, { zoneTransitions: _, ...change }: Configure["change"]): Settings {
@@ -111,7 +111,12 @@ function highestInUse(books: Books, sequence: Sequence, next: Settings): number 
   changeForm(changed, next, books.level);
   const forms = changed.forms.filter((form) => !form.isSuperseded || form === changed.forms.at(-1));
   const guard = sequence.series.get("/")?.guard ?? -1;
-  return Math.min(sequence.highest, Math.max(guard, changed.floor.counter, ...forms.map(({ highest }) => highest)));
+  const issued = issuedBeforeDistance(books, sequence, next) ?? sequence.highest;
+  return Math.min(
+    sequence.highest,
+    Math.max(issued, changed.floor.counter),
+    Math.max(guard, changed.floor.counter, ...forms.map(({ highest }) => highest)),
+  );
 }
 
 export function configureReasons(books: Books, command: Configure): Reasons {
@@ -135,7 +140,7 @@ export function configureReasons(books: Books, command: Configure): Reasons {
       command.keepsDeleted === true && books.level >= 11 && existing === undefined && books.history(prefix).length > 0,
     "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
     "CONFLICT: the maximum is below an issued number": next.maximum < highestInUse(books, sequence, next),
-    ...rangeListReasons(sequence, next, change),
+    ...rangeListReasons(books, sequence, next, change),
     "CONFLICT: the format could repeat a number": mayRepeatText(sequence, next),
   };
 }
@@ -164,10 +169,7 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   if (!isChanged) return;
   changeForm(sequence, next, call.level);
   if (next.step !== before.step) for (const series of sequence.series.values()) series.hasKnownGaps = false;
-  const only = sequence.series.get("/");
-  const hadExpired = before.validUntil !== "" && before.validUntil < dateAt(books.time, before.timeZone);
-  const isFirstList = before.ranges.length === 0 && next.ranges.length > 0;
-  if (only && isFirstList && hadExpired && books.skips.length > 0) only.restoredIndex = 0;
+  if (books.skips.length > 0) skipAgainAfterChange(books, sequence, next);
   sequence.settings = next;
   sequence.isDefined = true;
   sequence.hasChosenZone ||= choosesZone;

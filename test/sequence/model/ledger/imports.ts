@@ -51,7 +51,7 @@ export function planImport(books: Books, given: Import) {
   const listed = countersFrom(command.first, command.count, settings.step);
   const added = listed.filter((counter) => !series?.slots.has(counter));
   const known = listed.flatMap((counter) => series?.slots.get(counter) ?? []);
-  const order = orderReasons(target, listed, added);
+  const order = orderReasons(books, target, listed, added);
   const must: Reasons = {
     ...malformedReasons(command),
     "NOT_FOUND: there is no such sequence": !books.existsOrIsCopied(prefix),
@@ -108,6 +108,11 @@ function drawnMeanwhile(books: Books, command: Import, target: Target) {
   return isListed && run.at(-1)?.counter === last ? undefined : document.holdings[0];
 }
 
+/** A list ends at Folio's last draw, except after a restore. */
+function isDrawing({ level, skips }: Books, series: Series | undefined): boolean {
+  return series?.hasDrawn === true && series.current === series.runEnd && (level < 13 || skips.length === 0);
+}
+
 function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count, documentRef }: Import): string {
   return [period, scopeKey, epoch, first, first + (count - 1) * sequence.settings.step, documentRef.trim()].join("/");
 }
@@ -131,8 +136,7 @@ function noteEnds(books: Books, call: Call<Import>): void {
       !profileAllowsNumbers(prefix, settings, target, [counter]) ||
       (isHard(days.first) && isHard(days.last) && datesOf(days).every(isHard));
     const earlier = listEndOf(target);
-    const isDrawing = series?.hasDrawn === true && series.current === series.runEnd;
-    if (isInvalid || isDrawing || counter <= (series?.guard ?? -1)) continue;
+    if (isInvalid || isDrawing(books, series) || counter <= (series?.guard ?? -1)) continue;
     const isLower = earlier !== undefined && counter <= earlier.counter;
     if (isLower && call.level < 12) continue;
     const form = sequence.forms.at(-1) as Form;
@@ -202,6 +206,7 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   const counters = result.repeated ? [] : call.numbers.map(({ counter }) => counter);
   expectSame(call, "new counters", counters, added);
   expectSame(call, "the number drawn meanwhile", result.drawnNumber, drawn?.text);
+  if (call.level >= 13) target.sequence.importedSinceRestore.add(`${target.period}/${target.scopeKey}`);
   if (result.repeated) return;
   const end = listEndOf(target);
   const last = command.first + (command.count - 1) * target.sequence.settings.step;
@@ -287,7 +292,7 @@ function holderReasons(books: Books, { prefix, documentRef, count }: Import, kno
 }
 
 /** Why new numbers can't join their series: beyond its counter, or in its gaps. */
-function orderReasons(target: Target, listed: readonly number[], added: readonly number[]) {
+function orderReasons(books: Books, target: Target, listed: readonly number[], added: readonly number[]) {
   const { sequence, series, guard, floor, days } = target;
   const reached = series?.current ?? -1;
   const beyond = added.filter((counter) => counter > reached);
@@ -300,8 +305,7 @@ function orderReasons(target: Target, listed: readonly number[], added: readonly
     .flatMap((counter) => countersBetween(counter - step + 1, counter - 1))
     .map((counter) => series && gapDate(series, counter));
   const must: Reasons = {
-    "CONFLICT: Folio has drawn the numbers before them":
-      beyond.length > 0 && series?.hasDrawn === true && reached === series.runEnd,
+    "CONFLICT: Folio has drawn the numbers before them": beyond.length > 0 && isDrawing(books, series),
     "CONFLICT: another counter may have issued them":
       beyond.some((counter) => counter <= guard) || fills.some((counter) => counter <= floor),
     "CONFLICT: they fill a gap of a hard-closed day": [...dates, ...spanned].some(

@@ -216,14 +216,34 @@ function pendingDistance(books: Books, target: Target): number | undefined {
   return restoreDistance(books, target) ?? (listed > 0 ? listed : undefined);
 }
 
+/** The distance from a point that the draw reaches, or else the one that the series owes. */
 function restoreDistance(books: Books, target: Target): number | undefined {
-  const { prefix, settings } = target.sequence;
+  const { sequence } = target;
+  const { settings } = sequence;
+  const owed = owedDistance(books, target);
+  const next = Math.max(nextCounter(target) + (owed ?? 0), listReach(target) + 1);
+  const { maximum = -1 } = rangeOf(settings, firstUsable(settings, next, [books.today(sequence)])) ?? {};
+  const point = sequence.skipPoints.find((one) => one <= maximum);
+  return point === undefined ? owed : distanceAfter(books, target, books.skips, point - 1);
+}
+
+export function owedDistance(books: Books, target: Target): number | undefined {
   const skips = books.skips.filter(({ since }) => since > (target.series?.restoredIndex ?? 0));
+  return distanceAfter(books, target, skips, -1);
+}
+
+/** The points at which the restores have anything to skip. */
+export function activeSkipPoints(books: Books, target: Target): readonly number[] {
+  return distanceAfter(books, target, books.skips, -1) === undefined ? [] : target.sequence.skipPoints;
+}
+
+function distanceAfter(books: Books, target: Target, skips: Books["skips"], counter: number): number | undefined {
+  const { prefix, settings } = target.sequence;
   const distance = skips.reduce((sum, skip) => sum + skip.distance, 0);
   const lost = skips.flatMap((skip) => skip.lost.flatMap((item) => (item.prefix === prefix ? item.counter : [])));
   if (distance + lost.length === 0) return undefined;
   const next = nextCounter(target);
-  const known = countersBetween(next, Math.max(listReach(target), ...lost), settings.step).length;
+  const known = countersBetween(next, Math.max(listReach(target), counter, ...lost), settings.step).length;
   return known + countersForDistance(settings, next + known, distance, books.today(target.sequence));
 }
 
@@ -265,11 +285,13 @@ export function issueNext(
   const { ranges, step } = target.sequence.settings;
   const skipped = countersFrom(next, ranges.length > 0 ? Math.max(0, (fresh[0] ?? 0) - next) : (distance ?? 0), step);
   const isRestored = restoreDistance(books, target) !== undefined;
+  const wasOwed = owedDistance(books, target) !== undefined;
+  if (isRestored) target.sequence.skipPoints = target.sequence.skipPoints.filter((point) => point > (fresh[0] ?? 0));
   if (isRestored) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
   const { series, holdings } = enterNumbers(books, call, target, initial);
   skipCounters(series, skipped);
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
-  if (isRestored) noteRestored(series, call, next);
+  if (wasOwed) noteRestored(series, call, next);
   const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   const { memory } = series;

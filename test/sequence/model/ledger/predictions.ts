@@ -5,7 +5,15 @@ import type { NextRefusal } from "../../../../src/sequence/query.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { daysBetween } from "./calendar.js";
 import { lacksCentury, lacksScope, NO_SCOPE, numberFormat, profileAllowsNumbers, tenantPart } from "./formats.js";
-import { drawReasons, findTarget, firstAbove, isReuseOpen, nextCounters, type Target } from "./numbers.js";
+import {
+  activeSkipPoints,
+  drawReasons,
+  findTarget,
+  firstAbove,
+  isReuseOpen,
+  nextCounters,
+  type Target,
+} from "./numbers.js";
 import { countUsable, firstUsable, isGrantedOn, rangeOf } from "./ranges.js";
 import { type Folio, read } from "./reader.js";
 
@@ -33,6 +41,8 @@ function upcoming(books: Books, { prefix, settings }: Sequence, scope: ScopeValu
   while (last !== undefined && accepted.length < most) {
     last = firstUsable(settings, last + 1, [target.date]);
     if (!isGrantedOn(settings, last, target.date)) break;
+    const { maximum = 0 } = rangeOf(settings, last) ?? {};
+    if (activeSkipPoints(books, target).some((point) => point > (accepted[0] ?? 0) && point <= maximum)) break;
     accepted.push(last);
   }
   return {

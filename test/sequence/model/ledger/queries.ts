@@ -15,6 +15,7 @@ import {
 import { lacksCentury, lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
 import { planImport } from "./imports.js";
 import { textsOf } from "./numbers.js";
+import { judgePendingSkips } from "./pending-skips.js";
 import { judgePreview, judgeStatus, judgeStops } from "./predictions.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
@@ -55,6 +56,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   export: judgeExport,
   checkpoints: judgeCheckpoints,
   unfinishedImports: judgeUnfinishedImports,
+  pendingSkips: judgePendingSkips,
   keyHolders: async (books, folio) => {
     const { holders } = await read(folio, { kind: "keyHolders" });
     const names = holders.map(({ name }) => name);

@@ -1,6 +1,7 @@
 /** Granted ranges (docs/ranges.md). Every counter is looked at on its own. */
 import type { Configure } from "../../../../src/sequence/command.js";
-import type { Reasons, Sequence, Series, Settings } from "./books.js";
+import type { Books, Reasons, Sequence, Series, Settings } from "./books.js";
+import { dateAt } from "./calendar.js";
 import { forbidsGaps } from "./formats.js";
 
 type Range = Settings["ranges"][number];
@@ -78,7 +79,12 @@ export function withSpan(settings: Settings): Settings {
   };
 }
 
-export function rangeListReasons(sequence: Sequence, next: Settings, change: Configure["change"]): Reasons {
+export function rangeListReasons(
+  books: Books,
+  sequence: Sequence,
+  next: Settings,
+  change: Configure["change"],
+): Reasons {
   const { ranges } = next;
   if (ranges.length === 0) return {};
   const before = sequence.settings;
@@ -98,6 +104,43 @@ export function rangeListReasons(sequence: Sequence, next: Settings, change: Con
     "VALIDATION_ERROR: ranges need one counter": next.step > 1 || next.resetRule !== "never" || next.scope !== "global",
     "VALIDATION_ERROR: a gapless profile has no ranges": forbidsGaps(next),
     "CONFLICT: the range in use would end below the counter":
-      inUse !== undefined && !isGranted(next, current) && !(current === inUse.maximum && isDropped),
+      issuedBeforeDistance(books, sequence, next) === undefined &&
+      inUse !== undefined &&
+      !isGranted(next, current) &&
+      !(current === inUse.maximum && isDropped),
   };
+}
+
+/** If nothing has moved the counter since a restore did, new ranges only need to reach this number. */
+export function issuedBeforeDistance(books: Books, sequence: Sequence, next: Settings): number | undefined {
+  const series = sequence.series.get("/");
+  if (books.level < 13 || next.ranges.length === 0 || series === undefined) return undefined;
+  const { current, guard, slots, firstAfterRestore } = series;
+  if (current !== guard || guard < firstAfterRestore || slots.has(guard)) return undefined;
+  return Math.max(sequence.listEnds.get("/")?.counter ?? -1, ...slots.keys());
+}
+
+/** While the cluster skips, a range that is new or comes sooner begins with the distance. */
+export function skipAgainAfterChange(books: Books, sequence: Sequence, next: Settings): void {
+  const before = sequence.settings;
+  const series = sequence.series.get("/");
+  if (JSON.stringify(before.ranges) === JSON.stringify(next.ranges)) return;
+  if (books.level < 13) {
+    if (series && before.ranges.length === 0 && isExpired(before, books.today(sequence))) series.restoredIndex = 0;
+    return;
+  }
+  const lastBefore = ({ ranges, timeZone }: Settings, start: number, time: number) =>
+    ranges.findLast((range) => range.start < start && !isExpired(range, dateAt(time, timeZone)))?.maximum ?? -1;
+  const firstLost = series === undefined ? before.start : books.skips.length > 1 ? -1 : firstSkippedByRestore(series);
+  sequence.skipPoints = next.ranges.flatMap(({ start, maximum }) => {
+    const isNew = before.ranges.every((range) => range.start !== start);
+    const isSooner = lastBefore(next, start, books.time) < lastBefore(before, start, books.restoreTime);
+    const earlier = sequence.skipPoints.findLast((point) => start <= point && point <= maximum);
+    return earlier ?? ((isNew || isSooner) && start > firstLost ? start : []);
+  });
+}
+
+function firstSkippedByRestore({ firstAfterRestore, passed }: Series): number {
+  if (firstAfterRestore === 1) return passed.length === 0 ? 0 : Math.min(...passed.map(({ first }) => first));
+  return Number.isFinite(firstAfterRestore) ? firstAfterRestore : -1;
 }

@@ -884,6 +884,16 @@ export interface StoredSeries {
   listEnd: ListEnd | undefined;
 }
 
+/** Level 13: what happened to a series since a restore, while the cluster was skipping. */
+export interface StoredSinceRestore {
+  /** The entry that wrote this row. */
+  index: number;
+  /** The counters from which it skips the safety distance again, ascending. */
+  skipPoints: number[];
+  /** An entry that imported into it; 0 if none did. */
+  importedIndex: number;
+}
+
 /** Where the list of an unfinished import ends in a series. */
 export interface ListEnd {
   counter: number;
@@ -8702,6 +8712,88 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.listEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredSinceRestore(): StoredSinceRestore {
+  return { index: 0, skipPoints: [], importedIndex: 0 };
+}
+
+export const StoredSinceRestore: MessageFns<StoredSinceRestore> = {
+  encode(message: StoredSinceRestore, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.skipPoints.length !== 0) {
+      writer.uint32(18).fork();
+      for (const v of message.skipPoints) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    if (message.importedIndex !== 0) {
+      writer.uint32(24).uint64(message.importedIndex);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredSinceRestore {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredSinceRestore();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag === 16) {
+              message.skipPoints.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 18) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.skipPoints.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.importedIndex = longToNumber(reader.uint64());
             continue;
           }
         }

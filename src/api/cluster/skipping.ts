@@ -1,0 +1,67 @@
+import { Type } from "typebox";
+import type { Found } from "../../sequence/query.js";
+import { defineEndpoint } from "../endpoint/endpoint.js";
+import { reasonField } from "../schema/fields.js";
+import { authorProperties } from "../schema/requests.js";
+
+const pendingProperties = {
+  counters: Type.Array(
+    Type.Object({
+      prefix: Type.String(),
+      period: Type.String(),
+      scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+    }),
+    {
+      description:
+        "The existing counters that haven't skipped yet, and have had no import since the restore. " +
+        "Without the skipping, they can repeat lost numbers",
+    },
+  ),
+  more: Type.Boolean({
+    description: "There may be others: the search ends after 1000 of them, or 200 000 sequences and counters",
+  }),
+};
+
+function pendingJson({ counters, isMore }: Found<"pendingSkips">) {
+  return {
+    counters: counters.map(({ prefix, period, scopeKey }) => ({ prefix, period, scope_key: scopeKey })),
+    more: isMore,
+  };
+}
+
+export const GET_SKIPPING = defineEndpoint({
+  name: "getSkipping",
+  route: "GET /cluster/skipping",
+  access: "administrator",
+  tag: "administration",
+  summary: "List the counters that could repeat numbers if the skipping after a restore ended now",
+  request: {},
+  response: Type.Object({ skipping: Type.Boolean(), ...pendingProperties }),
+  example: { response: { skipping: true, counters: [{ prefix: "INV", period: "2026", scope_key: "" }], more: false } },
+  handler: async (_request, { backend, readOptions }) => {
+    const { answer } = await backend.query({ kind: "pendingSkips" }, "linearizable", readOptions);
+    return { skipping: answer.isSkipping, ...pendingJson(answer) };
+  },
+});
+
+const ENDED = "new sequences, sites and periods no longer skip the safety distance";
+
+export const END_SKIPPING = defineEndpoint({
+  name: "endSkipping",
+  route: "POST /cluster/end-skipping",
+  access: "administrator",
+  tag: "administration",
+  summary: "Turn off a restore's safety distance, once the lost numbers are imported",
+  request: { reason: reasonField, ...authorProperties },
+  response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean(), ...pendingProperties }),
+  example: {
+    request: { reason: "all lists are imported" },
+    response: { message: ENDED, was_skipping: true, counters: [], more: false },
+  },
+  handler: async ({ reason }, { backend, propose, readOptions }) => {
+    const { answer } = await backend.query({ kind: "pendingSkips" }, "linearizable", readOptions);
+    const { wasSkipping } = await propose({ kind: "endSkipping", reason }, "skippingEnded");
+    const message = wasSkipping ? ENDED : "no numbers were being skipped";
+    return { message, was_skipping: wasSkipping, ...pendingJson(answer) };
+  },
+});

@@ -1,0 +1,70 @@
+import { Command } from "commander";
+import { type Api, isUnsupported } from "../../admin/calls.js";
+import type { Body } from "../../admin/responses.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { isInteractive, requireYes } from "../base/prompt.js";
+import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { writeLine, writeRecord } from "../output/output.js";
+
+interface EndSkippingOptions extends ConnectionOptions {
+  readonly reason: string;
+  readonly clientId?: string;
+  readonly yes?: true;
+}
+
+/** Older nodes report neither field. */
+type Pending = Partial<Pick<Body<"getSkipping">, "counters" | "more">>;
+
+export function endSkippingCommand(): Command {
+  const command = new Command("end-skipping")
+    .description(
+      "after a restore and the import of its lost numbers, stop skipping the safety distance (administrators)",
+    )
+    .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
+    .option("--yes", "don't ask about counters that could repeat numbers; scripts are never asked")
+    .option("--client-id <text>", "the client id to record in the audit trail");
+  return addServerOptions(command, [
+    "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
+  ]).action(async ({ reason, clientId, yes, ...options }: EndSkippingOptions) => {
+    const client = connect(options);
+    const accepted = isInteractive() && yes !== true ? await confirm(client) : "";
+    const body = await client.call("endSkipping", { reason, client_id: clientId });
+    const risk = body.was_skipping ? describeRisk(body) : "";
+    if (risk !== "" && risk !== accepted) process.stderr.write(`${risk}Import their lists before their next draw.\n`);
+    const { message, was_skipping } = body;
+    if (options.output === "table") writeLine(message);
+    else
+      writeRecord(
+        options.output,
+        options.output === "csv" ? { message, was_skipping } : body,
+        CSV_COLUMNS.skippingEnded,
+      );
+  });
+}
+
+/** Asks if there is a risk. @returns the risk that the operator accepted */
+async function confirm(client: Api): Promise<string> {
+  const pending = await client
+    .call("getSkipping", {})
+    .catch((error) => (isUnsupported(error) ? {} : Promise.reject(error)));
+  const risk = describeRisk(pending);
+  if (risk === "") return risk;
+  process.stderr.write(risk);
+  await requireYes("End the skipping anyway?", "nothing was changed: import their lists first, with folio import");
+  return risk;
+}
+
+/** @returns "" if no existing counter depends on the skipping */
+function describeRisk({ counters, more }: Pending): string {
+  if (counters?.length === 0 && more !== true) return "";
+  const names = counters?.map(({ prefix, period, scope_key }) => [prefix, period, scope_key].filter(Boolean).join(" "));
+  const lines = [
+    ...(names ?? ["(this node is too old to name them)"]),
+    ...(more === true ? ["(there may be more: the search reached its limit)"] : []),
+  ];
+  return (
+    "These counters haven't skipped yet, and have had no import since the restore. Without the skipping, they can repeat lost numbers:\n" +
+    lines.map((line) => `  ${escapeInvisible(line)}\n`).join("")
+  );
+}

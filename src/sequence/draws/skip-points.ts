@@ -1,0 +1,108 @@
+import type { CommandContext } from "../apply-context.js";
+import type { Definition } from "../definition/definition.js";
+import { hasExpired, rangeHolding } from "../definition/ranges.js";
+import { localDate } from "../definition/time-zone.js";
+import { NO_FLOOR } from "../state/series.js";
+import type { Restore, SequenceState } from "../state/state.js";
+import { nextRange, todayOf } from "./ranges.js";
+import { isSkipping, sinceRestore } from "./since-restore.js";
+
+// A safety distance is counted in the ranges that the backup has. The lost data may have changed them, and so made the
+// counter jump. Any change of the ranges before `folio end-skipping` may redo such a lost one. So the start of each range
+// that is new, or that the counter now reaches sooner, becomes a skip point: the draw that reaches it skips the whole
+// distance again. With a distance of 20, and a counter that the restore moved from 3 to 23:
+//
+// | the backup's ranges | the change        | lost draws may have had | the next numbers  |
+// | 1-23, 501-600       | 1-23 has expired  | 501-520                 | 521               |
+// | 1-100               | 11-100 instead    | 11-30                   | 44                |
+// | 1-25                | 501-600 is added  | 501-520                 | 24, 25, 521       |
+// | 1-25, 501-600       | 1-26 instead      | nothing above 23        | 24, 25, 26, 501   |
+//
+// In the second row, the counter is past the point, so the distance begins at the counter. In the third, the lost data may
+// have had only the new range.
+
+const NO_POINTS: readonly number[] = [];
+
+/** A sequence with ranges has only one series. */
+function onlySeries({ prefix }: Definition) {
+  return { prefix, period: "", scopeKey: "" };
+}
+
+/** The points that the counter has yet to skip at, ascending. */
+export function skipPoints(state: SequenceState, definition: Definition): readonly number[] {
+  return definition.ranges.length === 0 ? NO_POINTS : sinceRestore(state, onlySeries(definition)).skipPoints;
+}
+
+/**
+ * The lowest point in or before the range that a draw would use today; undefined if there is none.
+ * @param next the first counter that the draw wouldn't skip anyway
+ */
+export function reachedSkipPoint(
+  state: SequenceState,
+  definition: Definition,
+  next: number,
+  time: number,
+): number | undefined {
+  const [point] = skipPoints(state, definition);
+  if (point === undefined) return undefined;
+  const { maximum } = nextRange(definition, next, localDate(time, definition.zoneTransitions), time);
+  return point <= maximum ? point : undefined;
+}
+
+/** One skip settles all points up to `counter`. Otherwise ranges that are shorter than the distance would all be skipped. */
+export function passSkipPoints(state: SequenceState, definition: Definition, counter: number, index: number): void {
+  const points = skipPoints(state, definition);
+  const ahead = points.filter((point) => point > counter);
+  if (ahead.length < points.length) putSkipPoints(state, definition, ahead, index);
+}
+
+/** Call it after the ranges have changed. */
+export function addSkipPoints(
+  state: SequenceState,
+  before: Definition,
+  next: Definition,
+  { index, time }: CommandContext,
+): void {
+  const restore = state.restore();
+  if (!isSkipping(restore)) return;
+  // In each range, the highest of the earlier points stays.
+  const points = new Map(skipPoints(state, before).map((point) => [rangeHolding(next.ranges, point)?.start, point]));
+  points.delete(undefined);
+  // The restore counted a range that has only expired since.
+  const formerEnds = precedingEnds(before, restore.time);
+  const firstLost = firstLostCounter(state, restore, before);
+  for (const [start, end] of precedingEnds(next, time)) {
+    const formerEnd = formerEnds.get(start);
+    const isSooner = formerEnd === undefined || end < formerEnd;
+    if (isSooner && start > firstLost && !points.has(start)) points.set(start, start);
+  }
+  const ascending = [...points.values()].sort((a, b) => a - b);
+  putSkipPoints(state, next, ascending, index);
+}
+
+/** For the start of each range, the last unexpired number before it; NO_FLOOR if there is none. */
+function precedingEnds(definition: Definition, time: number): ReadonlyMap<number, number> {
+  const day = todayOf(definition, time);
+  const ends = new Map<number, number>();
+  let end = NO_FLOOR;
+  for (const range of definition.ranges) {
+    ends.set(range.start, end);
+    if (!hasExpired(range, day)) end = range.maximum;
+  }
+  return ends;
+}
+
+/** Where the lost draws began, or a lower counter if that is unknown. They can't have jumped to a range up to there. */
+function firstLostCounter(state: SequenceState, { skips }: Restore, { prefix, start }: Definition): number {
+  const series = state.series(prefix, "", "");
+  if (series === undefined) return start;
+  // A series only remembers the latest restore.
+  if (skips.length > 1 || series.firstAfterRestore === undefined) return NO_FLOOR;
+  // A series that the restore created has 1 there, even if it starts at 0 or at 101.
+  return series.firstAfterRestore === 1 ? (state.dates.skipped(series)[0]?.first ?? 0) : series.firstAfterRestore;
+}
+
+function putSkipPoints(state: SequenceState, definition: Definition, points: readonly number[], index: number): void {
+  const name = onlySeries(definition);
+  state.putSinceRestore(name, { ...sinceRestore(state, name), index, skipPoints: points });
+}

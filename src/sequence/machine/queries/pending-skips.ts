@@ -1,0 +1,76 @@
+import { eachRow, type StateStore } from "../../../raft/machine.js";
+import { isHardClosed } from "../../definition/closed-periods.js";
+import { periodOf } from "../../definition/period.js";
+import { localDate } from "../../definition/time-zone.js";
+import { reaches } from "../../draws/select-series.js";
+import { isSkipping, wasImportedSinceRestore } from "../../draws/since-restore.js";
+import { owesRestoreSkip, skipsWithin } from "../../draws/skips.js";
+import type { Found } from "../../query.js";
+import type { Pause } from "../audit/reader.js";
+import { definitionRange, rangeBySeries, type SeriesRef, seriesKey } from "../codec/row-keys.js";
+import { decodeDefinition, seriesOfRow } from "../codec/rows.js";
+import type { SequenceTables } from "../tables/tables.js";
+import { daysOfSeries } from "./unfinished-imports.js";
+
+const COUNTERS_MAX = 1000;
+/** Ending the skipping waits for this search, and must not miss its deadline. */
+const ROWS_MAX = 200_000;
+const ROWS_PER_SCAN = 100;
+
+/** Lists the counters that only the skipping protects: they have yet to skip, and have had no import since the restore. */
+export async function listPendingSkips(
+  state: StateStore,
+  tables: SequenceTables,
+  { now, pause }: { readonly now: number; readonly pause: Pause },
+): Promise<Found<"pendingSkips">> {
+  const kind = "pendingSkips";
+  if (!isSkipping(tables.restore())) return { kind, isSkipping: false, counters: [], isMore: false };
+  const found = new Map<string, SeriesRef>();
+  let [rows, isMore] = [0, false];
+  for await (const name of candidates(state, tables, now, pause)) {
+    if (name !== undefined && isPending(tables, name)) found.set(seriesKey(name), name);
+    isMore = found.size > COUNTERS_MAX || ++rows > ROWS_MAX;
+    if (isMore) break;
+  }
+  const counters = [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name);
+  return { kind, isSkipping: true, counters: counters.slice(0, COUNTERS_MAX), isMore };
+}
+
+/** Yields once for each row: a counter that may be pending, or undefined. Most rows tell without loading their sequence. */
+async function* candidates(state: StateStore, tables: SequenceTables, now: number, pause: Pause) {
+  // Frequently changed state only becomes rows when it is written back.
+  tables.writeBack();
+  const used = new Set<string>();
+  for await (const row of eachRow(state, { ...rangeBySeries("s", undefined), limit: ROWS_PER_SCAN }, pause)) {
+    const series = seriesOfRow(row);
+    const { prefix, period, scopeKey } = series;
+    // The row may belong to a deleted sequence.
+    if (tables.formerSequence(prefix) !== undefined && tables.series(prefix, period, scopeKey) === undefined) {
+      yield undefined;
+      continue;
+    }
+    used.add(prefix);
+    yield owesRestoreSkip(tables, prefix, series) ? { prefix, period, scopeKey } : undefined;
+  }
+  // A sequence that was defined again after the restore has no series yet. Today's stands for all that it will have.
+  for await (const { value } of eachRow(state, { ...definitionRange(""), limit: ROWS_PER_SCAN }, pause)) {
+    const definition = decodeDefinition(value);
+    const { prefix, ranges, zoneTransitions } = definition;
+    if (used.has(prefix) && ranges.length === 0) yield undefined;
+    else yield { prefix, period: periodOf(localDate(now, zoneTransitions), definition), scopeKey: "" };
+  }
+}
+
+function isPending(tables: SequenceTables, name: SeriesRef): boolean {
+  const { prefix, period, scopeKey } = name;
+  const sequence = tables.sequence(prefix);
+  if (sequence === undefined || wasImportedSinceRestore(tables, name)) return false;
+  const { definition, closings } = sequence;
+  const series = tables.series(prefix, period, scopeKey);
+  const takesNoDraws =
+    definition.tenantRequired ||
+    (series !== undefined && !reaches(definition, period, scopeKey)) ||
+    isHardClosed(closings, daysOfSeries(definition, period));
+  if (takesNoDraws) return false;
+  return owesRestoreSkip(tables, prefix, series) || skipsWithin(tables, definition, 0, definition.maximum);
+}

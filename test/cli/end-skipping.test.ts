@@ -1,0 +1,49 @@
+import t, { type Test } from "tap";
+import { batch, NOBODY, reset } from "../sequence/world.js";
+import { person } from "./harness/terminal-user.js";
+
+const END = "end-skipping --reason done";
+
+/** The backup has 101 and 102 of the range 101 to 103. The next range was lost, and has been added again. */
+async function restored(t: Test) {
+  const user = await person(t);
+  const { world, backend, script } = user;
+  world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 103 });
+  await backend.propose(batch("FE", 2));
+  const { answer } = await backend.query(
+    { kind: "audit", after: "", limit: 1, newestFirst: true, filter: {} },
+    "local",
+  );
+  const skip = { since: Number.parseInt(Object(answer).records[0].messageId, 10) + 1, distance: 20, lost: [] };
+  await backend.propose(reset("FE", 103, { mayBeIssued: true }));
+  await backend.propose(reset("INV", 20, { mayBeIssued: true }));
+  await backend.propose({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "restored" });
+  t.match(await script("config add-range FE 501 600"), { code: 0 });
+  return user;
+}
+
+t.test("at a terminal, end-skipping names the counters that could repeat numbers, and asks", async (t) => {
+  const { types, asked } = await restored(t);
+  t.match(await types(END, "n\n"), {
+    code: 2,
+    stderr: /lost numbers:\n {2}FE\nEnd the skipping anyway.*import their/s,
+  });
+  t.match((await asked("GET", "/cluster/skipping")).body, { skipping: true, counters: [{ prefix: "FE" }] });
+  t.match(await types(END, "y\n"), { code: 0 });
+  t.same((await asked("GET", "/cluster/skipping")).body, { skipping: false, counters: [], more: false });
+});
+
+t.test("a script and --yes end the skipping with a warning", async (t) => {
+  const { code, stdout, stderr } = await (await restored(t)).script(END);
+  t.match({ code, stderr }, { code: 0, stderr: / {2}FE\nImport their lists/ });
+  t.match(JSON.parse(stdout), { was_skipping: true, counters: [{ prefix: "FE" }], more: false });
+  t.match(await (await restored(t)).types(`${END} --yes`), { code: 0, stderr: / {2}FE\n/ });
+});
+
+t.test("after the import, end-skipping has nothing to ask, and no number repeats", async (t) => {
+  const { types, asked, world } = await restored(t);
+  const numbers = ["FE103", "FE501", "FE502"].map((full_number) => ({ full_number }));
+  t.match(await asked("POST", "/import/FE", { numbers, reason: "lost" }), { status: 200 });
+  t.has(await types(END), { code: 0, stderr: "" });
+  t.equal(world.number("FE"), "FE503");
+});

@@ -1,0 +1,109 @@
+import t from "tap";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { batch, configure, DAY_MS, draw, importing, NOBODY, World } from "../world.js";
+
+const range = (start: number, maximum: number, validUntil = "") => ({ start, maximum, validFrom: "", validUntil });
+const LATER = range(501, 600);
+const YESTERDAY = "2026-11-19";
+
+/** A sequence with some draws, on 20 November 2026. */
+function sequence(settings: DefinitionChange, drawn: number, level = 13) {
+  const world = new World();
+  world.level = level;
+  world.configured("FE", { template: "{SEQ}", ...settings });
+  if (drawn > 0) world.drawn(batch("FE", drawn));
+  return {
+    world,
+    /** Restores with a distance of 20, which takes the counter there. */
+    restoreTo(counter: number) {
+      const skip = { since: world.index + 1, distance: 20, lost: [] };
+      world.reset("FE", counter, { mayBeIssued: true });
+      world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "restored" });
+    },
+    end: () => world.apply({ kind: "endSkipping", provenance: NOBODY, reason: "imported" }),
+    next: (count: number) => Array.from({ length: count }, () => Number(world.number("FE"))),
+  };
+}
+
+for (const [change, before, after, expected] of [
+  ["the range in use expires", [range(1, 23), LATER], [range(1, 23, YESTERDAY), LATER], [521, 522]],
+  ["the range in use is removed", [range(1, 100), LATER], [LATER], [521]],
+  ["the range in use is shortened", [range(1, 100), LATER], [range(1, 3), LATER], [521]],
+  ["the range in use starts later", [range(1, 100)], [range(11, 100)], [44, 45]],
+  ["a range is added", [range(1, 25)], [range(1, 25), LATER], [24, 25, 521]],
+  ["short ranges are added", [range(1, 23)], [range(31, 40), range(51, 60), range(71, 80)], [71, 72]],
+  ["the range in use grows", [range(1, 25), LATER], [range(1, 26), LATER], [24, 25, 26, 501]],
+] as const) {
+  t.test(`if ${change} after a restore, the next numbers are ${expected.join(", ")}`, async (t) => {
+    const { world, restoreTo, next } = sequence({ ranges: before }, 3);
+    restoreTo(23);
+    world.configured("FE", { ranges: after });
+    await world.restart();
+    t.same(next(expected.length), expected);
+  });
+}
+
+t.test("first ranges that follow an expired sequence skip the distance again, at level 12 too", async (t) => {
+  for (const level of [12, 13]) {
+    const numbers = ["2026-11-20", "2026-11-21"].flatMap((validUntil) => {
+      const { world, restoreTo, next } = sequence({ start: 101, maximum: 200, validUntil }, 10, level);
+      world.time += DAY_MS;
+      restoreTo(130);
+      world.configured("FE", { ranges: [range(101, 200, validUntil), LATER] });
+      return next(1);
+    });
+    t.same(numbers, [521, 131]);
+  }
+});
+
+t.test("a counter that only a restore has moved accepts any first range", async (t) => {
+  const { world, restoreTo, next } = sequence({}, 0, 12);
+  restoreTo(20);
+  t.match(world.refused(configure("FE", { ranges: [LATER] })), { field: "ranges" }, "but not at level 12");
+  world.level = 13;
+  world.configured("FE", { ranges: [range(1, 10)] });
+  t.match(world.refused(draw("FE")), { code: "EXHAUSTED" }, "the counter doesn't move back");
+  world.configured("FE", { ranges: [LATER] });
+  t.same(next(1), [521]);
+  t.match(world.refused(configure("FE", { ranges: [range(701, 800)] })), { field: "ranges" }, "now it is in use");
+});
+
+t.test("an early retry doesn't block the import of a later range", async (t) => {
+  const { world, restoreTo, end } = sequence({ maximum: 22, perTenant: true }, 0, 12);
+  restoreTo(20);
+  t.equal(world.number("acme:FE", { documentRef: "order-1" }), "21");
+  world.configured("acme:FE", { ranges: [range(1, 22), LATER] });
+  const row = (first: number) =>
+    importing("acme:FE", first, { expectedVersion: 2, documentRef: `order-${first - 500}` });
+  t.match(world.refused(row(501)), { detail: /already drawn 21/ }, "it does at level 12");
+  world.level = 13;
+  t.match(world.apply(row(501)), { kind: "takenOver", drawnNumber: "21" });
+  for (const first of [502, 503]) t.match(world.apply(row(first)), { kind: "takenOver" });
+  end();
+  t.equal(world.number("acme:FE"), "504");
+  t.match(world.refused(row(510)), { detail: /already drawn 504.*reset the counter/ }, "the guard is back");
+  world.reset("acme:FE", 510);
+  t.match(world.apply(row(510)), { kind: "takenOver" }, "and its remedy works");
+});
+
+t.test("a number that was drawn between two skips still counts as a duplicate in a list", async (t) => {
+  const { world, restoreTo, next } = sequence({ ranges: [range(1, 24)] }, 3);
+  restoreTo(23);
+  world.configured("FE", { ranges: [range(1, 24), LATER] });
+  t.same(next(2), [24, 521]);
+  t.match(world.refused(importing("FE", 24, { expectedVersion: 2 })), { detail: /^24 was already drawn/ });
+});
+
+t.test("a changed range skips the distances of all restores, but none once the skipping has ended", async (t) => {
+  for (const [isEnded, expected] of [
+    [false, 541],
+    [true, 501],
+  ] as const) {
+    const { world, restoreTo, next, end } = sequence({ ranges: [range(1, 43)] }, 3);
+    restoreTo(23);
+    world.configured("FE", { ranges: [range(1, 43), LATER] });
+    if (isEnded) end();
+    restoreTo(43);
+    t.same(next(1), [expected]);
+  }
+});

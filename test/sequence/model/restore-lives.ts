@@ -1,0 +1,57 @@
+/** Lives that lose any commands, restore with a distance that only just covers the draws, and follow the disaster page. */
+import fc from "fast-check";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { CLUSTER_STEPS, commandSteps, type Life, SEQUENCE_STEPS, type Step, TENANT_STEPS } from "./generator.js";
+import { DAY_MS } from "./ledger/calendar.js";
+import type { Disaster } from "./restore-procedure.js";
+import { FORMATS, LOST_CHANGES, pick, RANGE_CHANGES, RANGE_LISTS, rarely } from "./values.js";
+
+export interface RestoreLife extends Omit<Life, "steps"> {
+  readonly steps: readonly (Step | Disaster)[];
+}
+
+const configure = (weight: number, changes: readonly DefinitionChange[]) => ({
+  ...SEQUENCE_STEPS.configure,
+  weight,
+  parameters: fc.record({ change: pick(...changes), ifAbsent: pick(false), version: pick("any" as const) }),
+});
+const upTo = (maxLength: number, step: fc.Arbitrary<Step>, minLength = 0) =>
+  fc.array(step, { minLength, maxLength, size: "max" });
+
+/** @param prefix the index of the sequence that most steps use */
+function history(prefix: number): fc.Arbitrary<RestoreLife["steps"]> {
+  const fields = { prefix: rarely(prefix, 0), key: pick(""), date: rarely<"" | "1-01-01">("", "1-01-01") };
+  const draw = fc.oneof(...commandSteps({ draw: SEQUENCE_STEPS.draw }, fields));
+  const setRanges = fc.oneof(...commandSteps({ configure: configure(1, RANGE_LISTS) }, fields));
+  const changes = configure(50, [...RANGE_LISTS, ...RANGE_CHANGES, ...LOST_CHANGES, ...FORMATS.slice(0, 4)]);
+  const any: fc.Arbitrary<Step> = fc.oneof(
+    ...commandSteps({ ...SEQUENCE_STEPS, ...CLUSTER_STEPS, ...TENANT_STEPS }, fields),
+    ...commandSteps({ configure: changes, draw: { ...SEQUENCE_STEPS.draw, weight: 70 } }, fields),
+    { weight: 6, arbitrary: fc.record({ does: pick("wait" as const), ms: pick(1000, DAY_MS) }) },
+  );
+  const ofRanges = fc.tuple(upTo(2, draw), setRanges, upTo(5, draw, 1)).map((steps) => steps.flat());
+  const disaster = fc.record({
+    does: pick("disaster" as const),
+    margin: pick(1, 1, 3, 20),
+    retries: pick(0, 0, 1, 2),
+    draws: pick(0, 1, 6),
+  });
+  return fc
+    .tuple(upTo(1, setRanges), fc.oneof(upTo(2, draw), upTo(6, any)), fc.oneof(ofRanges, upTo(14, any, 3)), disaster)
+    .map(([ranges, kept, lost, end]) => [...ranges, ...kept, { does: "raiseLevel" }, { does: "backUp" }, ...lost, end]);
+}
+
+export function restoreLives(levels: readonly number[]): fc.Arbitrary<RestoreLife> {
+  return fc.record({
+    level: pick(...levels.filter((level) => level >= 12)),
+    usesRest: pick(false),
+    definition: fc.record({
+      template: pick("{PREFIX}-{SEQ}"),
+      gapPolicy: pick("keep", "reuse"),
+      start: pick(1, 1, 0, 11),
+      perTenant: pick(true),
+    }),
+    skipped: fc.constant([]),
+    steps: fc.oneof(history(0), history(0), history(3)),
+  });
+}

@@ -1,0 +1,204 @@
+/**
+ * An operator who follows docs/operations/disasters.md and the advice of each rejection. The ledger judges every call as
+ * usual. The promises here don't depend on its idea of what is skipped: they compare texts.
+ */
+import type { Command, CommandResult, Import } from "../../../src/sequence/command.js";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import * as build from "../world.js";
+import { type Books, type Holding, insist, isValid, type Settings } from "./ledger/books.js";
+import { lacksCentury, lacksScope, numberFormat } from "./ledger/formats.js";
+import { findTarget } from "./ledger/numbers.js";
+import { rangeOf } from "./ledger/ranges.js";
+import { numbersIn } from "./observe.js";
+
+/** What the clients do around the procedure. */
+export interface Disaster {
+  readonly does: "disaster";
+  /** The safety distance is the count of lost numbers, plus this. */
+  readonly margin: number;
+  /** How many lost draws are retried before the operator begins. */
+  readonly retries: number;
+  /** How many numbers each counter draws between the redone changes and the import. */
+  readonly draws: number;
+}
+
+/** A row of the applications' lists. */
+interface Row extends Pick<Holding, "counter" | "text" | "date" | "scope"> {
+  readonly prefix: string;
+  readonly documentRef: string;
+  readonly isLost: boolean;
+}
+
+/** What the operator and the applications know. */
+export interface Loss {
+  /** The lost commands that were accepted. */
+  readonly commands: readonly Command[];
+  readonly count: number;
+  readonly rows: readonly Row[];
+  /** Each sequence's last ranges. */
+  readonly ranges: ReadonlyMap<string, Settings["ranges"]>;
+}
+
+/** @param callCount how many calls the backup has */
+export function lossSince(books: Books, callCount: number): Loss {
+  const calls = books.calls.slice(callCount).filter(({ result }) => result.kind !== "refused");
+  const wasLost = ({ drawId }: Holding) => calls.some(({ id }) => id === drawId);
+  const holdings = [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix));
+  const inUse = holdings.filter(({ series, state }) => isValid(series) && ["issued", "confirmed"].includes(state));
+  const rows = inUse.map((holding): Row => {
+    const { prefix } = holding.series.sequence;
+    const [name = ""] =
+      [...books.documents].find(([, { holdings }]) => holdings.length === 1 && holdings[0] === holding) ?? [];
+    return { ...holding, prefix, documentRef: name.slice(prefix.length + 1), isLost: wasLost(holding) };
+  });
+  return {
+    commands: calls.map(({ command }) => command),
+    count: holdings.filter(wasLost).length,
+    rows: rows.sort((a, b) => a.counter - b.counter),
+    ranges: new Map(books.living.map(({ prefix, settings }) => [prefix, settings.ranges])),
+  };
+}
+
+const provenance = { ...build.NOBODY, principal: "operator", isAdministrator: true };
+const END: Command = { kind: "endSkipping", provenance, reason: "all lists are imported" };
+const REMEDIES_MAX = 6;
+const LAST_DRAWS_MAX = 60;
+
+export class RestoreProcedure {
+  readonly #books: Books;
+  readonly #loss: Loss;
+  readonly #send: (command: Command) => CommandResult;
+
+  constructor(books: Books, loss: Loss, send: (command: Command) => CommandResult) {
+    this.#books = books;
+    this.#loss = loss;
+    this.#send = send;
+    // The distance is too short for the other lives' promise that no lost text returns at any time.
+    books.lostTexts.clear();
+  }
+
+  /** @param check judges the status, the preview and what `end-skipping` would name */
+  async follow({ retries, draws }: Disaster, check: () => Promise<void>): Promise<void> {
+    for (const retry of this.#lost("draw").slice(0, retries)) this.#send(retry);
+    for (const change of this.#lost("configure", "changeTenant", "reset", "delete")) this.#redo(change);
+    await check();
+    const covered = this.#coveredByDistance();
+    for (const row of onePerCounter(this.#loss.rows)) {
+      for (let left = draws; left > 0; left--) this.#draw(row, covered, "although its ranges were redone");
+    }
+    await check();
+    const listed = this.#loss.rows.filter((row) => this.#isInFormat(row));
+    for (const row of listed) this.#import(row);
+    for (const close of this.#lost("closePeriod")) this.#send(close);
+    await check();
+    this.#send(END);
+    for (const row of onePerCounter(listed)) {
+      // Released numbers come first, so this goes on until a new one is above the list.
+      for (let left = LAST_DRAWS_MAX; left > 0; left--) {
+        const counter = this.#draw(row, listed, "after its list was imported");
+        if (counter === undefined || counter > row.counter) break;
+      }
+    }
+  }
+
+  #lost(...kinds: readonly Command["kind"][]): readonly Command[] {
+    return this.#loss.commands.filter(({ kind }) => kinds.includes(kind));
+  }
+
+  #redo(command: Command): void {
+    const unconditional = { ...command };
+    Reflect.deleteProperty(unconditional, "expectedVersion");
+    const result = this.#send(unconditional);
+    const [, first, last] = /range in use, at least from (\d+) to (\d+)/.exec(detailOf(result)) ?? [];
+    if (command.kind !== "configure" || first === undefined) return;
+    const inUse = { start: Number(first), maximum: Number(last), validFrom: "", validUntil: "" };
+    const later = (command.change.ranges ?? []).filter(({ start }) => start > inUse.maximum);
+    this.#send(build.configure(command.prefix, { ranges: [inUse, ...later] }, { provenance }));
+  }
+
+  /** Before the import, the distance covers lost draws and one redone change of the ranges. */
+  #coveredByDistance(): readonly Row[] {
+    const [change, ...more] = this.#lost("configure", "reset", "delete", "takeOver");
+    const isOfRanges = change?.kind === "configure" && (change.change.ranges?.length ?? 0) > 0;
+    if (more.length > 0 || (change !== undefined && !isOfRanges)) return [];
+    const isRedone = (prefix: string) =>
+      JSON.stringify(this.#books.sequenceOrNew(prefix).settings.ranges) ===
+      JSON.stringify(this.#loss.ranges.get(prefix));
+    return this.#loss.rows.filter(({ prefix, isLost }) => isLost && isRedone(prefix));
+  }
+
+  /** Draws from the row's counter. @returns undefined if that is rejected */
+  #draw({ prefix, scope, date }: Row, forbidden: readonly Row[], when: string): number | undefined {
+    const { resetRule } = this.#books.sequenceOrNew(prefix).settings;
+    const draw = build.draw(prefix, { provenance, scope, documentDate: resetRule === "never" ? "" : date });
+    let result = this.#send(draw);
+    if (/^(?!.*import.*end-skipping).*end-skipping/.test(detailOf(result))) {
+      this.#send(END);
+      result = this.#send(draw);
+    }
+    const [number] = numbersIn(result);
+    const isRepeat = forbidden.some((row) => row.prefix === prefix && row.text === number?.text);
+    insist(!isRepeat, `${number?.text} was issued again ${when}`);
+    return number?.counter;
+  }
+
+  /** An import reads the numbers of a sequence's current format. */
+  #isInFormat({ prefix, date, scope, counter, text }: Row): boolean {
+    const { settings } = this.#books.sequenceOrNew(prefix);
+    if (lacksScope(settings, scope) || lacksCentury(settings, date)) return false;
+    return this.#books.existsOrIsCopied(prefix) && numberFormat(prefix, settings, date, scope)(counter) === text;
+  }
+
+  #import(row: Row): void {
+    const { prefix, counter, text, scope, date: documentDate } = row;
+    let { documentRef } = row;
+    for (let left = REMEDIES_MAX; left > 0; left--) {
+      const { version: expectedVersion } = this.#books.sequenceOrNew(prefix);
+      const command = build.importing(prefix, counter, {
+        provenance,
+        scope,
+        documentDate,
+        documentRef,
+        expectedVersion,
+      });
+      const detail = detailOf(this.#send(command));
+      if (detail === "") return;
+      // The number that would fall between two steps can be a neighbour.
+      const isNamed = [text, `counter ${counter} `, "would fall between"].some((part) => detail.includes(part));
+      insist(isNamed, `the rejection doesn't name ${text}`);
+      if (detail.includes("leave it out")) return;
+      if (detail.includes("without its document")) documentRef = "";
+      else this.#send(this.#remedy(command, detail));
+    }
+    insist(false, `the advice doesn't get ${text} imported`);
+  }
+
+  #remedy(command: Import, detail: string): Command {
+    const { prefix, first: counter } = command;
+    const { sequence, series, period, scopeKey } = findTarget(this.#books, command);
+    const { ranges } = sequence.settings;
+    const change = (settings: DefinitionChange) => build.configure(prefix, settings, { provenance });
+    const always = { validFrom: "", validUntil: "" };
+    const slot = { provenance, prefix, period, scopeKey, counter, date: series?.slots.get(counter)?.date };
+    if (detail.includes("void it")) return build.voided(prefix, counter, slot);
+    if (detail.includes("confirm it")) return build.confirm(slot);
+    if (detail.includes("use a step of 1")) return change({ step: 1 });
+    if (detail.includes("raise the maximum")) return change({ maximum: Number.MAX_SAFE_INTEGER });
+    if (detail.includes("add its range")) {
+      const added = { start: counter, maximum: counter, ...always };
+      return change({ ranges: [...ranges, added].sort((a, b) => a.start - b.start) });
+    }
+    insist(detail.includes("extend the valid dates"), "the rejection has no remedy");
+    const own = rangeOf(sequence.settings, counter);
+    return change(own ? { ranges: ranges.map((range) => (range === own ? { ...own, ...always } : range)) } : always);
+  }
+}
+
+function detailOf(result: CommandResult): string {
+  return result.kind === "refused" ? result.detail : "";
+}
+
+/** The highest row of each sequence, site and month. */
+function onePerCounter(rows: readonly Row[]): Iterable<Row> {
+  return new Map(rows.map((row) => [[row.prefix, row.scope.site, row.date.slice(0, 7)].join(), row])).values();
+}
