@@ -125,8 +125,8 @@ function set(prefix: string, settings: object, options: SetOptions): Promise<Def
 }
 
 function previewSet(prefix: string, settings: object, options: SetOptions): Promise<void> {
-  return previewOne(prefix, options, async () => {
-    const planned = await previewChange(prefix, settings, options);
+  return previewOne(prefix, options, async (_sequence, note) => {
+    const planned = await previewChange(prefix, settings, options, note);
     requireVersion(prefix, planned.version, options);
     return planned;
   });

@@ -59,7 +59,7 @@ t.test("the range that a sequence had before its list isn't reported as new", as
   t.has(await script("config add-range FE 501 600 --valid-until 2099-12-31"), { code: 0, stderr: "" });
 });
 
-t.test("apply and a preview under a pattern warn before they drop a range", async (t) => {
+t.test("apply and every dry run warn before they drop a range", async (t) => {
   const { script } = await person(t);
   const ranges = '[{"start":1,"maximum":100}]';
   const file = join(t.testdir({ "old.yaml": `sequences:\n  acme:FE:\n    ranges: ${ranges}\n` }), "old.yaml");
@@ -67,6 +67,7 @@ t.test("apply and a preview under a pattern warn before they drop a range", asyn
   await script("config add-range acme:FE 501 600 --valid-from 2099-01-01");
   for (const words of [
     ["config", "set", "*:FE", "--ranges", ranges, "--dry-run"],
+    ["config", "set", "acme:FE", "--ranges", ranges, "--dry-run"],
     ["apply", file, "--dry-run"],
     ["apply", file],
   ]) {
