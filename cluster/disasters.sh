@@ -50,6 +50,9 @@ SURVEY='
 # summarize NAME SURVEYS
 summarize() { echo "$2" | sed -nE "s/^([0-9]) (node .* in cluster|log ends|folio:|was killed)/$1-\1: \2/p"; }
 
+# The lines of $surveys for some ids, such as 135 or 1-3.
+surveys_of() { echo "$surveys" | sed -n "/^[$1] /p"; }
+
 clusters_in() { echo "$1" | sed -n 's/^[0-9] node .* in cluster \([0-9a-f]*\) .*/\1/p' | sort -u; }
 
 # The id of the surveyed node with the newest log: the highest term, then the highest index, then the lowest id.
@@ -61,9 +64,22 @@ newest_log() {
   echo "${sound:-$logs}" | sort -k1,1nr -k2,2nr -k3,3n | sed -n '1s/.* //p'
 }
 
-# Shows what may be lost with $survivor, and asks. Takes the nodes' name without the id.
+# Whether most of $survivor's voters still have their data. Learners have longer ids. The survey lists the other members:
+#   3 - Members 1 (folio-1:7070), 2 (folio-2:7070), 10000 (10.0.0.9:7070) are permanently removed, …
+has_majority() {
+  fellows=$(echo "$surveys" | sed -n "s/^$survivor - Members//p" | grep -oE ' [0-9] \(' | tr -dc 0-9)
+  own=$(clusters_in "$(surveys_of "$survivor")")
+  intact=$(surveys_of "$survivor$fellows" | grep -c ", voter in cluster $own ")
+  [ "$intact" -gt 1 ] && [ $((2 * intact)) -gt $((${#fellows} + 1)) ]
+}
+
+# Shows what may be lost with $survivor, and asks. Takes the nodes' name without the id, and an optional warning.
 confirm_survivor() {
   if [ -z "$answer" ]; then echo && echo "$surveys" | sed -n "s/^$survivor //p"; fi
+  if has_majority; then
+    echo "Warning: a majority of the voters still has its data. If they only can't start or reach each other, fix that instead: nothing is lost."
+  fi
+  [ -z "${2:-}" ] || echo "Warning: $2"
   ask "This continues with only the data of $1-$survivor, and moves that of the other nodes aside."
   [ "$answer" = yes ]
 }

@@ -204,7 +204,13 @@ choose_survivor() {
   echo "$ids" | grep -q '[123]' || fail "$release-1 to $release-3 have no volumes yet. Run this again once one of them has started" 2
 }
 
-surveys_of() { echo "$surveys" | sed -n "/^[$1] /p"; }
+confirm() {
+  names=$(list '{.metadata.name}' pods --selector "$learner_pods" --field-selector status.phase=Running)
+  learner=$(echo "$names" | head -n 1)
+  confirm_survivor "$release" "${learner:+this deletes the data of all learners, which may be newer. To save it, first run:
+  $kubectl exec $learner -- folio backup /data/learner.backup
+  $kubectl cp $learner:/data/learner.backup learner.backup}" || exit 2
+}
 
 # Learners lose their data when they stop, and it may be the last copy. So they only stop once the recovery is confirmed.
 stop_learners() {
@@ -213,7 +219,7 @@ stop_learners() {
   learners_running=$(get '{.spec.replicas}' "$learners")
   scale "$learners" 0
   # Evicted pods of a Deployment stay listed.
-  await_stop "app.kubernetes.io/name=$release,app.kubernetes.io/component=learner" --field-selector status.phase!=Failed,status.phase!=Succeeded
+  await_stop "$learner_pods" --field-selector status.phase!=Failed,status.phase!=Succeeded
 }
 
 replace_data() {
@@ -267,6 +273,7 @@ voters=statefulset/$release recovery=$release-recovery
 namespace=$(get '{.metadata.namespace}' "$voters") || fail "$voters can't be read: check RELEASE and --namespace" 2
 kubectl="kubectl --namespace $namespace"
 voter_pods=app.kubernetes.io/name=$release,app.kubernetes.io/component=voter
+learner_pods=${voter_pods%voter}learner
 refuse_if_stopping_deletes
 refuse_if_serving
 
@@ -284,7 +291,7 @@ await_stop "$voter_pods"
 open_volumes
 survey
 choose_survivor
-confirm_survivor "$release" || exit 2
+confirm
 stop_learners
 # A tool such as Argo CD may have started the voters again.
 await_stop "$voter_pods"

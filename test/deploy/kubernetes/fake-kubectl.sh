@@ -9,6 +9,7 @@ case $* in
   *' get pvc '*deletionTimestamp*) cat deleting ;;
   *' get pvc '*) ls | sed -n 's/^survey-\(.\)/data-folio-\1 Bound/p' ;;
   *' get pods '*nodeName*) cat stuck ;;
+  *' get pods '*=learner*) cat learners ;;
   *' create configmap '*) mkdir lock ;;
   *' delete configmap/'*) rmdir lock ;;
   *' patch statefulset/'*) echo "$*" | sed 's/.*"replicas":\([0-9]\).*/\1/' | tee replicas | sed 's/^/scale /' >>changes ;;

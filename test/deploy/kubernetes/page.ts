@@ -78,7 +78,7 @@ class Release {
   /** The ids that Kubernetes gave these pods, which change when a pod is replaced. */
   podIds(ids: readonly number[]): Promise<string> {
     const names = ids.map((id) => `folio-${id}`).join(" ");
-    return this.terminal.read(`kubectl get pod ${names} -o 'jsonpath={.items[*].metadata.uid}'`);
+    return this.terminal.read(`kubectl get pod ${names} --no-headers -o custom-columns=:metadata.uid`);
   }
 
   async untilReady(id: number): Promise<void> {
@@ -90,7 +90,7 @@ class Release {
   async letFirstLead(): Promise<void> {
     await eventually("node 1 leads", async () => {
       await this.terminal.attempt("kubectl exec folio-1 -- folio members transfer 1");
-      return (await this.members()).leader_id === 1;
+      return (await this.members().catch(() => undefined))?.leader_id === 1;
     });
   }
 
@@ -189,7 +189,7 @@ async function upgrade(release: Release): Promise<void> {
   // Enough in a row to show that the service no longer routes to it.
   await release.untilDrawing(SERVICE, 40);
   await release.underLoad(SERVICE, () => Promise.all([release.type(/tls=true/, "--timeout 10m"), bringBack()]));
-  t.notMatch(await release.podIds([1, 2]), new RegExp(before.replace(" ", "|")), "the pods were replaced");
+  t.notMatch(await release.podIds([1, 2]), new RegExp(before.replace("\n", "|")), "the pods were replaced");
   await release.hasVoters(THREE);
 }
 
@@ -237,11 +237,8 @@ async function loseMajority(release: Release): Promise<void> {
   await release.underLoad(SERVICE, () => release.type(/replicas=5/));
   await release.hasVoters([1, 2, 3, 4, 5]);
   t.match(await terminal.read("kubectl exec folio-5 -- sh -c 'ls /data/before-restore-*'"), "log", "old data is kept");
-  t.match(
-    (await release.members()).nodes.filter(({ kind }) => kind === "learner"),
-    [{}],
-    "the learner is back",
-  );
+  const hasLearner = async () => (await release.members()).nodes.some(({ kind }) => kind === "learner");
+  await eventually("the learner is back", hasLearner);
 }
 
 const RESTORE = /^helm install .*restore=/;

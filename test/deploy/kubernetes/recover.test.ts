@@ -8,7 +8,7 @@ import { Terminal } from "../terminal.js";
 // The decisions of recover.sh, in cases that would each take minutes to set up. page.ts runs it in a real cluster.
 
 const RECOVER = "cluster/kubernetes/recover.sh folio --safety-distance 10 --timeout 0";
-const DEFAULTS = { replicas: "3", code: "0", annotation: "", deleting: "", stuck: "", unmountable: "" };
+const DEFAULTS = { replicas: "3", code: "0", annotation: "", deleting: "", stuck: "", unmountable: "", learners: "" };
 
 const log = (term: number, index: number, cluster = "aa") =>
   `node N, voter in cluster ${cluster} (members: 3)\nlog ends at entry ${index} of term ${term}; newest term known: 9\n`;
@@ -36,6 +36,13 @@ t.test("it takes the current cluster's newest log, and moves all other data asid
   t.equal((await run(`${RECOVER} folio-3`)).changes[1], "recover 3", "a named pod is taken instead");
   const suspect = release(t, [`${log(2, 20)}- so it may issue duplicate numbers\n`, log(2, 10), "folio: damaged\n"]);
   t.equal((await suspect.run()).changes[1], "recover 2", "suspect and damaged data are passed over");
+});
+
+t.test("the preview warns of a majority that isn't lost, and of the learners' data", async (t) => {
+  const first = `${log(2, 10)}- Members 2 (b:7070), 3 (c:7070), 10000 (d:7070) are permanently removed\n`;
+  const { output } = await release(t, [first, log(2, 9)], { learners: "folio-learner-a" }).run(RECOVER, "no");
+  t.match(output, /majority of the voters still has its data.*exec folio-learner-a -- folio backup.*Type "yes"/s);
+  t.notMatch((await release(t, [first, "", "", log(1, 5)]).run(RECOVER, "no")).output, "Warning");
 });
 
 t.test("when in doubt, it changes no data and starts the nodes again", async (t) => {
