@@ -1,5 +1,6 @@
 #!/bin/sh
-# Stands in for kubectl in recover.test.ts. It answers from the files in the current folder, and appends each change to `changes`.
+# Stands in for kubectl in test/long/deploy/recover.test.ts.
+# It answers from the files in the current folder, and appends each change to `changes`.
 id=$(echo "$*" | sed -n 's/.*folio-recovery-\([0-9]\).*/\1/p')
 case $* in
   *'{.metadata.namespace}') echo billing ;;

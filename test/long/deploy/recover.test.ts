@@ -1,11 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
+import { Terminal } from "../../deploy/terminal.js";
 import { root } from "../../docs/page.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
-import { Terminal } from "../terminal.js";
 
-// The decisions of recover.sh, in cases that would each take minutes to set up. page.ts runs it in a real cluster.
+// The decisions of recover.sh, in cases that would each take minutes to set up.
+// test/deploy/kubernetes/page.ts runs it in a real cluster.
 
 const RECOVER = "cluster/kubernetes/recover.sh folio --safety-distance 10 --timeout 0";
 const DEFAULTS = { replicas: "3", code: "0", annotation: "", deleting: "", stuck: "", unmountable: "", learners: "" };
