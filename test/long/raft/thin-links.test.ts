@@ -11,6 +11,8 @@ import {
   untilAnswered,
 } from "../../raft/replica/harness/thin-links.js";
 import { type Answer, VirtualCluster } from "../../raft/replica/harness/virtual-cluster.js";
+import { FLOW_MUTANTS } from "../../simulation/mutants/flow-mutants.js";
+import { withMutatedModule } from "../../simulation/mutants/mirror.js";
 
 const THIN = { bitsPerSecond: 1_000_000, roundTripMs: 30 };
 const LARGE_DRAW = "".padEnd(2000);
@@ -141,3 +143,31 @@ t.test("a node of level 12 gets no message that it doesn't know", async (t) => {
     ["status"],
   );
 });
+
+t.test("an entry that takes 8 s arrives, also if the streams break and the leader has to probe", async (t) => {
+  const cluster = await shapedCluster(THIN);
+  const { leader, followers } = cluster;
+  const answer = leader.propose("".padEnd(1_000_000));
+  for (const { id } of followers) {
+    cluster.time.advance(300);
+    cluster.network.reset(leader.id, id);
+  }
+  t.match(untilAnswered(cluster, [answer]), { failed: 0 });
+});
+
+type Scenarios = typeof import("../../raft/replica/harness/thin-links.js");
+const SCENARIOS = "test/raft/replica/harness/thin-links.js";
+
+t.test("without flow control, the burst and both ways to catch up depose the leader", (t) =>
+  withMutatedModule(FLOW_MUTANTS.unpaced, SCENARIOS, async (mutated: Scenarios) => {
+    t.not((await mutated.burst(THIN)).campaigns, 0);
+    t.not((await mutated.catchUp(THIN)).campaigns, 0);
+    t.not((await mutated.catchUp(THIN, { logEntriesMax: 5, logTailEntries: 0 })).campaigns, 0);
+  }),
+);
+
+t.test("if late replies are ignored, a far follower can't read", (t) =>
+  withMutatedModule(FLOW_MUTANTS.lateReply, SCENARIOS, async (mutated: Scenarios) => {
+    t.match((await mutated.followerRead({ roundTripMs: 200 })).outcome, /timed out/);
+  }),
+);

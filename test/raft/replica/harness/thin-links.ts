@@ -9,7 +9,7 @@ export interface LinkShape {
 }
 
 /** With its tag, about the size of a draw with a document. */
-export const DRAW = "".padEnd(115);
+const DRAW = "".padEnd(115);
 const LIMIT_MS = 40_000;
 
 export function shapeLinks(cluster: VirtualCluster, { bitsPerSecond, roundTripMs }: LinkShape): void {
