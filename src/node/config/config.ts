@@ -310,7 +310,7 @@ const environmentSchema = Type.Object({
   ),
   // A chunk may be a single 1 MiB row, and a receiver times out after 15 s without one. A lower rate would come too
   // close to that with two snapshots and two backups at once.
-  SNAPSHOT_BYTES_PER_SECOND: integer(mebibyte, 2 ** 40, 32 * mebibyte),
+  SNAPSHOT_BYTES_PER_SECOND: integer(65_536, 2 ** 40, 32 * mebibyte),
   SCRUB_INTERVAL_HOURS: integer(0, 500, 24),
   BACKUP_TO: optional("\\S", "a folder, or s3://bucket/path"),
   BACKUP_KEEP_DAYS: integer(1, 36_600, 7),

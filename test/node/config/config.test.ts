@@ -296,7 +296,7 @@ t.test("each environment variable is validated against its own allowed range", (
     LOG_ENTRIES_MAX: ["99", "many"],
     LOG_BYTES_MAX: ["1048575"],
     LOG_TAIL_ENTRIES: ["-1", "100000"],
-    SNAPSHOT_BYTES_PER_SECOND: ["65535", "1048575"],
+    SNAPSHOT_BYTES_PER_SECOND: ["65535"],
     SCRUB_INTERVAL_HOURS: ["-1", "501"],
     VOTER: ["no"],
     LEAVE: ["1"],

@@ -14,7 +14,7 @@ import { planArchive } from "../archive.js";
 import { Random } from "../random.js";
 import type { FaultStep, OperationStep, Plan } from "./plan.js";
 
-/** Bytes per second. Lower than a node's configuration allows, so that faults hit the transfer of a small state. */
+/** Bytes per second. Low, so that faults hit the transfer of a small state. */
 const SNAPSHOT_RATE_MIN = 80_000;
 /** Nodes of earlier levels get whole chunks, and must get one of a mebibyte in time while two others share the rate. */
 const WHOLE_CHUNKS_RATE_MIN = 220_000;
