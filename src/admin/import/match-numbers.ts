@@ -188,7 +188,7 @@ function fullNumberPlacer(definition: Definition): PlaceOne {
     if (found === undefined && hasWrongCheck(text)) return "its check digits are wrong";
     if (found === undefined)
       return explainDamage(text, (one) => read(one) !== undefined) ?? "does not match the sequence's format";
-    if (found.counter > definition.maximum) return `exceeds the maximum of ${definition.maximum}`;
+    if (found.counter > definition.maximum) return pastMaximum(definition);
     return { ...found, fullNumber: text };
   };
 }
@@ -201,7 +201,7 @@ function counterPlacer(definition: Definition): PlaceOne {
     const digits = text.normalize("NFKC");
     const counter = COUNTER.test(digits) ? Number(digits) : Number.NaN;
     if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "is not a whole number";
-    if (counter > definition.maximum) return `exceeds the maximum of ${definition.maximum}`;
+    if (counter > definition.maximum) return pastMaximum(definition);
     if (date === "" && template.dateTokens.size > 0) return "the row has no date";
     const place = placeOfCounter(definition, template, {
       counter,
@@ -219,4 +219,8 @@ function scopeOf(site: string, partition: string, documentType: string): ScopeVa
 /** Normalises text the way draws do before they compare it. */
 export function normalizeText(text: string): string {
   return text === "" ? text : withPlainBlanks(text.normalize("NFC"));
+}
+
+function pastMaximum({ maximum }: { readonly maximum: number }): string {
+  return `exceeds the maximum of ${maximum}: if it is correct, raise the maximum or add its range first`;
 }

@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { Definition } from "../definition/definition.js";
-import { hasExpired, rangeHolding } from "../definition/ranges.js";
+import { hasExpired, rangeHolding, rangeIndex } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
 import { NO_FLOOR } from "../state/series.js";
 import type { Restore, SequenceState } from "../state/state.js";
@@ -75,6 +75,11 @@ export function addSkipPoints(
     const formerEnd = formerEnds.get(start);
     const isSooner = formerEnd === undefined || end < formerEnd;
     if (isSooner && start > firstLost && !points.has(start)) points.set(start, start);
+  }
+  // A series that doesn't exist yet now begins in a lower range, say at 1. Its lost draws may have begun at 501, before that.
+  const former = next.ranges[rangeIndex(next.ranges, before.start)];
+  if (former !== undefined && next.start < before.start && state.series(next.prefix, "", "") === undefined) {
+    points.set(former.start, Math.max(before.start, points.get(former.start) ?? former.start));
   }
   const ascending = [...points.values()].sort((a, b) => a - b);
   putSkipPoints(state, next, ascending, index);

@@ -1,4 +1,6 @@
+import { writeFile } from "node:fs/promises";
 import t from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
 import { until } from "../../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop } from "../../node/recovery/archive/archived-node.js";
 import { configure } from "../../sequence/world.js";
@@ -38,3 +40,41 @@ for (const [name, archived] of [
     t.ok(next > 5005 && next <= 5005 + 7 + 1, `${next} follows the replaced numbers`);
   });
 }
+
+t.test("lost changes of the ranges can be redone and imported after a restore, and repeat no number", async (t) => {
+  const world = await archiveWorld(t);
+  const env = { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
+  const first = { ...FIRST, maximum: 23 };
+  let node = await world.start("old", env);
+  await until(() => node.backend.cluster().level >= 13);
+  const template = "{PREFIX}{SEQ}";
+  await node.run(configure("FULL", { template, start: 101, maximum: 103 }));
+  await node.run(configure("IDLE", { template, maximum: 5 }));
+  await node.run(configure("T", { template, maximum: 22, perTenant: true }));
+  await node.run(configure("OLD", { template, ranges: [first, LAST] }));
+  await node.run(configure("NEW", { template }));
+  for (const prefix of ["FULL", "FULL", "IDLE", "OLD", "OLD", "OLD"]) await node.draw(prefix);
+  await node.stop();
+  t.match(await world.restore(world.archive, "new", "--safety-distance", "20"), { code: 0 });
+  node = await world.start("new", env);
+
+  t.equal(await node.draw("acme:T", { documentRef: "order-T501" }), 21, "an early retry");
+  for (const prefix of ["FULL", "acme:T", "NEW"]) {
+    t.match(await node.folio("config", "add-range", prefix, "501", "600"), { code: 0 }, prefix);
+  }
+  await node.run(configure("OLD", { ranges: [{ ...first, validUntil: "2020-01-01" }, LAST] }));
+  t.same([await node.draw("OLD"), await node.draw("NEW")], [5021, 521]);
+  const lists = {
+    FULL: "Number\nFULL103\nFULL501\nFULL502",
+    IDLE: "Number\nIDLE1",
+    "acme:T": "Number,Order\nT501,order-T501\nT502,order-T502\nT503,order-T503",
+  };
+  for (const [prefix, list] of Object.entries(lists)) {
+    await writeFile(world.path("list.csv"), list);
+    const { code, stderr } = await node.folio("import", prefix, world.path("list.csv"), "--write", "--reason", "lost");
+    t.equal(code, 0, `${prefix} ${stderr}`);
+  }
+  const ended = await node.folio("end-skipping", "--reason", "imported");
+  t.same(JSON.parse(ended.stdout).counters, [], "a list without a lost number counts as an import too");
+  t.same([await node.draw("FULL"), await node.draw("acme:T")], [503, 504]);
+});

@@ -74,7 +74,7 @@ t.test(
     const steps = await exportList();
     t.same(
       steps.map(([command]) => command),
-      ["import", "reconcile", "end-skipping"],
+      ["import", "import", "reconcile", "end-skipping"],
     );
     for (const words of steps) {
       const plain = words.filter((word) => !["--tenant-column", "Company"].includes(word));

@@ -107,3 +107,10 @@ t.test("a changed range skips the distances of all restores, but none once the s
     t.same(next(1), [expected]);
   }
 });
+
+t.test("a lost tenant that gets a lower range also skips where it would have begun before", async (t) => {
+  const { world, restoreTo } = sequence({ ranges: [LATER], perTenant: true }, 0);
+  restoreTo(520);
+  world.configured("acme:FE", { ranges: [range(1, 21), LATER] });
+  t.same([world.number("acme:FE"), world.number("acme:FE")], ["21", "521"]);
+});

@@ -136,6 +136,8 @@ export function skipAgainAfterChange(books: Books, sequence: Sequence, next: Set
     const isNew = before.ranges.every((range) => range.start !== start);
     const isSooner = lastBefore(next, start, books.time) < lastBefore(before, start, books.restoreTime);
     const earlier = sequence.skipPoints.findLast((point) => start <= point && point <= maximum);
+    const hasOldStart = start === next.ranges.find((range) => range.maximum >= before.start)?.start;
+    if (!series && hasOldStart && next.start < before.start) return Math.max(before.start, earlier ?? start);
     return earlier ?? ((isNew || isSooner) && start > firstLost ? start : []);
   });
 }
