@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import t from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { ignoredSettings } from "../../src/node/bootstrap/ignored-settings.js";
@@ -38,6 +39,7 @@ t.test("the log and doctor name an ignored variable, and the printed command put
   let node: RunningNode | undefined;
   const ports = (await freePorts(1, "127.0.0.1"))(1);
   const common = { ...portVariables(ports), HOST: "127.0.0.1", DATA_DIR: temporaryFolder(t), ADMIN_API_KEYS: "secret" };
+  const folder = temporaryFolder(t);
   t.teardown(() => node?.stop(1000));
   const lines: string[] = [];
   const logger = createLogger({ level: "warn", nodeId: 1 }, { write: (line: string) => lines.push(line) });
@@ -47,7 +49,8 @@ t.test("the log and doctor name an ignored variable, and the printed command put
     node = await startNode({ loneFounderMs: 0, config, version: "test", logger, fatal });
     await until(() => node?.backend.cluster().ready === true);
   };
-  const run = (line: string) => folio(line, { FOLIO_SERVER: `127.0.0.1:${ports.rest}`, FOLIO_API_KEY: "secret" });
+  const run = (line: string | readonly string[]) =>
+    folio(line, { FOLIO_SERVER: `127.0.0.1:${ports.rest}`, FOLIO_API_KEY: "secret" });
   const doctor = async () =>
     JSON.parse((await run("doctor -o json")).stdout) as { notes: string[]; findings: object[] };
   const logged = (text: string) => until(() => lines.some((line) => line.includes(text)));
@@ -55,6 +58,7 @@ t.test("the log and doctor name an ignored variable, and the printed command put
   await restart({ IDEMPOTENCY_RETENTION_HOURS: "87600" });
   await logged("IDEMPOTENCY_RETENTION_HOURS is 87600, but the cluster uses 8784");
   await restart({ AUTO_CREATE: "false" });
+  await run("next INV");
   const before = await doctor();
   t.match(before.notes, [/^on node 1, AUTO_CREATE is false, but the cluster uses true/]);
   t.notMatch(JSON.stringify(before.findings), "AUTO_CREATE", "it doesn't affect the exit code");
@@ -64,7 +68,24 @@ t.test("the log and doctor name an ignored variable, and the printed command put
   t.same((await doctor()).notes, []);
 
   await restart({ AUTO_CREATE: "true" });
-  t.match((await run("next IVN")).stderr, /IVN/);
+  t.match(await run("next PO"), { stdout: "", stderr: /PO/ });
   t.match((await doctor()).notes, [/the cluster uses false.*so update the variable$/]);
   await logged("so update the variable");
+
+  await t.test("the change's record is listed, and an export around it verifies", async (t) => {
+    t.match((await run("audit --kind settingsChanged -o csv")).stdout, /settingsChanged.*typos.*auto_create/);
+    await run("next INV");
+    const file = join(folder, "invoices.ndjson");
+    await run(["export", "INV", file]);
+    t.match(await run(["verify", file]), { code: 0, stdout: /"valid": true/ });
+  });
+
+  await t.test("a restore keeps the change", async (t) => {
+    const [backup, data] = [join(folder, "folio.backup"), join(folder, "restored")];
+    await run(["backup", backup]);
+    const target = ["--data-dir", data, "--node-id", "1", "--address", `127.0.0.1:${ports.peer}`];
+    t.match(await run(["restore", backup, ...target, "--safety-distance", "10"]), { code: 0 });
+    await restart({ AUTO_CREATE: "true", DATA_DIR: data });
+    t.match((await doctor()).notes, [/the cluster uses false.*If the restore lost a later change/]);
+  });
 });
