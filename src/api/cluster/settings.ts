@@ -19,8 +19,8 @@ export const CHANGE_SETTINGS = defineEndpoint({
   },
   response: Type.Object({ message: Type.String(), auto_create: Type.Boolean(), idempotency_keys_max: Type.Integer() }),
   example: {
-    request: { auto_create: false, reason: "all sequences are defined" },
-    response: describeSettings(false, 5_000_000),
+    request: { idempotency_keys_max: 9_000_000, reason: "more tills" },
+    response: describeSettings(true, 9_000_000),
   },
   handler: async ({ auto_create: autoCreate, idempotency_keys_max: idempotencyKeysMax, reason }, { propose }) => {
     if (autoCreate === undefined && idempotencyKeysMax === undefined) {
