@@ -30,6 +30,7 @@ const LEAST: Readonly<Record<string, object>> = {
   "/api/v1/void": { prefix: "SG", counter: 1, reason: "spoilt" },
   "/api/v1/import/{prefix}": { numbers: [{ full_number: "SG000001" }], reason: "old system" },
   "/api/v1/dates/{prefix}": { full_number: "SG000001", document_date: "2026-11-30", reason: "misdated" },
+  "/api/v1/cluster/settings": { auto_create: false, reason: "typos" },
 };
 
 const REFUSED = { kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" } as const;

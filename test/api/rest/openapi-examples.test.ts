@@ -3,6 +3,7 @@ import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { Backend } from "../../../src/api/backend.js";
 import { FIELD_PURPOSES, OPERATION_PURPOSES } from "../../../src/api/openapi/describe.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
+import { seed } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
@@ -127,6 +128,7 @@ t.test('the example requests behind Swagger UI\'s "Try it out" button succeed', 
   for (const { method, path, operationId, parameters = [], requestBody } of calls) {
     // Each finds the same numbers.
     world = await domainBackend(t);
+    await world.propose(seed());
     await drawSome(app);
     const query = new URLSearchParams();
     let url = path;
