@@ -177,6 +177,9 @@ t.test("a node that hears heartbeats but gets no entries isn't ready, while the 
       executesCommands: true,
     });
     cluster.time.until(() => memberOf(cluster, 3)?.ready === false);
+    cluster.network.filter = (_from, to, messages) => (to === 3 ? [] : messages);
+    cluster.time.advance(1000);
+    t.match(replicaOf(cluster, 3).view().reason, /^No leader is known\. .*MTU/);
     cluster.network.filter = filter;
     cluster.untilReady();
   }

@@ -320,7 +320,8 @@ export class Health implements ApplyObserver {
     const { peersWithoutThisStore, rejoinAdvice } = this.#membership;
     const waiting = this.droppedEnd?.reason(core);
     if (waiting) return `No leader is known. ${waiting}`;
-    if (peersWithoutThisStore.length === 0) return NO_LEADER;
+    // A link that drops large packets also loses its leader every few seconds.
+    if (peersWithoutThisStore.length === 0) return `${NO_LEADER} ${this.#stalledReplication.reason}`.trimEnd();
     const peers = peersWithoutThisStore.map((peer) => `node ${peer}`).join(" and ");
     return (
       "No leader is known, and this node is not in the configuration of " +
