@@ -43,6 +43,11 @@ export function useAddress(): Address {
   return address;
 }
 
+/** The same search, month or filters for another tenant. A sequence and a page's position belong to the old one. */
+export function withOtherTenant(query: URLSearchParams, tenant: string): Record<string, string> {
+  return { ...Object.fromEntries(query), prefix: "", after: "", tenant };
+}
+
 /** A link stays with the current tenant, unless it names a sequence or another tenant. */
 export function linkTo(path: readonly string[], query: Readonly<Record<string, string | undefined>> = {}): string {
   const tenant = namedSequence(path, query["prefix"]) === "" ? read().tenant : "";

@@ -1,9 +1,17 @@
 import type { ComponentChildren } from "preact";
 import { CallFailure } from "../api/connection.js";
 import { useShared } from "../state.js";
+import { withLabels } from "./form-labels.js";
+
+interface FailureProps {
+  readonly error: Error | undefined;
+  readonly onRetry?: () => void;
+  /** The form that caused the error, whose labels then replace the API's names. */
+  readonly form?: HTMLFormElement | null;
+}
 
 /** Shows why data is missing or stale, with a sign-in button if a key is needed. */
-export function Failure({ error, onRetry }: { readonly error: Error | undefined; readonly onRetry?: () => void }) {
+export function Failure({ error, onRetry, form = null }: FailureProps) {
   const { withKey } = useShared();
   if (error === undefined) return null;
   const isLocked = error instanceof CallFailure && error.needsKey;
@@ -19,7 +27,7 @@ export function Failure({ error, onRetry }: { readonly error: Error | undefined;
   };
   return (
     <p class={isLocked ? "locked" : "failure"} role={isLocked ? undefined : "alert"}>
-      {isLocked && error.status === 401 ? "You need a key to see this." : error.message}
+      {isLocked && error.status === 401 ? "You need a key to see this." : withLabels(error.message, form)}
       {isLocked && (
         <button type="button" onClick={() => void signIn()}>
           Sign in

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { useShared } from "../state.js";
 import { Dialog, DialogActions, type DialogActionsProps } from "./dialog.js";
 import { Failure } from "./feedback.js";
@@ -7,7 +7,7 @@ import { Failure } from "./feedback.js";
 export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy"> {
   readonly title: string;
   /** Submits the fields. If it rejects, the dialog stays open and shows the error. */
-  readonly save: (fields: Readonly<Record<string, string>>) => Promise<void>;
+  readonly save: (fields: Readonly<Record<string, string>>, form: HTMLFormElement) => Promise<void>;
   /** Shown above the form. Unlike `children`, it may open dialogs that have their own forms. */
   readonly intro?: ComponentChildren;
   /** The form's inputs, which `save` receives by name. */
@@ -19,13 +19,15 @@ export function FormDialog({ title, action, isDangerous, dismissal, intro, save,
   const { withKey } = useShared();
   const [error, setError] = useState<Error>();
   const [isBusy, setBusy] = useState(false);
+  const form = useRef<HTMLFormElement>(null);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    const given = [...new FormData(event.currentTarget as HTMLFormElement)];
+    const submitted = event.currentTarget as HTMLFormElement;
+    const given = [...new FormData(submitted)];
     const fields = Object.fromEntries(given.map(([name, value]) => [name, String(value).trim()]));
     setBusy(true);
     try {
-      await withKey(() => save(fields));
+      await withKey(() => save(fields, submitted));
       onClose();
     } catch (failure) {
       setError(failure as Error);
@@ -35,9 +37,9 @@ export function FormDialog({ title, action, isDangerous, dismissal, intro, save,
   return (
     <Dialog title={title} onClose={onClose}>
       {intro}
-      <form onSubmit={(event) => void submit(event)}>
+      <form ref={form} onSubmit={(event) => void submit(event)}>
         {children}
-        <Failure error={error} />
+        <Failure error={error} form={form.current} />
         <DialogActions
           action={action}
           dismissal={dismissal}

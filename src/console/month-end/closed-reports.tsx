@@ -18,15 +18,18 @@ export function ClosedReports({ rows, name }: ClosedProps) {
   const { connection, showToast } = useShared();
   const attempt = useAttempt();
   const [progress, setProgress] = useState<string>();
+  const [skipsEmpty, setSkipsEmpty] = useState(false);
   // On a phone, print() returns before the pages are laid out, so they stay as long as their rows do.
   useEffect(() => () => document.querySelector(".sheets")?.remove(), []);
   const closed = rows.flatMap(({ review }) => (review === undefined || review.figures.mode === "open" ? [] : review));
   if (closed.length === 0) return null;
-  const files = pluralize(closed.length, "file");
+  const emptyCount = closed.filter(isEmpty).length;
+  const chosen = skipsEmpty ? closed.filter((review) => !isEmpty(review)) : closed;
+  const files = pluralize(chosen.length, "file");
   const save = async (): Promise<void> => {
     setProgress("Saving …");
     await attempt(async () => {
-      const zip = await loadAuditorFiles(connection, closed, (done, total) =>
+      const zip = await loadAuditorFiles(connection, chosen, (done, total) =>
         setProgress(`Saving ${done} of ${total} …`),
       );
       const fileName = `${["month-end", ...name].filter(Boolean).join("-").replace(":", "@")}.zip`;
@@ -38,14 +41,30 @@ export function ClosedReports({ rows, name }: ClosedProps) {
   const kind = closed.length === rows.length ? "primary" : "";
   return (
     <>
-      <button type="button" class={kind} onClick={() => printAll(closed)}>
-        Print {pluralize(closed.length, "report")}
+      <button type="button" class={kind} onClick={() => printAll(chosen)}>
+        Print {pluralize(chosen.length, "report")}
       </button>
       <button type="button" class={kind} disabled={progress !== undefined} onClick={() => void save()}>
         {progress ?? `Save ${files} for the auditor`}
       </button>
+      {emptyCount > 0 && emptyCount < closed.length && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={skipsEmpty}
+            onChange={(event) => setSkipsEmpty(event.currentTarget.checked)}
+          />
+          Leave out {pluralize(emptyCount, "empty report")}
+        </label>
+      )}
     </>
   );
+}
+
+/** Without numbers, a report still matters if it has a gap, a correction or an explanation. */
+function isEmpty({ figures: { series, gaps, open, changes, after_close: later } }: Review): boolean {
+  const isRoutine = ({ kind }: (typeof changes)[number]) => kind === "configured" || kind === "periodClosed";
+  return series.length + gaps.length + open.length === 0 && [...changes, ...later].every(isRoutine);
 }
 
 /** Prints the reports instead of the page. */

@@ -4,14 +4,14 @@ import { closingOf } from "../../admin/closings.js";
 import { unless } from "../../admin/errors.js";
 import { localDayReader } from "../../admin/number-lists/local-day.js";
 import { first, pages } from "../../admin/pages.js";
-import type { FoundNumbers } from "../../admin/responses.js";
+import type { AuditEntry, FoundNumbers, Request } from "../../admin/responses.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
 import { callerName, capitalised, instant, pluralize, sentence } from "../format.js";
-import { linkTo } from "../router.js";
+import { linkTo, withOtherTenant } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { AuditTrail } from "./audit-trail.js";
 import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
@@ -20,6 +20,8 @@ import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 const SEARCH_TIMEOUT_MS = 60_000;
 /** Tenants may use the same id for their documents. */
 const SEQUENCES_MAX = 20;
+/** Each of a document's numbers costs a lookup. */
+const LOOKUPS_MAX = 20;
 const COUNTER = /^\d{1,15}$/;
 
 const ACTIONS = ["confirm", "release", "void"] as const;
@@ -63,6 +65,12 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
           Find
         </button>
       </form>
+      {shared.tenant !== "" && !shared.isFixed && (
+        <p class="hint search-scope">
+          Searching only {prefix || shared.tenant}.{" "}
+          <a href={linkTo(["numbers"], withOtherTenant(query, ""))}>Search all tenants</a>
+        </p>
+      )}
       {term !== "" && <NumberHistories key={term} term={term} patterns={patterns} />}
       <AuditTrail query={query} />
     </>
@@ -70,7 +78,12 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
 }
 
 /** A search that finds no number is tried as a document. */
-function DocumentRecords({ term, patterns, hasNumbers }: Search & { readonly hasNumbers: boolean }) {
+function DocumentRecords({
+  term,
+  patterns,
+  hasNumbers,
+  shown,
+}: Search & { readonly hasNumbers: boolean; readonly shown: readonly Found[] }) {
   const { connection } = useShared();
   const { value, error, reload } = useLoaded(
     (signal) => readDocument(connection.until(signal), term, patterns),
@@ -78,16 +91,31 @@ function DocumentRecords({ term, patterns, hasNumbers }: Search & { readonly has
   );
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
   const where = patterns[0] === "" ? "" : ` in ${patterns.join(", ")}`;
-  if (value.records.length === 0)
-    return hasNumbers ? null : <Empty>No number or document matches {term + where}.</Empty>;
+  const earlier = !value.isComplete && (
+    <a href={linkTo(["numbers"], { document_ref: term })}>Look for earlier numbers of this document</a>
+  );
+  if (value.records.length === 0) {
+    return hasNumbers ? null : (
+      <Empty>
+        No number or document matches {term + where}. {earlier}
+      </Empty>
+    );
+  }
   return (
-    <section class="card lives">
-      <h2>{term}</h2>
-      <Records records={value.records} hasLinks />
-      {!value.isComplete && (
-        <a href={linkTo(["numbers"], { document_ref: term })}>Look for earlier numbers of this document</a>
-      )}
-    </section>
+    <>
+      <section class="card lives">
+        <h2>{term}</h2>
+        <Records records={value.records} hasLinks />
+        {earlier}
+        {value.hasMore && (
+          <p class="hint">Not all of its numbers are shown below. Search for a number to see its state.</p>
+        )}
+      </section>
+      <NumberCards
+        numbers={value.numbers.filter((one) => !shown.some((other) => keyOf(other) === keyOf(one)))}
+        reload={reload}
+      />
+    </>
   );
 }
 
@@ -107,8 +135,39 @@ async function readDocument(client: Api, term: string, patterns: readonly string
   const unfinished = patterns.filter((_, place) => latest[place]?.next);
   const sequences = await Promise.all(unfinished.flatMap((one) => one || [ANY, withTenant(ANY, ANY)]).map(lookUp));
   for (const prefix of sequences.flat().slice(0, SEQUENCES_MAX)) latest.push(await read(prefix));
-  const records = withoutRepeats(latest.flatMap((page) => page?.records ?? []));
-  return { records: records.toSorted((a, b) => b.time.localeCompare(a.time)), isComplete: unfinished.length === 0 };
+  const records = withoutRepeats(latest.flatMap((page) => page?.records ?? [])).toSorted((a, b) =>
+    b.time.localeCompare(a.time),
+  );
+  return { records, isComplete: unfinished.length === 0, ...(await readStates(client, records)) };
+}
+
+/** A batch has one message id for all its numbers. */
+function keyOf({ message_id: id, counter }: Found): string {
+  return `${id} ${counter}`;
+}
+
+/** Looks up the numbers of a document's records, because a void or a release doesn't name the document. */
+async function readStates(client: Api, records: readonly AuditEntry[]) {
+  const numbered = records.filter((record) => record.first_full_number || record.ranges?.length);
+  const queries = numbered.flatMap<Request<"findNumbers">>(({ prefix, first_full_number, count = 1, ranges = [] }) =>
+    count <= 1 && first_full_number
+      ? { prefix, full_number: first_full_number }
+      : ranges.flatMap(({ first_counter: from, last_counter: to }) =>
+          Array.from({ length: Math.min(to - from + 1, LOOKUPS_MAX) }, (_, at) => ({ prefix, counter: from + at })),
+        ),
+  );
+  const results = await Promise.all(
+    queries.slice(0, LOOKUPS_MAX).map((query) => unless(["NOT_FOUND"], client.call("findNumbers", query))),
+  );
+  const all = results.flatMap((result) => (result && "numbers" in result ? result.numbers : []));
+  // A released number may since have gone to another document.
+  const isAbout = (found: Found, { message_id: id }: AuditEntry) =>
+    [found, ...found.changes, ...(found.explanations ?? [])].some((one) => one.message_id === id);
+  const own = [...new Map(all.map((found) => [keyOf(found), found])).values()].filter((found) =>
+    numbered.some((record) => isAbout(found, record)),
+  );
+  const hasMore = numbered.some((record) => own.filter((found) => isAbout(found, record)).length < (record.count ?? 1));
+  return { numbers: await allWithClosed(client, own), hasMore };
 }
 
 /** A key's patterns may overlap. */
@@ -159,13 +218,15 @@ async function withClosed(client: Api, found: Found): Promise<Found> {
   return { ...found, closed: closingOf(closings, [date])?.mode };
 }
 
+/** If the closings can't be read, a number is still shown, and the node rejects what a close forbids. */
+function allWithClosed(client: Api, numbers: readonly Found[]): Promise<Found[]> {
+  return Promise.all(numbers.map((one) => withClosed(client, one).catch(() => one)));
+}
+
 export async function findNumbers(connection: Connection, { term, patterns }: Search, signal: AbortSignal) {
   const results = await Promise.all(patterns.map((prefix) => find(connection, term, prefix, signal)));
   const found = withoutRepeats(results.flatMap((result) => result.numbers));
-  // If the closings can't be read, the number is still shown, and the node rejects what a close forbids.
-  const numbers = await Promise.all(
-    found.map((one) => withClosed(connection.until(signal), one).catch((): Found => one)),
-  );
+  const numbers = await allWithClosed(connection.until(signal), found);
   const skipped = results.find((result) => result.skipped)?.skipped;
   return { numbers, skipped, isTruncated: results.some((result) => result.truncated) };
 }
@@ -183,49 +244,61 @@ function NumberHistories({ term, patterns }: Search) {
   return (
     <>
       {!isExact && (
-        <DocumentRecords term={term} patterns={patterns} hasNumbers={numbers.length > 0 || skipped !== undefined} />
+        <DocumentRecords
+          term={term}
+          patterns={patterns}
+          shown={numbers}
+          hasNumbers={numbers.length > 0 || skipped !== undefined}
+        />
       )}
       {skipped !== undefined && <Empty>{sentence(skipped)}</Empty>}
       {isTruncated && <Empty>There are more matches. Choose a tenant or a sequence.</Empty>}
-      <ul class="lives">
-        {numbers.map((found) => (
-          <li key={found.message_id} class="card">
-            <h2>
-              <span class="full-number">{found.full_number}</span> of{" "}
-              <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a> <span class="aside">{found.state}</span>
-            </h2>
-            <p>
-              {found.document_date !== "" && `Dated ${found.document_date}. `}
-              {found.imported ? "Imported" : "Drawn"} on {instant(found.generated_at)} by {callerName(found)}
-              {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
-              {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
-              {found.closed && ` Its period is closed${found.closed === "hard" ? " permanently" : ""}.`}
-            </p>
-            {/* Nodes of 0.10.0 send no explanations. */}
-            <Records
-              records={[...found.changes, ...(found.explanations ?? [])].sort((a, b) => a.time.localeCompare(b.time))}
-            />
-            <div class="actions">
-              <Explain found={found} onDone={reload} />
-              {coversScope(shared, found.scope_key) &&
-                !found.closed &&
-                ["issued", "confirmed"].includes(found.state) && (
-                  <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
-                )}
-              {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found, kind)).map((kind) => (
-                <NumberAction
-                  key={kind}
-                  kind={kind}
-                  prefix={found.prefix}
-                  fullNumber={found.full_number}
-                  messageId={found.message_id}
-                  onDone={reload}
-                />
-              ))}
-            </div>
-          </li>
-        ))}
-      </ul>
+      <NumberCards numbers={numbers} reload={reload} />
     </>
+  );
+}
+
+function NumberCards({ numbers, reload }: { readonly numbers: readonly Found[]; readonly reload: () => void }) {
+  const shared = useShared();
+  if (numbers.length === 0) return null;
+  return (
+    <ul class="lives">
+      {numbers.map((found) => (
+        <li key={keyOf(found)} class="card">
+          <h2>
+            <span class="full-number">{found.full_number}</span> of{" "}
+            <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>{" "}
+            <span class={["void", "released"].includes(found.state) ? "bad-text" : "aside"}>{found.state}</span>
+          </h2>
+          <p>
+            {found.document_date !== "" && `Dated ${found.document_date}. `}
+            {found.imported ? "Imported" : "Drawn"} on {instant(found.generated_at)} by {callerName(found)}
+            {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
+            {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
+            {found.closed && ` Its period is closed${found.closed === "hard" ? " permanently" : ""}.`}
+          </p>
+          {/* Nodes of 0.10.0 send no explanations. */}
+          <Records
+            records={[...found.changes, ...(found.explanations ?? [])].sort((a, b) => a.time.localeCompare(b.time))}
+          />
+          <div class="actions">
+            <Explain found={found} onDone={reload} />
+            {coversScope(shared, found.scope_key) && !found.closed && ["issued", "confirmed"].includes(found.state) && (
+              <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={reload} />
+            )}
+            {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found, kind)).map((kind) => (
+              <NumberAction
+                key={kind}
+                kind={kind}
+                prefix={found.prefix}
+                fullNumber={found.full_number}
+                messageId={found.message_id}
+                onDone={reload}
+              />
+            ))}
+          </div>
+        </li>
+      ))}
+    </ul>
   );
 }

@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Definition, Drawn } from "../../admin/responses.js";
 import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
@@ -44,6 +44,7 @@ function Draw({ definition, onDrawn }: DrawProps) {
   // A key for some sites can't release the numbers of a counter that all sites share.
   const mayRelease = useShared().may("drawer", definition.scope === "site" ? undefined : "allSites");
   const [last, setLast] = useState<readonly Drawn[]>([]);
+  const fields = useRef<HTMLFormElement>(null);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -62,7 +63,7 @@ function Draw({ definition, onDrawn }: DrawProps) {
   };
   return (
     <>
-      <form class="draw" onSubmit={(event) => void submit(event)}>
+      <form ref={fields} class="draw" onSubmit={(event) => void submit(event)}>
         <Field
           label="Document"
           name="document_ref"
@@ -78,7 +79,7 @@ function Draw({ definition, onDrawn }: DrawProps) {
       <p class="hint">
         This draws a real number, for today unless you enter a date. If you don't need it, release it here.
       </p>
-      <Failure error={error} />
+      <Failure error={error} form={fields.current} />
       <ol class="drawn" aria-live="polite" aria-label="Numbers drawn on this page">
         {last.map((drawn) => (
           <li key={drawn.message_id}>

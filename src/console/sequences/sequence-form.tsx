@@ -1,43 +1,20 @@
 import { useRef, useState } from "preact/hooks";
 import type { Definition } from "../../admin/responses.js";
-import { PROFILE_NAMES, type ProfileName } from "../../sequence/definition/definition.js";
-import { localName, withTenant } from "../../sequence/tenants.js";
+import { localName } from "../../sequence/tenants.js";
 import { CallFailure } from "../api/connection.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { FormDialog } from "../components/form-dialog.js";
+import { withLabels } from "../components/form-labels.js";
 import { fieldLabel } from "../format.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
+import { type Fields, initialFields, RULE_DEFAULTS, toSettings } from "./form-fields.js";
+import { askedFields, ProfileChoice, profileProblem } from "./profile-choice.js";
 
 interface FormProps {
   /** Omit it to create a sequence. */
   readonly definition?: Definition;
   readonly onClose: () => void;
   readonly onSaved: () => void;
-}
-
-/** Left out until they are set, because a cluster in the middle of an upgrade may not support them. */
-const RULE_DEFAULTS = {
-  profile: "",
-  fiscal_year_start: 1,
-  fiscal_year_start_day: 1,
-  chronological: false,
-  document_required: false,
-  per_tenant: false,
-  tenant_required: false,
-};
-
-interface Fields extends Partial<typeof RULE_DEFAULTS> {
-  readonly prefix: string;
-  readonly format_template: string;
-  readonly reset_rule: Definition["reset_rule"];
-  readonly scope: Definition["scope"];
-  readonly time_zone: string;
-  readonly gap_policy: Definition["gap_policy"];
-  readonly description: string;
-  /** `start` and `maximum` are kept as typed; "" means the default. */
-  readonly start: string;
-  readonly maximum: string;
-  readonly is_active: boolean;
 }
 
 const RULES: readonly (readonly [string, string])[] = [
@@ -64,53 +41,26 @@ const CHOICES = [
   ["gap_policy", "A released number", GAP_POLICIES],
 ] as const;
 
-const PROFILES: Readonly<Record<ProfileName, string>> = {
-  free: "any unique number (Switzerland, Japan, USA and others)",
-  mexico: "a series and a folio",
-  ordered: "ascending numbers (Germany, United Kingdom and others)",
-  italy: "ascending, at most 20 characters",
-  gapless: "no gaps, in date order (Belgium, Poland and others)",
-  france: "no gaps, in date order, at most 35 characters",
-  spain: "no gaps, in date order, at most 60 characters",
-  india: "no gaps, at most 16 characters",
-  portugal: "no gaps, in a registered series",
-  turkey: "no gaps, like GIB2026000000001",
-  peru: "no gaps, like F001-1",
-  argentina: "no gaps, like 00003-00000042",
-  brazil: "no gaps, like 1/250",
-  granted: "ranges from the tax authority (Chile, Colombia)",
-  chained: "no gaps or restarts (Saudi Arabia, VeriFactu)",
-};
-
-/** An unreachable maximum, which means no limit. */
-const MAXIMUM = Number.MAX_SAFE_INTEGER;
-
 /** The tokens that the form offers as buttons. */
 const TOKENS = ["{PREFIX}", "{YYYY}", "{YY}", "{MM}", "{DD}", "{SEQ:4}", "{SEQ:6}", "{SITE}"];
 
-function initialFields(definition: Definition | undefined, tenant: string): Fields {
-  const changedRules = Object.entries(RULE_DEFAULTS)
-    .map(([name, preset]) => [name, Reflect.get(definition ?? {}, name) ?? preset, preset])
-    .filter(([, value, preset]) => value !== preset);
-  return {
-    ...Object.fromEntries(changedRules),
-    prefix: definition?.prefix ?? withTenant(tenant, ""),
-    format_template: definition?.format_template ?? "{PREFIX}{YYYY}-{SEQ:4}",
-    reset_rule: definition?.reset_rule ?? "yearly",
-    scope: definition?.scope ?? "global",
-    time_zone: definition?.time_zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
-    gap_policy: definition?.gap_policy ?? "keep",
-    description: definition?.description ?? "",
-    start: String(definition?.start ?? 1),
-    maximum: definition === undefined || definition.maximum === MAXIMUM ? "" : String(definition.maximum),
-    is_active: definition?.is_active ?? true,
-  };
-}
+/** The fields that a profile can ask for. They are under "More settings" until one does. */
+const INPUTS = [
+  { name: "start", label: "First number", type: "number", min: 0 },
+  { name: "maximum", label: "Last number", type: "number", min: 1, placeholder: "no limit" },
+  { name: "valid_from", label: "Valid from", type: "date" },
+  { name: "valid_until", label: "Valid until", type: "date" },
+  { name: "series_code", label: "Series code", hint: "From the tax authority, without spaces." },
+] as const;
 
-/** Converts the fields to the API's settings. */
-function toSettings({ start, maximum, ...fields }: Fields) {
-  if (fields.per_tenant === false && fields.tenant_required) fields.tenant_required = false;
-  return { ...fields, start: start === "" ? 1 : Number(start), maximum: maximum === "" ? MAXIMUM : Number(maximum) };
+const WORDS = new Map([
+  ["template", "format"],
+  ["maximum", "last number"],
+]);
+
+/** Words a node's objection as the form does. */
+function explain(message: string, fields: Fields, form: HTMLFormElement | null): string {
+  return profileProblem(fields, form) ?? withLabels(message, form, WORDS);
 }
 
 /** Returns a function that saves the fields. Its `startsOnce` moves the current counter instead of setting `start`. */
@@ -145,8 +95,11 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
     set({ [name]: value });
 
   const isNew = definition === undefined;
-  const save = async (): Promise<void> => {
-    await send(fields, isNew && isOnce && canStartOnce(fields));
+  const save = async (_: unknown, form: HTMLFormElement): Promise<void> => {
+    await send(fields, isNew && isOnce && canStartOnce(fields)).catch((failure: unknown) => {
+      const isRejected = failure instanceof CallFailure && [400, 409].includes(failure.status);
+      throw isRejected ? new Error(explain(failure.message, fields, form)) : failure;
+    });
     showToast(`${fields.prefix} ${isNew ? "is ready" : "was changed"}`);
     onSaved();
   };
@@ -162,6 +115,12 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           hint="The sequence's name, such as INV. Use letters, digits, and . _ -"
           onInput={write}
         />
+      )}
+      <ProfileChoice fields={fields} isNew={isNew} onChange={set} />
+      {askedFields(fields).length > 0 && (
+        <div class="columns">
+          <Inputs fields={fields} isNew={isNew} areAsked onChange={set} />
+        </div>
       )}
       <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
       <p class="tokens">
@@ -198,19 +157,42 @@ interface PartProps {
   readonly onChange: (change: Partial<Fields>) => void;
 }
 
-/** The settings that decide which number comes next. */
-function Counting({ fields, isNew, onChange }: PartProps & { readonly isNew: boolean }) {
-  const bound = (name: "start" | "maximum" | "time_zone") => ({
-    name,
-    value: fields[name],
-    onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) =>
-      onChange({ [name]: currentTarget.value }),
-  });
+/** The inputs that the profile asks for, or all the others. */
+function Inputs({
+  fields,
+  isNew,
+  areAsked,
+  onChange,
+}: PartProps & { readonly isNew: boolean; readonly areAsked: boolean }) {
+  const asked = new Map(askedFields(fields).map(({ name, isRequired }) => [name, isRequired]));
   const hint = isNew ? undefined : "For counters that don't exist yet, such as next year's.";
   return (
+    <>
+      {INPUTS.filter(({ name }) => asked.has(name) === areAsked).map((input) => (
+        <Field
+          key={input.name}
+          {...input}
+          {...(input.name === "start" && { hint })}
+          {...(asked.get(input.name) && { required: true, placeholder: "required" })}
+          value={fields[input.name] ?? ""}
+          onInput={({ currentTarget }) => onChange({ [input.name]: currentTarget.value })}
+        />
+      ))}
+    </>
+  );
+}
+
+/** The settings that decide which number comes next. */
+function Counting({ fields, isNew, onChange }: PartProps & { readonly isNew: boolean }) {
+  return (
     <div class="columns">
-      <Field label="First number" type="number" min={0} hint={hint} {...bound("start")} />
-      <Field label="Last number" type="number" min={1} placeholder="no limit" {...bound("maximum")} />
+      <Inputs fields={fields} isNew={isNew} areAsked={false} onChange={onChange} />
+      <Field
+        label="Time zone"
+        name="time_zone"
+        value={fields.time_zone}
+        onInput={({ currentTarget }) => onChange({ time_zone: currentTarget.value })}
+      />
       {CHOICES.map(([name, label, choices]) => (
         <ChoiceField
           key={name}
@@ -221,7 +203,6 @@ function Counting({ fields, isNew, onChange }: PartProps & { readonly isNew: boo
           onChoice={(value) => onChange({ [name]: value })}
         />
       ))}
-      <Field label="Time zone" {...bound("time_zone")} />
     </div>
   );
 }
@@ -245,24 +226,8 @@ function Rules({ fields, onChange }: PartProps) {
     per_tenant: fields.prefix.includes(":"),
     tenant_required: !values.per_tenant,
   };
-  const profiles = new Map([
-    ["", "none"],
-    ...PROFILE_NAMES.map((name) => [name, `${name}: ${PROFILES[name]}`] as const),
-  ]);
-  // An old sequence's profile can be free text.
-  if (!profiles.has(values.profile)) profiles.set(values.profile, values.profile);
   return (
     <>
-      <div class="field">
-        <ChoiceField
-          label="Profile"
-          name="profile"
-          choices={[...profiles]}
-          chosen={values.profile}
-          onChoice={(profile) => onChange({ profile })}
-        />
-        <p class="hint">A profile enforces a country's rules for invoice numbers. Ask your accountant which applies.</p>
-      </div>
       <div class="columns">
         <ChoiceField
           label="The fiscal year starts in"
@@ -283,6 +248,7 @@ function Rules({ fields, onChange }: PartProps) {
         <label key={name} class="check">
           <input
             type="checkbox"
+            name={name}
             checked={values[name]}
             onChange={(event) => onChange({ [name]: event.currentTarget.checked })}
           />
@@ -296,6 +262,7 @@ function Rules({ fields, onChange }: PartProps) {
 /** Shows the next numbers as the cluster would format them. */
 function Preview({ fields }: { readonly fields: Fields }) {
   const { connection } = useShared();
+  const output = useRef<HTMLOutputElement>(null);
   const settled = useDebounced(fields);
   const subject = JSON.stringify(settled);
   const { value, error } = useLoaded(async (signal) => {
@@ -306,20 +273,21 @@ function Preview({ fields }: { readonly fields: Fields }) {
   // Don't interrupt typing: saving asks for the key.
   const isLocked = error instanceof CallFailure && error.needsKey;
   const problem = error instanceof CallFailure ? error.message : value?.detail;
+  const form = output.current?.form ?? null;
   return (
     <>
-      <output class="preview" aria-live="polite">
+      <output ref={output} class="preview" aria-live="polite">
         {isLocked ? (
           <span class="aside">The preview needs a key. You'll be asked for one when you save.</span>
         ) : problem !== undefined && problem !== null ? (
-          <span class="bad-text">{problem}</span>
+          <span class="bad-text">{explain(problem, settled, form)}</span>
         ) : value === undefined ? (
           <span class="aside">Enter a prefix to see the next numbers.</span>
         ) : (
           value.next_full_numbers.map((number) => <span key={number}>{number}</span>)
         )}
       </output>
-      {value?.warning && <p class="aside">Warning: {value.warning}</p>}
+      {value?.warning && <p class="aside">Warning: {withLabels(value.warning, form, WORDS)}</p>}
     </>
   );
 }

@@ -5,7 +5,7 @@ import type { Connection } from "../api/connection.js";
 import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
 import { Empty, Failure } from "../components/feedback.js";
-import { linkTo } from "../router.js";
+import { linkTo, useAddress, withOtherTenant } from "../router.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 import { AddTenant } from "./tenant-actions.js";
 
@@ -36,6 +36,8 @@ export function TenantSwitcher({ page }: { readonly page: string }) {
 
 function TenantList({ page, onClose }: { readonly page: string; readonly onClose: () => void }) {
   const { connection, tenant: current } = useShared();
+  const { path, query } = useAddress();
+  const view = path.join("/") === page ? query : new URLSearchParams();
   const [text, setText] = useState("");
   const search = useDebounced(text.trim(), 150);
   const { value, error, reload } = useLoaded(async (signal) => {
@@ -72,7 +74,11 @@ function TenantList({ page, onClose }: { readonly page: string; readonly onClose
         <ul>
           {choices.map(({ tenant, suspended }) => (
             <li key={tenant}>
-              <a href={linkTo([page], { tenant })} aria-current={tenant === current} onClick={onClose}>
+              <a
+                href={linkTo([page], withOtherTenant(view, tenant))}
+                aria-current={tenant === current}
+                onClick={onClose}
+              >
                 {tenant || "All tenants"} {suspended && <span class="bad-text">suspended</span>}
               </a>
             </li>

@@ -306,3 +306,21 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
     t.match(await closings("t201:INV"), [{ mode: "hard" }]);
   });
 });
+
+t.test("empty reports can be left out of the month's end", { skip: noBrowser }, async (t) => {
+  const { world, asked, make, page, signIn, press, invoices } = await openConsole(t);
+  await asked("POST", "/sequences/CN", { per_tenant: true });
+  await invoices("acme", 2, 2);
+  await invoices("globex", 1, 0);
+  world.apply(voided("globex:INV", 1));
+  await signIn(await make("maria", "operator"), "month-end?month=2026-10");
+  await press("Close 5 ready sequences");
+  await press("Close period");
+  await page.getByRole("button", { name: "Print 5 reports" }).waitFor();
+  await page.getByLabel("Leave out 3 empty reports").check();
+  await camera(page)("empty-reports");
+  const [saved] = await Promise.all([page.waitForEvent("download"), press("Save 2 files for the auditor")]);
+  t.match(await folio(["verify", await saved.path(), "-o", "table"]), { code: 0, stdout: /All 2 files are valid/ });
+  await press("Print 2 reports");
+  t.match(await page.locator(".sheets > *").allTextContents(), [/acme:INV/, /globex:INV/]);
+});

@@ -1,8 +1,8 @@
 import t from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { NOWHERE, voided, World } from "../../sequence/world.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { draw, NOWHERE, release, voided, World } from "../../sequence/world.js";
 
 t.test("the console finds what lies beyond a page", { skip: noBrowser }, async (t) => {
   const world = new World();
@@ -56,5 +56,47 @@ t.test("the console finds what lies beyond a page", { skip: noBrowser }, async (
     const table = page.getByRole("table", { name: "Next number of each site" });
     await table.waitFor();
     t.same(await table.locator('td[data-title="Site"]').allTextContents(), ["s0", "s1", "s2"]);
+  });
+
+  const shoot = camera(page);
+  const states = async (document: string) => {
+    await go(`numbers?q=${document}`);
+    await page.locator("section.lives").waitFor();
+    return page.locator("ul.lives h2").allTextContents();
+  };
+
+  await t.test("a document's search shows the state of each of its numbers", async (t) => {
+    world.configured("V", { template: "V{SEQ}", gapPolicy: "reuse" });
+    world.number("V", { documentRef: "spoilt" });
+    world.apply(draw("V", { documentRef: "three", count: 3, batch: true }));
+    world.apply(draw("V", { documentRef: "many", count: 30, batch: true }));
+    for (const counter of [1, 3]) world.apply(voided("V", counter));
+    world.number("V", { documentRef: "draft" });
+    world.apply(release({ prefix: "V", counter: 35 }));
+    world.number("V", { documentRef: "heir" });
+    t.same(await states("spoilt"), ["V1 of V void"]);
+    await shoot("void");
+    t.same(await states("three"), ["V2 of V issued", "V3 of V void", "V4 of V issued"]);
+    t.equal(await page.getByText("Not all of its numbers").count(), 0);
+    t.same(await states("draft"), ["V35 of V released"]);
+    t.same(await states("heir"), ["V35 of V issued"]);
+    t.equal((await states("many")).length, 20);
+    t.equal(await page.getByText("Not all of its numbers").count(), 1);
+  });
+
+  await t.test("a search in one tenant can be widened or moved to another, and keeps its text", async (t) => {
+    world.number("globex:INV", { documentRef: "G" });
+    const search = page.getByLabel("A number or a document");
+    await go("numbers?q=1&prefix=acme:INV");
+    await search.fill("G");
+    await search.press("Enter");
+    await page.getByText("No number or document matches G in acme:*.").waitFor();
+    await shoot("other-tenant");
+    await page.getByRole("link", { name: "Search all tenants" }).click();
+    await page.getByRole("heading", { name: "of globex:INV issued" }).waitFor();
+    await page.getByRole("button", { name: "switch tenant" }).click();
+    await page.getByRole("dialog").getByRole("link", { name: "globex" }).click();
+    await page.getByText("Searching only globex.").waitFor();
+    t.equal(await search.inputValue(), "G");
   });
 });

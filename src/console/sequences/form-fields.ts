@@ -1,0 +1,62 @@
+import type { Definition } from "../../admin/responses.js";
+import { withTenant } from "../../sequence/tenants.js";
+
+/** Left out until they are set, because a cluster in the middle of an upgrade may not support them. */
+export const RULE_DEFAULTS = {
+  profile: "",
+  step: 1,
+  series_code: "",
+  valid_from: "",
+  valid_until: "",
+  fiscal_year_start: 1,
+  fiscal_year_start_day: 1,
+  chronological: false,
+  document_required: false,
+  per_tenant: false,
+  tenant_required: false,
+};
+
+/** What the form of a sequence holds, by the API's names. */
+export interface Fields extends Partial<typeof RULE_DEFAULTS> {
+  readonly prefix: string;
+  readonly format_template: string;
+  readonly reset_rule: Definition["reset_rule"];
+  readonly scope: Definition["scope"];
+  readonly time_zone: string;
+  readonly gap_policy: Definition["gap_policy"];
+  readonly description: string;
+  /** `start` and `maximum` are kept as typed; "" means the default. */
+  readonly start: string;
+  readonly maximum: string;
+  readonly is_active: boolean;
+}
+
+export const USUAL_FORMAT = "{PREFIX}{YYYY}-{SEQ:4}";
+
+/** An unreachable maximum, which means no limit. */
+const MAXIMUM = Number.MAX_SAFE_INTEGER;
+
+export function initialFields(definition: Definition | undefined, tenant: string): Fields {
+  const changedRules = Object.entries(RULE_DEFAULTS)
+    .map(([name, preset]) => [name, Reflect.get(definition ?? {}, name) ?? preset, preset])
+    .filter(([, value, preset]) => value !== preset);
+  return {
+    ...Object.fromEntries(changedRules),
+    prefix: definition?.prefix ?? withTenant(tenant, ""),
+    format_template: definition?.format_template ?? USUAL_FORMAT,
+    reset_rule: definition?.reset_rule ?? "yearly",
+    scope: definition?.scope ?? "global",
+    time_zone: definition?.time_zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
+    gap_policy: definition?.gap_policy ?? "keep",
+    description: definition?.description ?? "",
+    start: String(definition?.start ?? 1),
+    maximum: definition === undefined || definition.maximum === MAXIMUM ? "" : String(definition.maximum),
+    is_active: definition?.is_active ?? true,
+  };
+}
+
+/** Converts the fields to the API's settings. */
+export function toSettings({ start, maximum, ...fields }: Fields) {
+  if (fields.per_tenant === false && fields.tenant_required) fields.tenant_required = false;
+  return { ...fields, start: start === "" ? 1 : Number(start), maximum: maximum === "" ? MAXIMUM : Number(maximum) };
+}

@@ -1,0 +1,129 @@
+import { useRef, useState } from "preact/hooks";
+import {
+  DEFINITION_SETTINGS,
+  type DefinitionSettings,
+  PROFILE_NAMES,
+  type ProfileName,
+  profileNamed,
+  publicSettingName,
+  SETTING_NAMES,
+  type SettingName,
+} from "../../sequence/definition/definition.js";
+import { type Demand, PROFILES } from "../../sequence/definition-checks/profile-table.js";
+import { ChoiceField } from "../components/field.js";
+import { labelIn, settingIn } from "../components/form-labels.js";
+import { type Fields, RULE_DEFAULTS, toSettings, USUAL_FORMAT } from "./form-fields.js";
+
+const SUMMARIES: Readonly<Record<ProfileName, string>> = {
+  free: "any unique number (Switzerland, Japan, USA and others)",
+  mexico: "a series and a folio",
+  ordered: "ascending numbers (Germany, United Kingdom and others)",
+  italy: "ascending, at most 20 characters",
+  gapless: "no gaps, in date order (Belgium, Poland and others)",
+  france: "no gaps, in date order, at most 35 characters",
+  spain: "no gaps, in date order, at most 60 characters",
+  india: "no gaps, at most 16 characters",
+  portugal: "no gaps, in a registered series",
+  turkey: "no gaps, like GIB2026000000001",
+  peru: "no gaps, like F001-1",
+  argentina: "no gaps, like 00003-00000042",
+  brazil: "no gaps, like 1/250",
+  granted: "ranges from the tax authority (Chile, Colombia)",
+  chained: "no gaps or restarts (Saudi Arabia, VeriFactu)",
+};
+
+function profileOf({ profile = "" }: Fields) {
+  const name = profileNamed(profile);
+  return name && PROFILES[name];
+}
+
+function unmetDemands(fields: Fields): readonly Demand[] {
+  const given = toSettings(fields);
+  const settings = Object.fromEntries(
+    SETTING_NAMES.map((name) => [
+      name,
+      Reflect.get(given, publicSettingName(name)) ?? DEFINITION_SETTINGS[name].initial,
+    ]),
+  ) as DefinitionSettings;
+  return profileOf(fields)?.demands.filter(({ isMet }) => !isMet(settings)) ?? [];
+}
+
+function valuesFor({ metBy = {} }: Demand): (readonly [name: string, value: unknown])[] {
+  return Object.entries(metBy).map(([name, value]) => [publicSettingName(name as SettingName), value]);
+}
+
+/** The fields that the chosen profile needs from the user. */
+export function askedFields(fields: Fields): readonly { readonly name: string; readonly isRequired: boolean }[] {
+  return (profileOf(fields)?.demands ?? []).flatMap(({ setting, asks = [] }) =>
+    asks.map((name) => ({ name: publicSettingName(name), isRequired: name === setting })),
+  );
+}
+
+/** Everything that the profile still needs, where a node would only name the first. */
+export function profileProblem(fields: Fields, form: HTMLFormElement | null): string | undefined {
+  const needs = unmetDemands(fields).flatMap((demand) =>
+    demand.metBy === undefined
+      ? `a valid entry in ${labelIn(form, publicSettingName(demand.setting))}`
+      : valuesFor(demand).map(([name, value]) => settingIn(form, name, value)),
+  );
+  return needs.length === 0 ? undefined : `The profile ${fields.profile} needs ${needs.join(", and ")}.`;
+}
+
+/** What the profile fills in. It keeps a format that was typed, or that is in use. */
+function filledIn(fields: Fields, isNew: boolean): Partial<Fields> {
+  const example = isNew && fields.format_template === USUAL_FORMAT ? profileOf(fields)?.look.example : undefined;
+  return {
+    ...(example && { format_template: example }),
+    ...Object.fromEntries(unmetDemands(fields).flatMap(valuesFor)),
+  };
+}
+
+interface ProfileProps {
+  readonly fields: Fields;
+  readonly isNew: boolean;
+  readonly onChange: (change: Partial<Fields>) => void;
+}
+
+/** Chooses a profile, fills in its settings, and says which. */
+export function ProfileChoice({ fields, isNew, onChange }: ProfileProps) {
+  const [last, setLast] = useState<{ before: Fields; filled: Partial<Fields> }>({ before: fields, filled: {} });
+  const kept = Object.entries(last.filled).filter(([name, value]) => Reflect.get(fields, name) === value);
+  const choose = (profile: string): void => {
+    // Arrow keys choose every profile on the way, so each choice first undoes the previous one.
+    // A typed first number stays: starting at 1 could repeat old numbers.
+    const asked = askedFields(fields).flatMap(({ name }) => (name === "start" ? [] : name));
+    const names = [...kept.map(([name]) => name), ...asked];
+    const earlier = { ...RULE_DEFAULTS, ...last.before };
+    const before = {
+      ...fields,
+      ...Object.fromEntries(names.map((name) => [name, Reflect.get(earlier, name)])),
+      profile,
+    };
+    const filled = filledIn(before, isNew);
+    setLast({ before, filled });
+    onChange({ ...before, ...filled });
+  };
+  const { profile = "" } = fields;
+  const choices = new Map([
+    ["", "none"],
+    ...PROFILE_NAMES.map((name) => [name, `${name}: ${SUMMARIES[name]}`] as const),
+  ]);
+  // An old sequence's profile can be free text.
+  if (!choices.has(profile)) choices.set(profile, profile);
+  const hint = useRef<HTMLParagraphElement>(null);
+  const changes = kept.map(([name, value]) =>
+    name === "format_template"
+      ? "an example format, to adapt to your own series"
+      : settingIn(hint.current?.closest("form") ?? null, name, value),
+  );
+  return (
+    <div class="field">
+      <ChoiceField label="Profile" name="profile" choices={[...choices]} chosen={profile} onChoice={choose} />
+      <p class="hint" aria-live="polite" ref={hint}>
+        {changes.length > 0
+          ? `Filled in: ${changes.join("; ")}.`
+          : "A profile enforces a country's rules for invoice numbers. Ask your accountant which applies."}
+      </p>
+    </div>
+  );
+}

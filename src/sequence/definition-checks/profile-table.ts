@@ -1,0 +1,183 @@
+import type { DefinitionSettings, ProfileName, SettingName } from "../definition/definition.js";
+import type { MessageId } from "../messages.js";
+
+// What each profile requires. profiles.ts enforces it, and the console's form is filled in from it, so it imports only types.
+
+/** A profile's requirement on a definition. */
+export interface Demand {
+  readonly setting: SettingName;
+  readonly isMet: (settings: DefinitionSettings) => boolean;
+  /** Completes the message "the profile needs …". */
+  readonly needs: Extract<MessageId, `needs${string}`>;
+  /** Values that meet it. */
+  readonly metBy?: Partial<DefinitionSettings>;
+  /** The settings to ask for, if only the user knows their values. */
+  readonly asks?: readonly SettingName[];
+}
+
+export interface Profile {
+  readonly demands: readonly Demand[];
+  /** Each number is the last one plus one: none is skipped or reused. */
+  readonly isConsecutive: boolean;
+  /** The format of every full number. */
+  readonly look: Look;
+  /** The highest counter that the format allows. */
+  readonly last?: number;
+}
+
+interface Look {
+  readonly pattern: RegExp;
+  readonly words: Extract<MessageId, `look${string}`>;
+  /** A template with this look, unless the usual ones have it. */
+  readonly example?: string;
+  /** Extracts the year from a number that must show its document's year. */
+  readonly year?: (number: string) => string;
+}
+
+const STEP: Demand = { setting: "step", isMet: ({ step }) => step === 1, needs: "needsStep", metBy: { step: 1 } };
+const KEPT: Demand = {
+  setting: "gapPolicy",
+  isMet: ({ gapPolicy }) => gapPolicy === "keep",
+  needs: "needsKeep",
+  metBy: { gapPolicy: "keep" },
+};
+const DATES: Demand = {
+  setting: "chronological",
+  isMet: ({ chronological }) => chronological,
+  needs: "needsChronological",
+  metBy: { chronological: true },
+};
+const NEVER: Demand = {
+  setting: "resetRule",
+  isMet: ({ resetRule }) => resetRule === "never",
+  needs: "needsNoRestart",
+  metBy: { resetRule: "never" },
+};
+const YEARLY: Demand = {
+  setting: "resetRule",
+  isMet: ({ resetRule }) => resetRule === "never" || resetRule === "yearly",
+  needs: "needsYearly",
+  metBy: { resetRule: "yearly" },
+};
+const APRIL: Demand = {
+  setting: "fiscalYearStart",
+  isMet: ({ resetRule, fiscalYearStart, fiscalYearStartDay }) =>
+    resetRule !== "yearly" || (fiscalYearStart === 4 && fiscalYearStartDay === 1),
+  needs: "needsApril",
+  metBy: { fiscalYearStart: 4, fiscalYearStartDay: 1 },
+};
+const REPORTED: readonly Demand[] = [
+  {
+    setting: "seriesCode",
+    isMet: ({ seriesCode }) => /^\S+$/.test(seriesCode),
+    needs: "needsSeriesCode",
+    asks: ["seriesCode"],
+  },
+  { ...NEVER, needs: "needsReportedNoRestart" },
+  {
+    setting: "scope",
+    isMet: ({ scope }) => scope === "global",
+    needs: "needsOneCounter",
+    metBy: { scope: "global" },
+  },
+];
+const GRANTED: readonly Demand[] = [
+  {
+    setting: "maximum",
+    isMet: ({ maximum }) => maximum < Number.MAX_SAFE_INTEGER,
+    needs: "needsMaximum",
+    asks: ["start", "maximum"],
+  },
+  {
+    setting: "validUntil",
+    isMet: ({ validUntil }) => validUntil !== "",
+    needs: "needsValidUntil",
+    asks: ["validFrom", "validUntil"],
+  },
+];
+
+const NO_LIST: Demand = { setting: "ranges", isMet: ({ ranges }) => ranges.length === 0, needs: "needsNoRanges" };
+
+const PLAIN: Look = { pattern: /^\S(.*\S)?$/, words: "lookPlain" };
+const RISING = [STEP, KEPT];
+const consecutive = (look: Look, ...demands: readonly Demand[]): Profile => ({
+  demands: [...RISING, ...demands, NO_LIST],
+  isConsecutive: true,
+  look,
+});
+const upTo = (last: number, profile: Profile): Profile => ({ ...profile, last });
+
+/** Each rule, and where it was read, is in profile-sources.md. */
+export const PROFILES: Readonly<Record<ProfileName, Profile>> = {
+  free: { demands: [], isConsecutive: false, look: PLAIN },
+  mexico: {
+    demands: [],
+    isConsecutive: false,
+    look: {
+      pattern: /^([A-Za-z0-9]{1,25}-)?[A-Za-z0-9]{1,40}$/,
+      words: "lookMexico",
+    },
+  },
+  ordered: { demands: RISING, isConsecutive: false, look: PLAIN },
+  italy: {
+    demands: [...RISING, YEARLY],
+    isConsecutive: false,
+    look: { pattern: /^(?=.*\d)\S(.{0,18}\S)?$/, words: "lookItaly" },
+  },
+  gapless: consecutive(PLAIN, DATES),
+  france: consecutive({ pattern: /^\S(.{0,33}\S)?$/, words: "lookFrance" }, DATES),
+  spain: consecutive({ pattern: /^(?! )[ !#-&(-;?-~]{1,60}$(?<! )/, words: "lookSpain" }, DATES),
+  india: consecutive(
+    {
+      pattern: /^[A-Za-z1-9][A-Za-z0-9/-]{0,15}$/,
+      words: "lookIndia",
+      example: "{PREFIX}{FY}-{SEQ:4}",
+    },
+    APRIL,
+  ),
+  portugal: consecutive(
+    {
+      pattern: /^(?=.{1,60}$)[^ ]+ [^/^ ]+\/[0-9]+$/,
+      words: "lookPortugal",
+      example: "FT {PREFIX}/{SEQ}",
+    },
+    ...REPORTED,
+  ),
+  turkey: upTo(
+    999_999_999,
+    consecutive({
+      pattern: /^[A-Z0-9]{3}20\d{11}$/,
+      words: "lookTurkey",
+      example: "ABC{YYYY}{SEQ:9}",
+      year: (number) => number.slice(3, 7),
+    }),
+  ),
+  peru: upTo(
+    99_999_999,
+    consecutive(
+      {
+        pattern: /^[FB][A-Z0-9]{3}-[1-9]\d{0,7}$/,
+        words: "lookPeru",
+        example: "F001-{SEQ}",
+      },
+      NEVER,
+    ),
+  ),
+  argentina: upTo(
+    99_999_999,
+    consecutive({ pattern: /^\d{4,5}-\d{8}$/, words: "lookArgentina", example: "00001-{SEQ:8}" }, NEVER),
+  ),
+  brazil: upTo(
+    999_999_999,
+    consecutive(
+      {
+        pattern: /^(0|[1-9]\d{0,2})\/[1-9]\d{0,8}$/,
+        words: "lookBrazil",
+        example: "1/{SEQ}",
+      },
+      NEVER,
+    ),
+  ),
+  granted: { demands: [...RISING, NEVER, ...GRANTED], isConsecutive: false, look: PLAIN },
+  chained: consecutive(PLAIN, NEVER),
+};
