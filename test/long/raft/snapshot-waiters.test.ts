@@ -90,7 +90,7 @@ t.test("a crash during a snapshot install leaves either the old state or the new
     await away.start();
     const appliedBefore = away.replica?.appliedIndex ?? 0;
     cluster.time.until(() => isFetching(away));
-    cluster.time.advance(moment * 0.15);
+    cluster.time.advance(moment * 0.22);
     await away.crash(moment % 2 === 0 ? "durable" : "lost");
     await away.start();
     const appliedAfter = away.replica?.appliedIndex ?? 0;

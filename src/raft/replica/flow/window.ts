@@ -2,6 +2,8 @@
 const QUEUE_MS = 50;
 /** How long one piece may occupy the link. */
 const PIECE_MS = 25;
+/** What busy event loops may add to the queue. Together they stay below the default election timeout. */
+const BUSY_MS_MAX = 150;
 /** The smallest window takes 66 ms at 1 Mbit/s. */
 const WINDOW_BYTES = { min: 8_192, max: 8_388_608 };
 const PIECE_BYTES = { min: 2_048, max: 131_072 };
@@ -104,11 +106,12 @@ export class SendWindow {
     const bytesPerMs = request.bytes / Math.max(1, now - request.since);
     // A piece that passed in a fifth of its time suggests a link that is five times as fast.
     const headroom = clamp(PIECE_MS / queuedMs, { min: 1, max: this.#growthMax });
-    const fitting = Math.min(bytesPerMs * (baseMs + QUEUE_MS + busyMs) * headroom, request.bytes * this.#growthMax);
+    const allowedMs = baseMs + QUEUE_MS + Math.min(busyMs, BUSY_MS_MAX);
+    const fitting = Math.min(bytesPerMs * allowedMs * headroom, request.bytes * this.#growthMax);
     // A low rate without a queue only means that there was little to send.
     const kept = queuedMs > QUEUE_MS + busyMs ? 0.5 : 1;
     this.#bytes = Math.floor(clamp(Math.max(fitting, this.#bytes * kept), WINDOW_BYTES));
-    const pieceBytes = Math.max(bytesPerMs * (PIECE_MS + busyMs), this.#pieceBytes * kept);
+    const pieceBytes = Math.max(bytesPerMs * PIECE_MS, this.#pieceBytes * kept);
     this.#pieceBytes = Math.floor(clamp(Math.min(pieceBytes, this.#bytes / 4), PIECE_BYTES));
   }
 

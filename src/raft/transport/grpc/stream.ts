@@ -6,8 +6,8 @@ import { MESSAGE_LIMIT_BYTES, type PeerMessage, type TransportCounters } from ".
 
 /** Frames waiting behind a write are joined up to here; joining costs a copy. */
 const JOIN_LIMIT_BYTES = 256 * 1024;
-/** A write that takes longer shows that the event loop is busy. */
-const PROMPT_WRITE_MS = 5;
+/** Paced frames are written at least this often, on average. Each occupies the link for longer, so the rate can grow. */
+const PACED_FRAME_MS = 16;
 
 interface WaitingFrame {
   readonly bytes: Buffer;
@@ -120,16 +120,18 @@ export class PeerStream {
    * Keeps one write in flight, because grpc-js would spend an event loop turn on each queued one. Frames that
    * accumulate meanwhile are joined into the next write. A paced frame ends its write, since grpc-js only delivers
    * whole ones, unless turns are so long that this would leave the link idle.
+   * @param lastWriteMs how long the previous write took
    */
-  #writeNext(isBusy = false): void {
+  #writeNext(lastWriteMs = 0): void {
     const first = this.#waiting[0];
     this.#writing = first !== undefined;
     if (first === undefined || this.#isClosed) return;
     let count = 1;
+    let pacedLeft = 1 + Math.floor(lastWriteMs / PACED_FRAME_MS);
     let size = first.bytes.byteLength;
     for (let next = this.#waiting[count]; next !== undefined; next = this.#waiting[count]) {
       if (size + next.bytes.byteLength > JOIN_LIMIT_BYTES) break;
-      if (!isBusy && this.#waiting[count - 1]?.isPaced === true) break;
+      if (this.#waiting[count - 1]?.isPaced === true && --pacedLeft === 0) break;
       size += next.bytes.byteLength;
       count += 1;
     }
@@ -141,7 +143,7 @@ export class PeerStream {
     this.#options.call.write(bytes, (error: Error | null | undefined) => {
       this.#unsentBytes -= size;
       // A failed write also ends the call, whose handlers report the error.
-      if (!error) this.#writeNext(performance.now() - startedAt > PROMPT_WRITE_MS);
+      if (!error) this.#writeNext(performance.now() - startedAt);
     });
   }
 
