@@ -166,9 +166,9 @@ export async function planFor(client: Api, sequences: readonly { prefix: string;
 }
 
 async function previewChange(prefix: string, settings: object, options: SetOptions, note?: Note) {
-  const [{ outcome, version, changes, code, detail, warning }] = (await planFor(connect(options), [{ prefix, settings }])) as [
-    Planned,
-  ];
+  const [{ outcome, version, changes, code, detail, warning }] = (await planFor(connect(options), [
+    { prefix, settings },
+  ])) as [Planned];
   if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
   if (warning && outcome !== "unchanged") note?.([warning]);
   const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);

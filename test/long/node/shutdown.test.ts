@@ -263,7 +263,11 @@ async function breakFollowersLink(t: Test, trio: Trio) {
   const leader = await trio.settledLeader();
   const [one = 0, other = 0] = IDS.filter((id) => id !== leader);
   trio.block(t, one, other);
-  const linksOf = () => trio.life(leader).node.backend.cluster().nodes.find(({ id }) => id === other)?.links;
+  const linksOf = () =>
+    trio
+      .life(leader)
+      .node.backend.cluster()
+      .nodes.find(({ id }) => id === other)?.links;
   await until(() => linksOf()?.find(({ nodeId }) => nodeId === one)?.isUp === false);
   return trio.life(leader);
 }

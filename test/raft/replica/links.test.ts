@@ -63,30 +63,33 @@ t.test("a silent link is down at the end that hears nothing, and an idle one sta
   t.same(replicaOf(cluster, 1).bridgedPairs, [[2, 3]]);
 });
 
-t.test("a handover prefers the near voter, unless it lacks committed entries, isn't ready or is stopping", async (t) => {
-  const withFarNode = async () => {
-    const cluster = await ledBy(2);
-    cluster.setLatency(40, (from, to) => from === 1 || to === 1);
-    cluster.time.advance(10_000);
-    return cluster;
-  };
-  t.equal(handOver(await withFarNode()), 3);
+t.test(
+  "a handover prefers the near voter, unless it lacks committed entries, isn't ready or is stopping",
+  async (t) => {
+    const withFarNode = async () => {
+      const cluster = await ledBy(2);
+      cluster.setLatency(40, (from, to) => from === 1 || to === 1);
+      cluster.time.advance(10_000);
+      return cluster;
+    };
+    t.equal(handOver(await withFarNode()), 3);
 
-  const lagging = await withFarNode();
-  lagging.node(3).syncMs = 3000;
-  draw(lagging, 500);
-  t.equal(handOver(lagging), 1);
+    const lagging = await withFarNode();
+    lagging.node(3).syncMs = 3000;
+    draw(lagging, 500);
+    t.equal(handOver(lagging), 1);
 
-  const unready = await withFarNode();
-  replicaOf(unready, 3).setGate("test", { scope: "writes", reason: "Closed." });
-  unready.time.advance(1500);
-  t.equal(handOver(unready), 1);
+    const unready = await withFarNode();
+    replicaOf(unready, 3).setGate("test", { scope: "writes", reason: "Closed." });
+    unready.time.advance(1500);
+    t.equal(handOver(unready), 1);
 
-  const stopping = await withFarNode();
-  replicaOf(stopping, 3).announceStop();
-  stopping.time.advance(10);
-  t.equal(handOver(stopping), 1);
-});
+    const stopping = await withFarNode();
+    replicaOf(stopping, 3).announceStop();
+    stopping.time.advance(10);
+    t.equal(handOver(stopping), 1);
+  },
+);
 
 t.test("a voter is needed while the others are up but can't form a majority", async (t) => {
   const endings: Record<string, (cluster: VirtualCluster) => unknown> = {

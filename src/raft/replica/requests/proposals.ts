@@ -283,10 +283,7 @@ export class Proposals {
    * Fails commands past their deadline, and retries those whose response is overdue.
    * @param options.congestedAt until then, the commands or their entries may have been waiting for a link
    */
-  expire(
-    now: number,
-    options: { readonly repeatUnanswered: boolean; readonly congestedAt?: number },
-  ): void {
+  expire(now: number, options: { readonly repeatUnanswered: boolean; readonly congestedAt?: number }): void {
     this.discardWithheld("The request timed out before a majority confirmed this node's result.", now);
     this.#budget.expire(now);
     const latencyMs = this.#budget.latencyMs(now);
