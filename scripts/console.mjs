@@ -24,8 +24,18 @@ const noServerCode = {
   },
 };
 
+/** The page loads these bundles with import(). Any other import of such a name is an ordinary file. */
+const onDemand = {
+  name: "on demand",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^\.\/(findings|lists|plot|samples|zip)\.js$/ }, ({ path, kind }) =>
+      kind === "dynamic-import" ? { path, external: true } : undefined,
+    );
+  },
+};
+
 const options = {
-  plugins: [noServerCode],
+  plugins: [noServerCode, onDemand],
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
     findings: join(root, "src/console/cluster/findings.ts"),
@@ -35,8 +45,6 @@ const options = {
     zip: join(root, "src/console/month-end/zip.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),
   },
-  // The page loads them on demand.
-  external: ["./findings.js", "./lists.js", "./plot.js", "./samples.js", "./zip.js"],
   absWorkingDir: root,
   outdir,
   tsconfig: join(root, "src/console/tsconfig.json"),
