@@ -83,7 +83,7 @@ async function readZip(path: string): Promise<readonly Source[] | undefined> {
   const zip = await readFile(path).catch((error: unknown) => {
     throw asCommandFailure(explainFileError(path, error));
   });
-  const { unpack } = await import("../../admin/verify/zip.js");
+  const { unpack } = await import("./zip.js");
   return unpack(path, zip)?.map(([name, bytes]) => ({ path: `${path}/${name}`, content: Buffer.from(bytes) }));
 }
 

@@ -1,6 +1,6 @@
 import { type UnzipFileInfo, unzipSync } from "fflate";
-import { CommandFailure } from "../errors.js";
-import { exitCode } from "../exit-code.js";
+import { CommandFailure } from "../../admin/errors.js";
+import { exitCode } from "../../admin/exit-code.js";
 
 /** The console saves at most this much. A zip bomb can claim terabytes. */
 const BYTES_MAX = 256 * 1024 ** 2;
