@@ -57,13 +57,16 @@ export function rangeUse(
       : lastAllowedCounter(definition, passed, appearance);
   if (end === Number.MAX_SAFE_INTEGER) return undefined;
   const reusable = countReusable?.() ?? 0;
+  // A range stays in use after its last number, for as long as its released numbers are drawn again.
+  const inUse = reusable > 0 ? last : last + 1;
+  const shareUpTo = (limit: number) => toShare(countUpTo(definition, { last, inUse }, limit, time), reusable);
   const future = ranges.length === 0 ? undefined : firstFutureRange(ranges, last + 1, todayOf(definition, time));
   const untilNextRange =
     future !== undefined && last < future.start && future.start <= end
-      ? { ...toShare(countUpTo(definition, last, future.start - 1, time), reusable), day: future.validFrom }
+      ? { ...shareUpTo(future.start - 1), day: future.validFrom }
       : undefined;
   return {
-    ...toShare(countUpTo(definition, last, end, time), reusable),
+    ...shareUpTo(end),
     untilNextRange,
     isLimitedByProfile: end < maximum,
   };
@@ -76,13 +79,13 @@ function toShare({ fresh, total }: ReturnType<typeof countUpTo>, reusable: numbe
 }
 
 /** Ranges that are used up don't count towards the total, or a sequence with many would always seem to be ending. */
-function countUpTo(definition: Definition, last: number, end: number, time: number) {
+function countUpTo(definition: Definition, { last, inUse }: Record<"last" | "inUse", number>, end: number, time: number) {
   const { start, step, ranges } = definition;
   if (ranges.length === 0)
     return { fresh: Math.floor((end - last) / step), total: Math.floor((end - start) / step) + 1 };
   const today = todayOf(definition, time);
   const from = (first: number) => countUsable(ranges, first, today) - countUsable(ranges, end + 1, today);
-  return { fresh: from(last + 1), total: from(rangeHolding(ranges, last + 1)?.start ?? last + 1) };
+  return { fresh: from(last + 1), total: from(rangeHolding(ranges, inUse)?.start ?? last + 1) };
 }
 
 /** How many numbers are left after a draw up to `last`, if few enough to warn; otherwise undefined. */

@@ -170,3 +170,13 @@ t.test(
     t.match(await send("/next", { prefix: "OLD", site: "HQ" }), { full_number: "HQ-3" });
   },
 );
+
+t.test("one released number doesn't end the warning about a used-up range", async (t) => {
+  for (const later of [[], [{ start: 501, maximum: 600, valid_from: "2099-01-01" }]]) {
+    const { send } = await serve(t);
+    await send("/config/FE", { gap_policy: "reuse", ranges: [{ start: 1, maximum: 100 }, ...later] });
+    await send("/batch", { prefix: "FE", count: 100 });
+    await send("/release", { prefix: "FE", counter: 8, reason: "cancelled" });
+    t.match(await send("/warnings"), { warnings: [{ remaining: 1 }] });
+  }
+});
