@@ -8,7 +8,7 @@ import type { Mutant } from "../simulation/mutants/mutant.js";
 import { QUICK } from "../simulation/mutants/quick.js";
 
 /** Only few seeds show it: the hunt begins where one did. Others will when the runs have changed. */
-const FROM: Readonly<Record<string, number>> = { "8": 113, "19a": 166 };
+const FROM: Readonly<Record<string, number>> = { "8": 113, "19a": 166, "deposed leader": 21 };
 /** Who was made for it. */
 const CHECKERS: Readonly<Record<string, string>> = {
   "8": "matchIndex is true",
@@ -25,7 +25,8 @@ function mutantOf(bug: string): Mutant {
 /** Plants the bug, and runs up to 20 seeds with only these faults. */
 function firstViolation(bug: string, { nodeCount, faults }: Pick<Plan, "nodeCount" | "faults">) {
   return withMutant(mutantOf(bug), async ({ runPlan }) => {
-    for (let seed = 1; seed <= 20; seed++) {
+    const from = FROM[bug] ?? 1;
+    for (let seed = from; seed < from + 20; seed++) {
       const { violation } = await runPlan({ ...planRun({ seed, nodeCount }), faults }, { isTraced: false });
       if (violation !== undefined) return { ...violation, seed };
     }

@@ -25,6 +25,15 @@ for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, rou
     t.match(await burst(shape), { failed: 0, campaigns: 0, resent: 0 });
   });
 
+  t.test(`at ${link}, a burst outlasts the leader's crash`, async (t) => {
+    const cluster = await shapedCluster(shape);
+    const answers = drawAtOnce(cluster.followers, 100, LARGE_DRAW);
+    cluster.time.advance(1000);
+    await cluster.leader.crash();
+    t.match(untilAnswered(cluster, answers), { failed: 0 });
+    t.equal(cluster.settledLines().length, answers.length);
+  });
+
   t.test(`at ${link}, a voter catches up from the log and keeps hearing its leader`, async (t) => {
     const outcome = await catchUp(shape);
     t.match(outcome, { isReady: true, campaigns: 0, snapshots: [] });
