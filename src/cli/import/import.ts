@@ -39,6 +39,9 @@ import { explainInterruption } from "./interruption.js";
 import { addListOptions, columnsJson, readList, warn, withFileName } from "./list-options.js";
 import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
+/** Between distant sites or over a thin link, one call takes seconds, and each attempt only gets a share of this. */
+const IMPORT_DEADLINE_MS = 60_000;
+
 interface ImportOptions extends ConnectionOptions, ReadOptions {
   readonly write?: true;
   readonly reason?: string;
@@ -76,7 +79,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     throw new CommandFailure(exitCode.usage, "--write requires --reason for the audit trail");
   }
   if (isForTenants(prefix, given)) return importTenants(prefix, [path, ...more], given);
-  const client = connect(given);
+  const client = connect(given, IMPORT_DEADLINE_MS);
   const { notes: creation, warnings, ...target } = await readSingleTarget(client, prefix);
   const show = (lines: readonly string[]) => {
     if (output === "table") for (const line of lines) writeLine(line);
@@ -120,7 +123,7 @@ async function adviseOtherSequences(client: Api, pattern: string, tenants: reado
 
 /** Imports each tenant's rows into its own sequence. Every tenant is dry-run before any is written. */
 async function importTenants(pattern: string, paths: readonly string[], given: ImportOptions): Promise<void> {
-  const client = connect(given);
+  const client = connect(given, IMPORT_DEADLINE_MS);
   const purpose = await readDocumentUse(client, pattern);
   const { list, options, tenants } = await readTenantLists(client, pattern, paths, purpose, given);
   const show = (line: string) => options.output === "table" && writeLine(line);
