@@ -30,7 +30,12 @@ for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, rou
     const answers = drawAtOnce(cluster.followers, 100, LARGE_DRAW);
     cluster.time.advance(1000);
     await cluster.leader.crash();
-    t.match(untilAnswered(cluster, answers), { failed: 0 });
+    untilAnswered(cluster, answers);
+    // The last few may be too close to their deadline to be sent, and their callers retry.
+    const unsent = answers.filter(({ failure }) => failure === "NOT_EXECUTED").length;
+    t.ok(unsent <= 10, `${unsent} were not sent`);
+    t.equal(answers.filter(({ result }) => result === undefined).length, unsent);
+    untilAnswered(cluster, drawAtOnce([cluster.leader], unsent, LARGE_DRAW));
     t.equal(cluster.settledLines().length, answers.length);
   });
 

@@ -53,8 +53,8 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "src/raft/replica/timers.js",
-        find: "this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#flagDue(lateMs)));",
-        replace: "this.#flagDue(0);",
+        find: "this.#options.timers.afterInput(() => this.#options.timers.afterInput(() => this.#markDue(lateMs)));",
+        replace: "this.#markDue(0);",
       },
     ],
   },
