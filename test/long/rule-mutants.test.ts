@@ -47,6 +47,10 @@ const FROM: Readonly<Record<string, number>> = {
   "forgotten-voids": 12,
   "range-typo": 13,
   "range-distance": 184,
+  "disaster-first-range": 57,
+  "disaster-expiry": 38,
+  "disaster-advice": 38,
+  "disaster-retry": 94,
   "range-merged": 101,
 };
 

@@ -4,7 +4,7 @@ import { hasExpired, rangeHolding, rangeIndex } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
 import { NO_FLOOR } from "../state/series.js";
 import type { Restore, SequenceState } from "../state/state.js";
-import { nextRange, todayOf } from "./ranges.js";
+import { nextGranted, nextRange, todayOf } from "./ranges.js";
 import { isSkipping, sinceRestore } from "./since-restore.js";
 
 // A safety distance is counted in the ranges that the backup has. The lost data may have changed them, and so made the
@@ -65,9 +65,11 @@ export function addSkipPoints(
 ): void {
   const restore = state.restore();
   if (!isSkipping(restore)) return;
-  // In each range, the highest of the earlier points stays.
+  // In each range, the highest of the earlier points stays. If 501-600 was added and is now widened to 1-600, lost draws
+  // may have had 501 in between. The next draw in that range then skips to 521, since a batch must not run across the point.
   const points = new Map(skipPoints(state, before).map((point) => [rangeHolding(next.ranges, point)?.start, point]));
   points.delete(undefined);
+  const earlier = new Set(points.keys());
   // The restore counted a range that has only expired since.
   const formerEnds = precedingEnds(before, restore.time);
   const firstLost = firstLostCounter(state, restore, before);
@@ -76,10 +78,14 @@ export function addSkipPoints(
     const isSooner = formerEnd === undefined || end < formerEnd;
     if (isSooner && start > firstLost && !points.has(start)) points.set(start, start);
   }
-  // A series that doesn't exist yet now begins in a lower range, say at 1. Its lost draws may have begun at 501, before that.
-  const former = next.ranges[rangeIndex(next.ranges, before.start)];
-  if (former !== undefined && next.start < before.start && state.series(next.prefix, "", "") === undefined) {
-    points.set(former.start, Math.max(before.start, points.get(former.start) ?? former.start));
+  // A series that doesn't exist yet may now begin at 1, in a range that is new or no longer expired. Its lost draws may have
+  // begun at 501, before that change.
+  const formerStart = nextGranted(before, before.start, localDate(restore.time, before.zoneTransitions), restore.time);
+  const former = next.ranges[rangeIndex(next.ranges, formerStart)];
+  if (former !== undefined && next.start < formerStart && state.series(next.prefix, "", "") === undefined) {
+    // Its first skip covers the lower ranges. One from a point there could settle this point without skipping at it.
+    for (const start of points.keys()) if ((start ?? 0) < former.start && !earlier.has(start)) points.delete(start);
+    points.set(former.start, Math.max(formerStart, points.get(former.start) ?? former.start));
   }
   const ascending = [...points.values()].sort((a, b) => a - b);
   putSkipPoints(state, next, ascending, index);

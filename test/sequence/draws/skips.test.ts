@@ -109,8 +109,17 @@ t.test("a changed range skips the distances of all restores, but none once the s
 });
 
 t.test("a lost tenant that gets a lower range also skips where it would have begun before", async (t) => {
-  const { world, restoreTo } = sequence({ ranges: [LATER], perTenant: true }, 0);
+  for (const ranges of [[LATER], [range(1, 21, YESTERDAY), LATER]]) {
+    const { world, restoreTo } = sequence({ ranges, perTenant: true }, 0);
+    restoreTo(520);
+    world.configured("acme:FE", { ranges: [range(1, 21), LATER] });
+    t.same([world.number("acme:FE"), world.number("acme:FE")], ["21", "521"]);
+  }
+});
+
+t.test("a lost tenant skips at its former start even if new lower ranges use up the distance", async (t) => {
+  const { world, restoreTo } = sequence({ ranges: [range(1, 5, YESTERDAY), LATER], perTenant: true }, 0);
   restoreTo(520);
-  world.configured("acme:FE", { ranges: [range(1, 21), LATER] });
-  t.same([world.number("acme:FE"), world.number("acme:FE")], ["21", "521"]);
+  world.configured("acme:FE", { ranges: [range(11, 30), LATER] });
+  t.equal(world.number("acme:FE"), "521");
 });

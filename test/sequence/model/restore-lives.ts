@@ -4,7 +4,7 @@ import type { DefinitionChange } from "../../../src/sequence/definition/definiti
 import { CLUSTER_STEPS, commandSteps, type Life, SEQUENCE_STEPS, type Step, TENANT_STEPS } from "./generator.js";
 import { DAY_MS } from "./ledger/calendar.js";
 import type { Disaster } from "./restore-procedure.js";
-import { FORMATS, LOST_CHANGES, pick, RANGE_CHANGES, RANGE_LISTS, rarely } from "./values.js";
+import { FORMATS, LOST_CHANGES, pick, RANGE_CHANGES, RANGE_LISTS, rarely, SHORT_RANGES } from "./values.js";
 
 export interface RestoreLife extends Omit<Life, "steps"> {
   readonly steps: readonly (Step | Disaster)[];
@@ -22,7 +22,9 @@ const upTo = (maxLength: number, step: fc.Arbitrary<Step>, minLength = 0) =>
 function history(prefix: number): fc.Arbitrary<RestoreLife["steps"]> {
   const fields = { prefix: rarely(prefix, 0), key: pick(""), date: rarely<"" | "1-01-01">("", "1-01-01") };
   const draw = fc.oneof(...commandSteps({ draw: SEQUENCE_STEPS.draw }, fields));
-  const setRanges = fc.oneof(...commandSteps({ configure: configure(1, RANGE_LISTS) }, fields));
+  const ranges = { configure: configure(1, [...RANGE_LISTS, ...SHORT_RANGES, ...SHORT_RANGES, ...SHORT_RANGES]) };
+  const setRanges = fc.oneof(...commandSteps(ranges, fields));
+  const firstRanges = fc.oneof(...commandSteps(ranges, { prefix: pick(0, 0, prefix) }));
   const changes = configure(50, [...RANGE_LISTS, ...RANGE_CHANGES, ...LOST_CHANGES, ...FORMATS.slice(0, 4)]);
   const any: fc.Arbitrary<Step> = fc.oneof(
     ...commandSteps({ ...SEQUENCE_STEPS, ...CLUSTER_STEPS, ...TENANT_STEPS }, fields),
@@ -37,8 +39,8 @@ function history(prefix: number): fc.Arbitrary<RestoreLife["steps"]> {
     draws: pick(0, 1, 6),
   });
   return fc
-    .tuple(upTo(1, setRanges), fc.oneof(upTo(2, draw), upTo(6, any)), fc.oneof(ofRanges, upTo(14, any, 3)), disaster)
-    .map(([ranges, kept, lost, end]) => [...ranges, ...kept, { does: "raiseLevel" }, { does: "backUp" }, ...lost, end]);
+    .tuple(upTo(2, firstRanges), fc.oneof(upTo(2, draw), upTo(6, any)), fc.oneof(ofRanges, upTo(14, any, 3)), disaster)
+    .map(([first, kept, lost, end]) => [...first, ...kept, { does: "raiseLevel" }, { does: "backUp" }, ...lost, end]);
 }
 
 export function restoreLives(levels: readonly number[]): fc.Arbitrary<RestoreLife> {

@@ -23,7 +23,7 @@ export interface Disaster {
 }
 
 /** A row of the applications' lists. */
-interface Row extends Pick<Holding, "counter" | "text" | "date" | "scope"> {
+interface Row extends Pick<Holding, "counter" | "text" | "date" | "scope" | "settings"> {
   readonly prefix: string;
   readonly documentRef: string;
   readonly isLost: boolean;
@@ -124,7 +124,15 @@ export class RestoreProcedure {
     const isRedone = (prefix: string) =>
       JSON.stringify(this.#books.sequenceOrNew(prefix).settings.ranges) ===
       JSON.stringify(this.#loss.ranges.get(prefix));
-    return this.#loss.rows.filter(({ prefix, isLost }) => isLost && isRedone(prefix));
+    return this.#loss.rows.filter(({ prefix, isLost }) => isLost && isRedone(prefix) && !this.#hadMovedOn(prefix));
+  }
+
+  /** Whether a lost tenant had reached its second range before its ranges changed, which docs/guarantees.md excepts. */
+  #hadMovedOn(prefix: string): boolean {
+    const rows = this.#loss.rows.filter((row) => row.prefix === prefix);
+    const early = rows.filter(({ settings }) => settings.ranges !== this.#loss.ranges.get(prefix));
+    const used = new Set(early.map(({ settings, counter }) => rangeOf(settings, counter)));
+    return prefix.includes(":") && rows.every(({ isLost }) => isLost) && used.size > 1;
   }
 
   /** Draws from the row's counter. @returns undefined if that is rejected */
@@ -163,6 +171,8 @@ export class RestoreProcedure {
       });
       const detail = detailOf(this.#send(command));
       if (detail === "") return;
+      const isKnown = findTarget(this.#books, command).series?.slots.has(counter) === true;
+      if (isKnown && detail.includes("leave out those that Folio drew")) return;
       // The number that would fall between two steps can be a neighbour.
       const isNamed = [text, `counter ${counter} `, "would fall between"].some((part) => detail.includes(part));
       insist(isNamed, `the rejection doesn't name ${text}`);

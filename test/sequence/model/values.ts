@@ -164,6 +164,15 @@ export const RANGE_LISTS = each(
   [range(11, 16, "1-01-01"), range(51, 120, "1-04-06")],
   [range(21, 40), range(51, 120)],
 );
+/** Ranges that a safety distance may use up, and that are too far apart for it to reach the next by chance. */
+export const SHORT_RANGES = each(
+  "ranges",
+  [range(1, 12)],
+  [range(51, 62)],
+  [range(101, 112)],
+  [range(1, 12), range(51, 62)],
+  [range(1, 12, "0-11-30"), range(51, 62)],
+);
 /** Invalid lists, and settings that ranges decide or rule out. */
 export const RANGE_CHANGES: readonly DefinitionChange[] = [
   ...each("ranges", [], [range(1, 11), range(11, 16)], [range(1, 6, "0-11-30", "0-12-31")]),

@@ -40,7 +40,7 @@ function upcoming(books: Books, { prefix, settings }: Sequence, scope: ScopeValu
   let last = rangeOf(settings, accepted[0])?.maximum;
   while (last !== undefined && accepted.length < most) {
     last = firstUsable(settings, last + 1, [target.date]);
-    if (!isGrantedOn(settings, last, target.date)) break;
+    if (!isGrantedOn(settings, last, target.date) || !profileAllowsNumbers(prefix, settings, target, [last])) break;
     const { maximum = 0 } = rangeOf(settings, last) ?? {};
     if (activeSkipPoints(books, target).some((point) => point > (accepted[0] ?? 0) && point <= maximum)) break;
     accepted.push(last);
@@ -69,7 +69,6 @@ function countRemaining(books: Books, target: Target): number | undefined {
   const counters = nextCounters(books, target, { count, contiguous: false });
   const reused = counters.findIndex((counter) => !target.series?.slots.has(counter));
   const first = counters[reused] ?? 0;
-  if (settings.ranges.length > 0) return reused + countUsable(settings, first, target.date);
   const isAllowed = (last: number) => profileAllowsNumbers(prefix, settings, target, [first, last]);
   if (maximum === NO_LIMIT && isAllowed(maximum)) return undefined;
   let [allowed, refused] = [first - 1, maximum + 1];
@@ -78,6 +77,8 @@ function countRemaining(books: Books, target: Target): number | undefined {
     if (isAllowed(middle)) allowed = middle;
     else refused = middle;
   }
+  const usableFrom = (counter: number) => countUsable(settings, counter, target.date);
+  if (settings.ranges.length > 0) return reused + usableFrom(first) - usableFrom(allowed + 1);
   return reused + Math.floor((allowed - first) / step) + 1;
 }
 

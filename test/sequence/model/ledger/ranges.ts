@@ -132,12 +132,14 @@ export function skipAgainAfterChange(books: Books, sequence: Sequence, next: Set
   const lastBefore = ({ ranges, timeZone }: Settings, start: number, time: number) =>
     ranges.findLast((range) => range.start < start && !isExpired(range, dateAt(time, timeZone)))?.maximum ?? -1;
   const firstLost = series === undefined ? before.start : books.skips.length > 1 ? -1 : firstSkippedByRestore(series);
+  const oldStart = firstUsable(before, before.start, [dateAt(books.restoreTime, before.timeZone)]);
   sequence.skipPoints = next.ranges.flatMap(({ start, maximum }) => {
     const isNew = before.ranges.every((range) => range.start !== start);
     const isSooner = lastBefore(next, start, books.time) < lastBefore(before, start, books.restoreTime);
     const earlier = sequence.skipPoints.findLast((point) => start <= point && point <= maximum);
-    const hasOldStart = start === next.ranges.find((range) => range.maximum >= before.start)?.start;
-    if (!series && hasOldStart && next.start < before.start) return Math.max(before.start, earlier ?? start);
+    const hasOldStart = start === next.ranges.find((range) => range.maximum >= oldStart)?.start;
+    if (!series && hasOldStart && next.start < oldStart) return Math.max(oldStart, earlier ?? start);
+    if (!series && maximum < oldStart && oldStart <= next.maximum) return earlier ?? [];
     return earlier ?? ((isNew || isSooner) && start > firstLost ? start : []);
   });
 }
