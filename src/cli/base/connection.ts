@@ -44,7 +44,7 @@ export function addServerOptions(command: Command, examples: readonly string[], 
     .addOption(
       new Option(
         "--deadline <ms>",
-        `the total timeout, including retries; by default ${defaultRetryLimits.deadlineMs}, and the command fails immediately if no node is reachable`,
+        `the total timeout, including retries; by default ${defaultRetryLimits.deadlineMs} (more for imports, reports and new members), and the command fails immediately if no node is reachable`,
       ).argParser(milliseconds),
     );
   return addOutputOption(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(

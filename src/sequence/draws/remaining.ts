@@ -79,7 +79,12 @@ function toShare({ fresh, total }: ReturnType<typeof countUpTo>, reusable: numbe
 }
 
 /** Ranges that are used up don't count towards the total, or a sequence with many would always seem to be ending. */
-function countUpTo(definition: Definition, { last, inUse }: Record<"last" | "inUse", number>, end: number, time: number) {
+function countUpTo(
+  definition: Definition,
+  { last, inUse }: Record<"last" | "inUse", number>,
+  end: number,
+  time: number,
+) {
   const { start, step, ranges } = definition;
   if (ranges.length === 0)
     return { fresh: Math.floor((end - last) / step), total: Math.floor((end - start) / step) + 1 };
