@@ -205,6 +205,9 @@ const USE_RANGES = [
   build.draw("C"),
   build.configure("C", { ranges: [FIRST, EXPIRED, range(21, 23, "2020-12-01"), LAST] }),
   build.draw("C"),
+  build.configure("D", { ...PLAIN, start: 11, maximum: 15, validUntil: "2020-12-01" }),
+  build.configure("D", { ranges: [EXPIRED, LAST] }),
+  build.draw("D"),
 ].map(propose);
 
 // biome-ignore format: one story a line
