@@ -28,19 +28,31 @@ const noServerCode = {
 const onDemand = {
   name: "on demand",
   setup(bundler) {
-    bundler.onResolve({ filter: /^\.\/(findings|lists|plot|samples|zip)\.js$/ }, ({ path, kind }) =>
+    bundler.onResolve({ filter: /^\.\/(findings|lists|plot|report-text|samples|zip)\.js$/ }, ({ path, kind }) =>
       kind === "dynamic-import" ? { path, external: true } : undefined,
     );
   },
 };
 
+/** The rules' modules only define things, but esbuild can't tell, and would keep the tables of those that no page uses. */
+const pureRules = {
+  name: "pure rules",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
+      const file = join(resolveDir, path).replace(/\.js$/, ".ts");
+      return file.startsWith(join(root, "src/sequence", sep)) ? { path: file, sideEffects: false } : undefined;
+    });
+  },
+};
+
 const options = {
-  plugins: [noServerCode, onDemand],
+  plugins: [noServerCode, onDemand, pureRules],
   entryPoints: {
     console: join(root, "src/console/main.tsx"),
     findings: join(root, "src/console/cluster/findings.ts"),
     lists: join(root, "src/console/import/lists.ts"),
     plot: join(root, "src/console/components/plot.ts"),
+    "report-text": join(root, "src/console/sequences/report-text.ts"),
     samples: join(root, "src/console/sequences/samples.ts"),
     zip: join(root, "src/console/month-end/zip.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),

@@ -1,13 +1,5 @@
 import { checkUnfinished } from "../../admin/import/unfinished.js";
-import {
-  auditorFile,
-  closingWarnings,
-  type PeriodReport,
-  periodName,
-  recordsQuery,
-  reportDocument,
-  reportName,
-} from "../../admin/period-report.js";
+import { auditorFile, type PeriodReport, periodName, recordsQuery, reportName } from "../../admin/period-report.js";
 import type { Unconfirmed } from "../../admin/responses.js";
 import { hasUnconfirmed, readUnconfirmed, readUnconfirmedOf, unconfirmedText } from "../../admin/unconfirmed.js";
 import type { Connection } from "../api/connection.js";
@@ -27,6 +19,7 @@ function loadFigures(connection: Connection, prefix: string, period: string, sig
 
 /** Loads a period's report, worded as `folio report` words it, and what to do and know before it is closed. */
 export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
+  const { closingWarnings, reportDocument } = await import("./report-text.js");
   const figures = await loadFigures(connection, prefix, period, signal);
   const unfinished = await checkUnfinished(signal ? connection.until(signal) : connection, prefix, period);
   const work = [
