@@ -37,7 +37,7 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
           await page
             .locator("dialog :is(input, select):visible")
             .evaluateAll((all) => all.map((one) => one.getAttribute("name"))),
-          ["prefix", "format_template", "reset_rule"],
+          ["prefix", "profile", "format_template", "reset_rule"],
         );
         await page.getByText("More settings").click();
         await fill("First number", "4712");

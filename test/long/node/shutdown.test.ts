@@ -84,14 +84,17 @@ class Trio {
   /**
    * Drops messages from `from` to `to`, until the test ends. The other direction and the stream stay open. A proxy can't
    * do this reliably, because either node may dial, also at the address that the other one advertises.
+   * @param to the successor is the first node that is asked to stand, which depends on the measured round trips
    * @returns the messages that have been dropped so far
    */
-  block(t: Test, from: number, to: number): readonly PeerMessage[] {
+  block(t: Test, from: number, to: number | "successor"): readonly PeerMessage[] {
     const { peerPort } = this.life(from);
     const { send } = GrpcTransport.prototype;
     const dropped: PeerMessage[] = [];
+    let blocked = to;
     GrpcTransport.prototype.send = function (this: GrpcTransport, receiver, messages) {
-      if (this.port === peerPort && receiver === to) dropped.push(...messages);
+      if (blocked === "successor" && messages.some(({ type }) => type === "timeoutNow")) blocked = receiver;
+      if (this.port === peerPort && receiver === blocked) dropped.push(...messages);
       else send.call(this, receiver, messages);
     };
     t.teardown(() => {
@@ -114,8 +117,7 @@ t.test(
     const trio = await Trio.start(t, IDS, { ELECTION_TIMEOUT_MS: "500" });
     const leader = await trio.settledLeader();
     const { backend, stop } = trio.life(leader).node;
-    // All logs are equal, so the first follower is chosen as the successor. It won't get the request to stand.
-    const dropped = trio.block(t, leader, IDS.find((id) => id !== leader) ?? 0);
+    const dropped = trio.block(t, leader, "successor");
     const stopped = stop(HOUR_MS);
     const underWay = backend.propose(drawCommand("SG"));
     t.match(await underWay, { kind: "drawn", ranges: [{ first: 1, last: 1 }] });
