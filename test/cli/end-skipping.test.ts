@@ -23,27 +23,27 @@ async function restored(t: Test) {
 }
 
 t.test("at a terminal, end-skipping names the counters that could repeat numbers, and asks", async (t) => {
-  const { types, asked } = await restored(t);
-  t.match(await types(END, "n\n"), {
+  const { atTerminal, callRest } = await restored(t);
+  t.match(await atTerminal(END, "n\n"), {
     code: 2,
     stderr: /lost numbers:\n {2}FE\nEnd the skipping anyway.*import their/s,
   });
-  t.match((await asked("GET", "/cluster/skipping")).body, { skipping: true, counters: [{ prefix: "FE" }] });
-  t.match(await types(END, "y\n"), { code: 0 });
-  t.same((await asked("GET", "/cluster/skipping")).body, { skipping: false, counters: [], more: false });
+  t.match((await callRest("GET", "/cluster/skipping")).body, { skipping: true, counters: [{ prefix: "FE" }] });
+  t.match(await atTerminal(END, "y\n"), { code: 0 });
+  t.same((await callRest("GET", "/cluster/skipping")).body, { skipping: false, counters: [], more: false });
 });
 
 t.test("a script and --yes end the skipping with a warning", async (t) => {
   const { code, stdout, stderr } = await (await restored(t)).script(END);
   t.match({ code, stderr }, { code: 0, stderr: / {2}FE\nImport their lists/ });
   t.match(JSON.parse(stdout), { was_skipping: true, counters: [{ prefix: "FE" }], more: false });
-  t.match(await (await restored(t)).types(`${END} --yes`), { code: 0, stderr: / {2}FE\n/ });
+  t.match(await (await restored(t)).atTerminal(`${END} --yes`), { code: 0, stderr: / {2}FE\n/ });
 });
 
 t.test("after the import, end-skipping has nothing to ask, and no number repeats", async (t) => {
-  const { types, asked, world } = await restored(t);
+  const { atTerminal, callRest, world } = await restored(t);
   const numbers = ["FE103", "FE501", "FE502"].map((full_number) => ({ full_number }));
-  t.match(await asked("POST", "/import/FE", { numbers, reason: "lost" }), { status: 200 });
-  t.has(await types(END), { code: 0, stderr: "" });
+  t.match(await callRest("POST", "/import/FE", { numbers, reason: "lost" }), { status: 200 });
+  t.has(await atTerminal(END), { code: 0, stderr: "" });
   t.equal(world.number("FE"), "FE503");
 });

@@ -14,14 +14,14 @@ const explanation = (prefix: string, reason: string, documentRef = "") =>
   ({ kind: "explain", provenance: NOBODY, prefix, reason, documentRef }) as const;
 
 t.test("`folio audit` reads on until it has a record, or the trail ends", async (t) => {
-  const { world, script, types } = await person(t);
+  const { world, script, atTerminal } = await person(t);
   world.configured("SG", {});
   drawMany(world, "SG");
   world.number("SG", { documentRef: "D" });
   world.apply(voided("SG", 5));
   t.match(JSON.parse((await script("audit SG --document-ref D")).stdout), { records: [{ document_ref: "D" }] });
   t.same(JSON.parse((await script("audit SG --generated-by nobody")).stdout), { records: [], next: null });
-  t.equal((await types("audit SG --generated-by nobody")).stdout, "No records.\n");
+  t.equal((await atTerminal("audit SG --generated-by nobody")).stdout, "No records.\n");
 });
 
 t.test("`folio validate` fails for a problem after its first page", async (t) => {

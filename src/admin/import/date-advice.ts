@@ -110,10 +110,10 @@ function previewDraws(client: Api, definition: Definition, date: string, scope: 
   const request = { prefix, count: SHOWN_MAX, document_date: date, site, partition, document_type: type };
   return client.call("previewNumbers", request).catch((error: Error) => {
     // Nodes before 0.12.0 only preview today's draws.
-    const isOlder = isUnsupported(error, "document_date");
-    const why = isOlder ? "that needs a node of version 0.12.0 or later" : error.message;
+    const isNodeTooOld = isUnsupported(error, "document_date");
+    const why = isNodeTooOld ? "that needs a node of version 0.12.0 or later" : error.message;
     const refusal =
-      isOlder && !chronological ? null : `couldn't check whether a number can be drawn for ${date}: ${why}`;
+      isNodeTooOld && !chronological ? null : `couldn't check whether a number can be drawn for ${date}: ${why}`;
     return { period: "", count: SHOWN_MAX, refusal };
   });
 }

@@ -44,12 +44,12 @@ t.test("adding an explanation is rejected until all cluster members support the 
 });
 
 t.test("an explanation stays with its number, and appears in the report of its month", async (t) => {
-  const { world, asked } = await startServerWithKeys(t);
+  const { world, callRest } = await startServerWithKeys(t);
   world.configured("I", { template: "I-{SEQ}", gapPolicy: "reuse" });
   world.entry([batch("I", 2, { documentDate: "2026-05-04" }), draw("I", { documentRef: "bill" })]);
-  const explain = async (body: object) => (await asked("POST", "/audit/I", { reason: "why", ...body })).body;
+  const explain = async (body: object) => (await callRest("POST", "/audit/I", { reason: "why", ...body })).body;
   const usesOf = async (text: string) =>
-    (await asked("GET", `/numbers?full_number=${text}`)).body["numbers"] as {
+    (await callRest("GET", `/numbers?full_number=${text}`)).body["numbers"] as {
       message_id: string;
       explanations: { reason: string }[];
     }[];
@@ -61,11 +61,11 @@ t.test("an explanation stays with its number, and appears in the report of its m
   await explain({ full_number: "I-3", reason: "by number" });
   await explain({ reason: "the whole sequence" });
   t.same(await Promise.all(["I-1", "I-2", "I-3"].map(reasons)), [[["on paper"]], [[]], [["by document", "by number"]]]);
-  t.match((await asked("GET", "/periods/I/report?period=2026-05")).body, {
+  t.match((await callRest("GET", "/periods/I/report?period=2026-05")).body, {
     in_use: 2,
     changes: [{ description: "explanation of I-1", reason: "on paper" }],
   });
-  t.match((await asked("GET", "/audit/I?document_ref=bill&kind=explained")).body, { records: { length: 2 } });
+  t.match((await callRest("GET", "/audit/I?document_ref=bill&kind=explained")).body, { records: { length: 2 } });
 
   world.entry([release({ prefix: "I", counter: 1 }), draw("I")]);
   await explain({ full_number: "I-1", message_id: (await usesOf("I-1"))[0]?.message_id, reason: "earlier" });

@@ -12,7 +12,7 @@ async function withTenants(t: Test) {
     const found = { entries: [] as string[], cursors: [] as string[] };
     for (let after: unknown = ""; after !== null; ) {
       const url = `/${route}/${pattern}?${query}&after=${encodeURIComponent(String(after))}`;
-      const { body } = await node.asked("GET", url, undefined, key);
+      const { body } = await node.callRest("GET", url, undefined, key);
       const entries = (body["gaps"] ?? body["numbers"]) as Record<string, string>[];
       found.entries.push(...entries.map((entry) => `${entry["prefix"]} ${entry["first_counter"]}`));
       after = body["next"];
@@ -24,13 +24,13 @@ async function withTenants(t: Test) {
 }
 
 t.test("a pattern lists what its sequences list, with any page size", async (t) => {
-  const { world, list, asked } = await withTenants(t);
+  const { world, list, callRest } = await withTenants(t);
   const prefixes = ["INV", "a-b:INV", "a:AB", "a:INV", "a:ZZ", "b:AB", "c:INV", "gone:INV"];
   for (const prefix of prefixes) {
     world.entry(Array.from({ length: 5 }, () => draw(prefix)));
     world.entry([voided(prefix, 1), voided(prefix, 3), voided(prefix, 5)]);
   }
-  await asked("DELETE", "/sequences/gone:INV?force=true&reason=left");
+  await callRest("DELETE", "/sequences/gone:INV?force=true&reason=left");
   const selected = {
     "*:INV": ["a-b:INV", "a:INV", "c:INV"],
     "a:*": ["a:AB", "a:INV", "a:ZZ"],
@@ -48,7 +48,7 @@ t.test("a pattern lists what its sequences list, with any page size", async (t) 
 });
 
 t.test("a pattern and its cursor stay within the key's sequences", async (t) => {
-  const { world, list, asked, make } = await withTenants(t);
+  const { world, list, callRest, make } = await withTenants(t);
   for (const prefix of ["a:INV", "a:ZZ", "b:INV"]) world.entry([draw(prefix), draw(prefix), voided(prefix, 1)]);
   const key = await make("portal", "reader", { prefixes: ["a:*"] });
   t.same((await list("gaps", "a:*", "limit=1", key)).entries, ["a:INV 1", "a:ZZ 1"]);
@@ -57,7 +57,7 @@ t.test("a pattern and its cursor stay within the key's sequences", async (t) => 
     ["unconfirmed", UNCONFIRMED],
   ]) {
     const get = (pattern: string, after = "") =>
-      asked("GET", `/${route}/${pattern}?${query}&after=${after}`, undefined, key);
+      callRest("GET", `/${route}/${pattern}?${query}&after=${after}`, undefined, key);
     for (const pattern of ["*:INV", "*:*", "*", "b:*"]) t.match(await get(pattern), { status: 403 }, pattern);
     for (const after of ["b:INV~~0~0~", "b:INV~", "INV~", "a:*~", "~0~0~", "a:INV", "a:INV~x"]) {
       t.match(await get("a:*", after), { status: 400, body: { errors: [{ field: "after" }] } }, after);

@@ -7,7 +7,7 @@ import { call } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("each role can make the calls it is allowed to, and permission errors name the missing role", async (t) => {
-  const { asked: request, make, app } = await startServerWithKeys(t);
+  const { callRest: request, make, app } = await startServerWithKeys(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "draws need no key until one is created");
   const calls = [
     ["reader", "GET", "/status/SG", undefined],
@@ -36,7 +36,7 @@ t.test("each role can make the calls it is allowed to, and permission errors nam
 });
 
 t.test("a retry doesn't draw a second number after its API key is rotated and renamed", async (t) => {
-  const { world, app, asked: request, make } = await startServerWithKeys(t);
+  const { world, app, callRest: request, make } = await startServerWithKeys(t);
   const first = await make("erp", "drawer");
   const drawn = (key: string) => {
     const headers = { "x-api-key": key, "idempotency-key": "order-1" };
@@ -67,7 +67,7 @@ t.test("a retry doesn't draw a second number after its API key is rotated and re
 });
 
 t.test("a write is rejected on every node if its API key was revoked earlier in the Raft log", async (t) => {
-  const { world, app, asked: request, make } = await startServerWithKeys(t);
+  const { world, app, callRest: request, make } = await startServerWithKeys(t);
   const key = await make("erp", "drawer");
   const keyId = keyIdOf(createHash("sha256").update(key).digest("hex"));
   const late = () => world.apply(draw("SG", { provenance: { ...draw("SG").provenance, principal: "erp", keyId } }));
@@ -81,7 +81,7 @@ t.test("a write is rejected on every node if its API key was revoked earlier in 
 });
 
 t.test("once API keys are mandatory, no later key change makes them optional again on any node", async (t) => {
-  const { world, app, asked: request, make } = await startServerWithKeys(t);
+  const { world, app, callRest: request, make } = await startServerWithKeys(t);
   const drawn = async () => (await call(app, { url: "/api/v1/next/SG" })).status;
   await make("boss", "administrator");
   t.equal(await drawn(), 200, "an administrator's key doesn't make keys mandatory");
@@ -104,7 +104,7 @@ t.test("once API keys are mandatory, no later key change makes them optional aga
 });
 
 t.test("callers with no remaining API keys are evicted, oldest first, to make room for new callers", async (t) => {
-  const { world, asked: request, make } = await startServerWithKeys(t);
+  const { world, callRest: request, make } = await startServerWithKeys(t);
   const holders = Array.from({ length: 1000 }, (_, place): KeyHolder => {
     const digest = createHash("sha256").update(String(place)).digest("hex");
     const keys = place === 7 || place === 8 ? [] : [{ digest, madeAt: 1 }];
@@ -124,7 +124,7 @@ t.test("callers with no remaining API keys are evicted, oldest first, to make ro
 });
 
 t.test("an API key restricted to specific sequences can't modify other sequences", async (t) => {
-  const { asked: request, make } = await startServerWithKeys(t);
+  const { callRest: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "drawer", { prefixes: ["INV"] });
   t.match(await request("POST", "/next", { prefix: "INV" }, key), { status: 200 });
   const refused = await request("POST", "/next", { prefix: "INV2" }, key);
@@ -134,7 +134,7 @@ t.test("an API key restricted to specific sequences can't modify other sequences
 });
 
 t.test("an API key restricted to specific sequences can't read other sequences", async (t) => {
-  const { asked: request, make } = await startServerWithKeys(t);
+  const { callRest: request, make } = await startServerWithKeys(t);
   for (const prefix of ["INV", "SG"]) await request("POST", "/next", { prefix });
   const key = await make("shop", "operator", { prefixes: ["INV"] });
   const read = (url: string) => request("GET", url, undefined, key);
@@ -170,7 +170,7 @@ t.test("an API key restricted to specific sequences can't read other sequences",
 t.test(
   "an API key restricted to the legacy service's default sequence can omit the prefix when reading it",
   async (t) => {
-    const { asked: request, make } = await startServerWithKeys(t);
+    const { callRest: request, make } = await startServerWithKeys(t);
     const invoices = await make("sites", "drawer", { prefixes: ["INVOICE"] });
     const shop = await make("shop", "drawer", { prefixes: ["INV"] });
     const draw = { siteId: "A", partitionId: "1", invoiceType: "B2B" };
@@ -184,7 +184,7 @@ t.test(
 );
 
 t.test("an API key restricted to specific sites can't modify other sites' numbers", async (t) => {
-  const { asked: request, make } = await startServerWithKeys(t);
+  const { callRest: request, make } = await startServerWithKeys(t);
   const config = { format_template: "{SITE}-{SEQ:4}", scope: "site" };
   t.match(await request("POST", "/config/POS", config), { status: 200 });
   const key = await make("shop", "drawer", { sites: ["Café"] });
@@ -205,7 +205,7 @@ t.test("an API key restricted to specific sites can't modify other sites' number
 });
 
 t.test("a key restriction that can't be enforced is rejected", async (t) => {
-  const { world, asked: request, make } = await startServerWithKeys(t);
+  const { world, callRest: request, make } = await startServerWithKeys(t);
   await make("boss", "administrator", { calls_per_minute: 100 });
   await make("shop", "drawer", { prefixes: ["INV"], sites: ["HQ"] });
   for (const [url, payload, field] of [
@@ -232,7 +232,7 @@ t.test("a key restriction that can't be enforced is rejected", async (t) => {
 t.test(
   "a restricted administrator key from an older version is treated as an operator key for its sequences",
   async (t) => {
-    const { world, asked: request, make } = await startServerWithKeys(t);
+    const { world, callRest: request, make } = await startServerWithKeys(t);
     const key = await make("boss", "administrator");
     const digest = createHash("sha256").update(key).digest("hex");
     world.level = 3;
@@ -263,7 +263,7 @@ t.test(
 );
 
 t.test("a per-key rate limit is preserved when the key's other restrictions are updated", async (t) => {
-  const { asked: request, make } = await startServerWithKeys(t);
+  const { callRest: request, make } = await startServerWithKeys(t);
   const key = await make("batch", "drawer", { calls_per_minute: 2 });
   t.match(await request("POST", "/keys/batch", { prefixes: ["SG"] }), { body: { calls_per_minute: 2 } });
   const statuses = await Promise.all(Array.from({ length: 5 }, () => request("POST", "/next", { prefix: "SG" }, key)));
@@ -279,7 +279,7 @@ t.test("a per-key rate limit is preserved when the key's other restrictions are 
 });
 
 t.test("an event stream closes when its API key is no longer valid", async (t) => {
-  const { asked: request, make, app } = await startServerWithKeys(t);
+  const { callRest: request, make, app } = await startServerWithKeys(t);
   const key = await make("erp", "reader");
   await request("POST", "/next", { prefix: "SG" });
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -295,7 +295,7 @@ t.test("an event stream closes when its API key is no longer valid", async (t) =
 });
 
 t.test("errors for invalid key management requests name the offending field", async (t) => {
-  const { asked: request, make } = await startServerWithKeys(t);
+  const { callRest: request, make } = await startServerWithKeys(t);
   for (const [payload, field] of [
     [{ name: "anonymous", role: "reader" }, "name"],
     [{ name: "e r p", role: "reader" }, "name"],
@@ -318,7 +318,7 @@ t.test("errors for invalid key management requests name the offending field", as
 });
 
 t.test("the audit trail can be filtered for key changes and clock resets", async (t) => {
-  const { world, asked: request, make } = await startServerWithKeys(t);
+  const { world, callRest: request, make } = await startServerWithKeys(t);
   await request("GET", "/next/SG");
   await make("erp", "drawer", { prefixes: ["SG"], generated_by: "mia" });
   await request("POST", "/keys/erp/rotate", {});

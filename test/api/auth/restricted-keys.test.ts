@@ -53,9 +53,9 @@ async function restrictedServer(t: Test, prefixes = ["INV"], sequences = ["INV",
     keyTokens: { issue: async () => ({ token: "", seconds: 0 }) },
   });
   for (const prefix of sequences) {
-    await server.asked("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}" });
-    await server.asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
-    await server.asked("POST", "/next", { prefix });
+    await server.callRest("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}" });
+    await server.callRest("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
+    await server.callRest("POST", "/next", { prefix });
   }
   const key = await server.make("shop", "operator", { prefixes });
   const { body: document } = await call(server.app, { url: "/openapi.json" });
@@ -91,9 +91,9 @@ t.test("an error about overlapping number formats doesn't name sequences that th
 });
 
 t.test("no REST route leaks another tenant's data to a tenant's key", async (t) => {
-  const { document, asShop, asked } = await restrictedServer(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
-  await asked("POST", "/next", { prefix: "rival:INV", document_ref: "rival-1" });
-  await asked("POST", "/tenants/rival2/suspend", { reason: "unpaid" });
+  const { document, asShop, callRest } = await restrictedServer(t, ["acme:*"], ["acme:INV", "rival:ZETA"]);
+  await callRest("POST", "/next", { prefix: "rival:INV", document_ref: "rival-1" });
+  await callRest("POST", "/tenants/rival2/suspend", { reason: "unpaid" });
   const responses = async (prefix: string) => {
     const texts: string[] = [];
     for (const one of callsAbout(prefix, document)) {
@@ -120,7 +120,7 @@ t.test("no REST route leaks another tenant's data to a tenant's key", async (t) 
   }
   t.match(await asShop({ url: "/api/v1/orders" }), { statusCode: 403 }, "a tenant's key can't access the shop");
   t.match(
-    (await asked("GET", "/status/rival:INV")).body,
+    (await callRest("GET", "/status/rival:INV")).body,
     { total_generated: 1 },
     "the other tenant's sequence is unchanged",
   );
@@ -136,23 +136,23 @@ t.test(
   async (t) => {
     const bearer = async () => ({ principal: "token:ann", role: "operator", tenants: ["acme"] }) as const;
     const access = new ApiKeys({ clients: [], admins: ["admin-key"] }, undefined, { areNeeded: true, bearer });
-    const { app, asked } = await startServerWithKeys(t, { access, demo: { kill: () => undefined } });
+    const { app, callRest } = await startServerWithKeys(t, { access, demo: { kill: () => undefined } });
     const headers = { authorization: "Bearer ann" };
     const payload = { prefix: "acme:INV" };
     t.equal((await call(app, { method: "POST", url: "/api/v1/demo/basic", headers, payload })).status, 403);
-    t.equal((await asked("GET", "/status/INVOICE")).status, 404, "nothing was drawn");
+    t.equal((await callRest("GET", "/status/INVOICE")).status, 404, "nothing was drawn");
   },
 );
 
 t.test("a tenant's key sees the cluster's health, but no addresses or security problems", async (t) => {
   const safety = () => [{ about: "peers" as const, problem: "off", remedy: "turn it on", isExposed: true }];
-  const { backend, asked, make } = await startServerWithKeys(t, { safety });
+  const { backend, callRest, make } = await startServerWithKeys(t, { safety });
   const addresses = { address: "10.0.0.1:7070", restAddress: "10.0.0.1:8080", grpcAddress: "10.0.0.1:9090" };
   const member = { id: 1, kind: "voter", role: "leader", reachable: true, version: "", ...addresses } as MemberView;
   const view = { ...backend.cluster(), nodes: [member] };
   backend.cluster = () => view;
   const read = async (name: string, prefixes: string[]) =>
-    asked("GET", "/cluster", undefined, await make(name, "reader", { prefixes }));
+    callRest("GET", "/cluster", undefined, await make(name, "reader", { prefixes }));
   t.match((await read("erp", ["INV"])).body, { nodes: [{ address: addresses.address }], safety: [{ about: "peers" }] });
   const { status, body, text } = await read("portal", ["acme:*"]);
   t.match([status, body], [200, { healthy: true, nodes: [{ id: 1 }] }]);

@@ -2,8 +2,8 @@ import t from "tap";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("GET /cluster tells callers their role and their restrictions", async (t) => {
-  const { asked, make } = await startServerWithKeys(t);
-  const permissions = async (key?: string) => (await asked("GET", "/cluster", undefined, key)).body["permissions"];
+  const { callRest, make } = await startServerWithKeys(t);
+  const permissions = async (key?: string) => (await callRest("GET", "/cluster", undefined, key)).body["permissions"];
   const unrestricted = { prefixes: [], sites: [] };
   t.same(
     await permissions(""),

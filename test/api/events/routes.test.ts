@@ -200,7 +200,7 @@ t.test(
 );
 
 t.test("a browser can subscribe to events with a ticket in the URL as long as its API key is valid", async (t) => {
-  const { app, asked: request, make } = await startServerWithKeys(t);
+  const { app, callRest: request, make } = await startServerWithKeys(t);
   const key = await make("shop", "reader", { prefixes: ["A"] });
   await request("POST", "/next", { prefix: "A" });
   await app.listenAt("127.0.0.1", 0);

@@ -31,11 +31,11 @@ function about(prefix: string, { requestDeserialize }: MethodDefinition<unknown,
 }
 
 async function heldCaller(t: Test, prefixes = ["INV"], sequences = ["INV", "ZETA"]) {
-  const { backend, access, asked, make } = await startServerWithKeys(t);
+  const { backend, access, callRest, make } = await startServerWithKeys(t);
   for (const prefix of sequences) {
-    await asked("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}" });
-    await asked("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
-    await asked("POST", "/next", { prefix });
+    await callRest("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}" });
+    await callRest("POST", `/reset/${prefix}`, { new_value: 4241, reason: "to be seen" });
+    await callRest("POST", "/next", { prefix });
   }
   const stock = stockOf(new LoneReplica(3));
   const products = [{ productId: "MUG", name: "Mug", available: 5, price: 1, version: 0 }];

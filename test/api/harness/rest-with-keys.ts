@@ -25,5 +25,5 @@ export async function startServerWithKeys(t: Test, options: Partial<RestOptions>
     t.equal(status, 201, JSON.stringify(body));
     return String(body["key"]);
   };
-  return { world, backend, access, app, asked: request, make };
+  return { world, backend, access, app, callRest: request, make };
 }

@@ -10,7 +10,7 @@ async function desk(t: Test, template = "{YYYY}-{SEQ}", settings: object = {}) {
     const numbers = texts
       .map((text) => text.split(" "))
       .map(([full_number, document_ref]) => ({ full_number, document_ref }));
-    return node.asked("POST", "/import/INV", { numbers, reason: "old", ...more }, key);
+    return node.callRest("POST", "/import/INV", { numbers, reason: "old", ...more }, key);
   };
   return { ...node, send };
 }
@@ -47,8 +47,8 @@ t.test("draws don't skip to an import's last number if the sequence's profile fo
 });
 
 t.test("an import's last number in a hard-closed period is ignored, since no reset could remove it", async (t) => {
-  const { send, world, asked } = await desk(t);
-  t.match(await asked("POST", "/periods/INV/close", { period: "2025", mode: "hard", reason: "audited" }), {
+  const { send, world, callRest } = await desk(t);
+  t.match(await callRest("POST", "/periods/INV/close", { period: "2025", mode: "hard", reason: "audited" }), {
     status: 200,
   });
   t.match(await send(["2026-1", "2025-900000"]), { status: 409 });
@@ -59,11 +59,11 @@ t.test("an import's last number in a hard-closed period is ignored, since no res
 
 t.test("an undisturbed import leaves the same gaps, totals and response as at level 10", async (t) => {
   const play = async (level: number) => {
-    const { send, world, asked } = await desk(t);
+    const { send, world, callRest } = await desk(t);
     world.level = level;
     const first = await send(["2025-3 a", "2025-7 b"], { last_numbers: ["2025-9", "2026-4"] });
     const second = await send(["2025-9", "2026-2 c", "2026-4"]);
-    const reads = ["/gaps/INV", "/validate", "/summary/INV", "/status/INV"].map((path) => asked("GET", path));
+    const reads = ["/gaps/INV", "/validate", "/summary/INV", "/status/INV"].map((path) => callRest("GET", path));
     const bodies = [first, second, ...(await Promise.all(reads))].map(({ body }) => body);
     const rows = [await world.scan("m1/listed/", "m1/listed0"), await world.scan("m1/s/", "m1/s0")];
     return JSON.stringify([bodies, rows], (name, value) => (name === "request_id" ? undefined : value));
@@ -86,10 +86,10 @@ t.test("a rejected or previewed list, or one that goes beyond Folio's draws, mov
 });
 
 t.test("a key for one site notes no end for another", async (t) => {
-  const { send, asked, make } = await desk(t, "{SITE}/{YYYY}-{SEQ}", { scope: "site" });
+  const { send, callRest, make } = await desk(t, "{SITE}/{YYYY}-{SEQ}", { scope: "site" });
   const key = await make("shop", "operator", { sites: ["A"] });
   t.match(await send(["A/2026-1"], { last_numbers: ["A/2026-9", "B/2026-9"] }, key), { status: 200 });
-  const next = async (site: string) => (await asked("POST", "/next", { prefix: "INV", site })).body["full_number"];
+  const next = async (site: string) => (await callRest("POST", "/next", { prefix: "INV", site })).body["full_number"];
   t.same([await next("A"), await next("B")], ["A/2026-10", "B/2026-1"]);
 });
 
@@ -116,23 +116,23 @@ t.test("a reset below the end needs force, which gives the import up", async (t)
 });
 
 t.test("a new reset rule continues after the end, and a deletion forgets it", async (t) => {
-  const { send, world, asked } = await desk(t);
+  const { send, world, callRest } = await desk(t);
   await send(["2025-1"], { last_numbers: ["2026-9"] });
   world.configured("INV", { resetRule: "never" });
   t.equal(world.number("INV"), "2026-10");
-  await asked("DELETE", "/sequences/INV?force=true&reason=trial");
+  await callRest("DELETE", "/sequences/INV?force=true&reason=trial");
   world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
   t.equal(world.number("INV"), "2026-1");
 });
 
 t.test("reservations skip the list too, and the gap says why", async (t) => {
   for (const binding of ["early", "late"]) {
-    const { send, asked } = await desk(t);
+    const { send, callRest } = await desk(t);
     await send(["2026-1"], { last_numbers: ["2026-9"] });
-    const { body } = await asked("POST", "/reservations", { prefix: "INV", ttl_seconds: 60, binding });
-    await asked("POST", `/reservations/${body["reservation_id"]}/confirm`, {});
+    const { body } = await callRest("POST", "/reservations", { prefix: "INV", ttl_seconds: 60, binding });
+    await callRest("POST", `/reservations/${body["reservation_id"]}/confirm`, {});
     const gap = { first_counter: 2, last_counter: 9, reason: /^unfinished import/ };
-    t.match((await asked("GET", "/gaps/INV")).body["gaps"], [gap], binding);
+    t.match((await callRest("GET", "/gaps/INV")).body["gaps"], [gap], binding);
   }
 });
 
@@ -151,25 +151,25 @@ t.test("a document that drew can't claim a number that was imported for another"
 });
 
 t.test("a list can be run again after the number that a document drew meanwhile was voided", async (t) => {
-  const { send, world, asked } = await desk(t);
+  const { send, world, callRest } = await desk(t);
   const list = ["2026-1 a", "2026-2 b", "2026-3 c", "2026-4 d"];
   await send(list.slice(0, 1), { last_numbers: ["2026-4"] });
   t.equal(world.number("INV", { documentRef: "b" }), "2026-5");
   t.match(await send(list.slice(0, 2), { last_numbers: ["2026-4"] }), { body: { taken_over: 1 } });
-  t.match(await asked("POST", "/void", { prefix: "INV", full_number: "2026-5", reason: "unused" }), { status: 200 });
+  t.match(await callRest("POST", "/void", { prefix: "INV", full_number: "2026-5", reason: "unused" }), { status: 200 });
   t.match(await send(list), { body: { taken_over: 2, repeated: 2 } });
 });
 
 t.test(
   "numbers that a restore skips beyond an unfinished import keep the restore's reason, and a reset can't reuse them",
   async (t) => {
-    const { send, world, asked } = await desk(t);
+    const { send, world, callRest } = await desk(t);
     await send(["2026-1"], { last_numbers: ["2026-3"] });
     world.reset("INV", 13, { mayBeIssued: true, reason: "restored" });
     t.match(await send(["2026-1", "2026-2", "2026-3"]), { body: { taken_over: 2 } });
     t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued/ });
     t.equal(world.number("INV"), "2026-14");
-    t.match((await asked("GET", "/gaps/INV")).body["gaps"], [
+    t.match((await callRest("GET", "/gaps/INV")).body["gaps"], [
       { first_counter: 4, last_counter: 13, reason: "restored" },
     ]);
   },

@@ -6,16 +6,16 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 async function desk(t: Test, settings: object = {}) {
   const node = await startServerWithKeys(t);
-  const { world, asked } = node;
+  const { world, callRest } = node;
   world.configured("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly", ...settings });
   const send = (texts: readonly string[], more: object = {}, key?: string) => {
     const numbers = texts
       .map((text) => text.split(" "))
       .map(([full_number, document_ref]) => ({ full_number, document_ref }));
-    return asked("POST", "/import/INV", { numbers, reason: "old", ...more }, key);
+    return callRest("POST", "/import/INV", { numbers, reason: "old", ...more }, key);
   };
   const giveUp = (number: string, key?: string) =>
-    asked("POST", "/import/INV/give-up", { last_full_number: number, reason: "a typo" }, key);
+    callRest("POST", "/import/INV/give-up", { last_full_number: number, reason: "a typo" }, key);
   const { provenance } = reset("INV", 0);
   const run = (command: Command) => node.backend.propose(command);
   /** What a restore does for the series that it doesn't know. */
@@ -35,7 +35,7 @@ async function desk(t: Test, settings: object = {}) {
   };
   const endSkipping = () => run({ kind: "endSkipping", provenance, reason: "imported" });
   const ends = async (query = "") => {
-    const { body } = await asked("GET", `/imports${query}`);
+    const { body } = await callRest("GET", `/imports${query}`);
     return (body["imports"] as { last_full_number: string }[]).map((end) => end.last_full_number);
   };
   return { ...node, send, giveUp, noteRestore, endSkipping, ends };
@@ -74,29 +74,29 @@ t.test("an early retry can land in another year than the lost number", async (t)
 });
 
 t.test("noting an end leaves a record, which the gap names", async (t) => {
-  const { send, asked, make } = await desk(t);
+  const { send, callRest, make } = await desk(t);
   await send(["2026-1"]);
   const key = await make("migration", "operator");
   for (const _ of [1, 2]) await send(["2026-1"], { last_numbers: ["2026-9"], reason: "the long list" }, key);
-  const records = (await asked("GET", "/audit/INV?kind=takenOver")).body["records"] as { message_id: string }[];
+  const records = (await callRest("GET", "/audit/INV?kind=takenOver")).body["records"] as { message_id: string }[];
   t.match(records, [{ count: 1 }, { count: 0, ranges: [], principal: "migration", last_numbers: "2026-9" }]);
   const noted = { principal: "migration", message_id: records[1]?.message_id };
-  await asked("POST", "/next", { prefix: "INV" });
-  t.match((await asked("GET", "/gaps/INV")).body["gaps"], [{ ...noted, reason: /^unfinished import/ }]);
+  await callRest("POST", "/next", { prefix: "INV" });
+  t.match((await callRest("GET", "/gaps/INV")).body["gaps"], [{ ...noted, reason: /^unfinished import/ }]);
   const reason = `skipped for an import up to 2026-9, noted by migration in ${noted.message_id}`;
-  t.match((await asked("GET", "/periods/INV/report?period=2026")).body["gaps"], [{ reason }]);
+  t.match((await callRest("GET", "/periods/INV/report?period=2026")).body["gaps"], [{ reason }]);
   await send(["2026-2", "2026-9"]);
-  t.match((await asked("GET", "/gaps/INV")).body["gaps"], [{ ...noted, count: 6, reason: "the long list" }]);
+  t.match((await callRest("GET", "/gaps/INV")).body["gaps"], [{ ...noted, count: 6, reason: "the long list" }]);
 });
 
 t.test("a status shows the ends of every year until they are imported, whichever level noted them", async (t) => {
   for (const level of [11, 12]) {
-    const { send, world, asked, ends, giveUp } = await desk(t);
+    const { send, world, callRest, ends, giveUp } = await desk(t);
     world.level = level;
     await send(["2025-1"], { last_numbers: ["2025-500", "2026-7", "2027-4001"] });
     world.level = 12;
     world.number("INV");
-    const { body } = await asked("GET", "/status/INV");
+    const { body } = await callRest("GET", "/status/INV");
     t.match(body["unfinished_imports"], [
       { period: "2025", last_counter: 500, last_full_number: "2025-500", skipped: false },
       { last_full_number: "2026-7", skipped: true },
@@ -113,15 +113,15 @@ t.test("a status shows the ends of every year until they are imported, whichever
 });
 
 t.test("giving up an end works under a profile, moves no counter, and is audited", async (t) => {
-  const { send, world, asked, giveUp } = await desk(t, { profile: "france", chronological: true });
+  const { send, world, callRest, giveUp } = await desk(t, { profile: "france", chronological: true });
   await send(["2026-1", "2026-2"], { last_numbers: ["2026-9999999"] });
   t.match(await giveUp("2026-2"), { status: 404, body: { errors: [{ field: "last_full_number" }] } });
-  t.match(await asked("POST", "/import/INV/give-up", { last_full_number: "2026-9999999" }), { status: 400 });
+  t.match(await callRest("POST", "/import/INV/give-up", { last_full_number: "2026-9999999" }), { status: 400 });
   const { body } = await giveUp("2026-9999999");
   const record = { message_id: body["message_id"], last_numbers: "2026-9999999", reason: "a typo" };
-  t.match((await asked("GET", "/audit/INV?kind=importGivenUp")).body["records"], [record]);
+  t.match((await callRest("GET", "/audit/INV?kind=importGivenUp")).body["records"], [record]);
   t.equal(world.number("INV"), "2026-3");
-  t.same((await asked("GET", "/gaps/INV")).body["gaps"], []);
+  t.same((await callRest("GET", "/gaps/INV")).body["gaps"], []);
 });
 
 t.test("giving up an end brings back the lower one that it replaced", async (t) => {
@@ -161,11 +161,11 @@ t.test("an end that is sent after a higher one counts as issued when the reset r
 });
 
 t.test("a status finds the end that applies again, however many counters follow it", async (t) => {
-  const { send, world, asked, giveUp } = await desk(t, { template: "{SITE}/{YYYY}-{SEQ}", scope: "site" });
+  const { send, world, callRest, giveUp } = await desk(t, { template: "{SITE}/{YYYY}-{SEQ}", scope: "site" });
   for (const end of ["A/2026-9999", "A/2026-500"]) await send(["A/2026-1"], { last_numbers: [end] });
   await send(Array.from({ length: STATUS_SERIES_MAX }, (_, site) => `B${site}/2026-1`));
   await giveUp("A/2026-9999");
-  const { body } = await asked("GET", "/status/INV?site=A");
+  const { body } = await callRest("GET", "/status/INV?site=A");
   t.match(body["unfinished_imports"], [{ last_full_number: "A/2026-500" }]);
   await send(["A/2026-500"]);
   t.same(await world.scan("m1/unfinished/", "m1/unfinished0"), []);
@@ -204,13 +204,13 @@ t.test("a key only gives up the ends of its own sites, and only as an operator",
 });
 
 t.test("closing a period warns of its unfinished import, and deleting the sequence removes that import", async (t) => {
-  const { send, asked, ends } = await desk(t);
+  const { send, callRest, ends } = await desk(t);
   await send(["2025-1"], { last_numbers: ["2025-500"] });
   const close = async (period: string) =>
-    (await asked("POST", "/periods/INV/close", { period, mode: "soft", reason: "audited" })).body["message"];
+    (await callRest("POST", "/periods/INV/close", { period, mode: "soft", reason: "audited" })).body["message"];
   t.match(await close("2025"), /list up to 2025-500 is unfinished/);
   t.notMatch(await close("2024"), /unfinished/);
-  await asked("DELETE", "/sequences/INV?force=true&reason=trial");
+  await callRest("DELETE", "/sequences/INV?force=true&reason=trial");
   t.same(await ends(), []);
-  t.match(await asked("GET", "/imports?prefix=INV"), { status: 404 });
+  t.match(await callRest("GET", "/imports?prefix=INV"), { status: 404 });
 });

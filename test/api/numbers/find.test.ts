@@ -59,10 +59,10 @@ t.test("looking up a full number shows who drew it, when and for which document"
 });
 
 t.test("the 404 for a skipped number says why it was skipped", async (t) => {
-  const { world, asked, make } = await startServerWithKeys(t);
+  const { world, callRest, make } = await startServerWithKeys(t);
   world.configured("I", { template: "I-{SEQ}", perTenant: true });
   world.entry([draw("a:I"), reset("a:I", 9, { reason: "a new pad" }), draw("a:I"), draw("b:I")]);
-  const find = async (query: string, key?: string) => (await asked("GET", `/numbers?${query}`, undefined, key)).body;
+  const find = async (query: string, key?: string) => (await callRest("GET", `/numbers?${query}`, undefined, key)).body;
   for (const query of ["full_number=I-2", "full_number=I-9&prefix=a:I", "counter=5&prefix=*:I"]) {
     t.match(await find(query), { status: 404, detail: /from a:I: it was skipped \(a new pad\)$/ }, query);
   }

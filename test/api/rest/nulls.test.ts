@@ -159,11 +159,15 @@ t.test("an error names a misspelled required field, and a character that the cal
 });
 
 t.test("an empty message id counts as absent", async (t) => {
-  const { asked } = await startServerWithKeys(t);
+  const { callRest } = await startServerWithKeys(t);
   for (const path of ["/confirm", "/release", "/void", "/audit/INV"]) {
-    const { full_number } = (await asked("POST", "/next", { prefix: "INV" })).body;
+    const { full_number } = (await callRest("POST", "/next", { prefix: "INV" })).body;
     const reason = path === "/confirm" ? undefined : "spoilt";
-    t.match(await asked("POST", path, { prefix: "INV", full_number, reason, message_id: "" }), { status: 200 }, path);
+    t.match(
+      await callRest("POST", path, { prefix: "INV", full_number, reason, message_id: "" }),
+      { status: 200 },
+      path,
+    );
   }
-  t.same((await asked("GET", "/audit/INV?after=")).body, (await asked("GET", "/audit/INV")).body);
+  t.same((await callRest("GET", "/audit/INV?after=")).body, (await callRest("GET", "/audit/INV")).body);
 });

@@ -20,10 +20,10 @@ const WHY = { reason: "the old system" };
 /** INV and CN are copied for tenants, of which there are none yet. */
 async function withShared(t: Test, more: object = {}) {
   const node = await startServerWithKeys(t);
-  const { asked, world } = node;
+  const { callRest, world } = node;
   for (const prefix of ["INV", "CN"]) world.configured(prefix, { ...SHARED, ...more });
-  const get = async (url: string, key?: string) => (await asked("GET", url, undefined, key)).body;
-  const post = async (url: string, body: object = {}, key?: string) => (await asked("POST", url, body, key)).body;
+  const get = async (url: string, key?: string) => (await callRest("GET", url, undefined, key)).body;
+  const post = async (url: string, body: object = {}, key?: string) => (await callRest("POST", url, body, key)).body;
   return {
     ...node,
     get,
@@ -107,18 +107,18 @@ t.test("a sequence that an import or a reset created after a restore still skips
 });
 
 t.test("adding a tenant copies every shared definition, and is safe to rerun", async (t) => {
-  const { post, next, world, asked } = await withShared(t);
+  const { post, next, world, callRest } = await withShared(t);
   world.configured("PLAIN", {});
   world.configured("TWIN", { ...SHARED, template: "INV{YYYY}-{SEQ:4}" });
   await next("acme:INV");
   t.match(await post("/tenants/acme"), { created: ["acme:CN", "acme:TWIN"], existing: ["acme:INV"], restarted: [] });
   t.match(await post("/tenants/acme"), { created: [] });
   t.match(await next("acme:INV"), { full_number: "INV2026-0002" });
-  await asked("DELETE", "/sequences/acme:INV?force=true&reason=left");
+  await callRest("DELETE", "/sequences/acme:INV?force=true&reason=left");
   t.match(await post("/tenants/acme"), { created: ["acme:INV"], restarted: ["acme:INV"] });
   t.match(await post("/tenants/a:b"), { errors: [{ field: "tenant" }] });
   t.match(world.refused(configure("acme:PLAIN", {}, { onlyCopy: true })), { code: "NOT_FOUND" });
-  const { asked: empty } = await startServerWithKeys(t);
+  const { callRest: empty } = await startServerWithKeys(t);
   t.match((await empty("POST", "/tenants/acme", {})).body, { code: "NOT_FOUND", detail: /set per_tenant/ });
 });
 
@@ -140,10 +140,10 @@ t.test("an operator can add a tenant unless its key is restricted, but can't sus
 });
 
 t.test("a deleted sequence only starts again on request, except for an administrator over REST", async (t) => {
-  const { post, get, make, next, asked, world } = await withShared(t);
+  const { post, get, make, next, callRest, world } = await withShared(t);
   const key = await make("billing", "operator");
   await next("a:INV");
-  await asked("DELETE", "/sequences/a:INV?force=true&reason=left");
+  await callRest("DELETE", "/sequences/a:INV?force=true&reason=left");
   const refusal = { code: "CONFLICT", detail: /a:INV was deleted/, errors: [{ field: "restart_deleted" }] };
   t.match(await post("/tenants/a", {}, key), refusal);
   t.match(await post("/tenants/a", { restart_deleted: false }), refusal);
@@ -230,14 +230,14 @@ t.test("a suspended tenant's own key can't import, but an unrestricted operator 
 });
 
 t.test("with tenant_required, only tenants that were added can draw", async (t) => {
-  const { post, next, asked, get } = await withShared(t, { tenantRequired: true });
+  const { post, next, callRest, get } = await withShared(t, { tenantRequired: true });
   t.match(await next("acme:INV"), { code: "NOT_FOUND", detail: /folio tenants add acme/ });
   t.match(await next("INV"), { code: "VALIDATION_ERROR", detail: /INV requires a tenant/ });
   t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /Did you mean acme:INV\?/ });
   await post("/tenants/acme");
   t.match(await next("acme:INV"), { full_number: "INV2026-0001" });
   t.match(await get("/sequences/acme:INV"), { tenant_required: false });
-  await asked("DELETE", "/sequences/acme:INV?force=true&reason=left");
+  await callRest("DELETE", "/sequences/acme:INV?force=true&reason=left");
   t.match(await post("/periods/acme:INV/close", { period: "2026-10", mode: "soft", ...WHY }), { code: "NOT_FOUND" });
   t.match(await next("acme:INV"), { code: "NOT_FOUND", detail: /was deleted/ });
   t.match(await post("/import/acme:INV", { numbers: [{ full_number: "INV2026-0001" }], ...WHY }), { taken_over: 1 });
@@ -247,9 +247,9 @@ t.test("with tenant_required, only tenants that were added can draw", async (t) 
 });
 
 t.test("with tenant_required, a preview gets the same rejection as a draw", async (t) => {
-  const { post, next, asked, get } = await withShared(t, { tenantRequired: true });
+  const { post, next, callRest, get } = await withShared(t, { tenantRequired: true });
   for (const tenant of ["acme", "gone"]) await post(`/tenants/${tenant}`);
-  await asked("DELETE", "/sequences/gone:INV?reason=left");
+  await callRest("DELETE", "/sequences/gone:INV?reason=left");
   for (const prefix of ["INV", "new:INV", "gone:INV"]) {
     const { code, detail, errors } = await next(prefix);
     t.has(await get(`/preview/${prefix}`), { code, detail, errors }, prefix);
@@ -261,10 +261,10 @@ t.test("with tenant_required, a preview gets the same rejection as a draw", asyn
 });
 
 t.test("the unused copy of a shared definition says whether the tenant's sequence was deleted", async (t) => {
-  const { post, asked, get } = await withShared(t);
+  const { post, callRest, get } = await withShared(t);
   const wasDeleted = async (prefix: string) => (await get(`/config/${prefix}?or_shared=true`))["was_deleted"];
   await post("/tenants/gone");
-  await asked("DELETE", "/sequences/gone:INV?reason=left");
+  await callRest("DELETE", "/sequences/gone:INV?reason=left");
   t.same([await wasDeleted("gone:INV"), await wasDeleted("new:INV")], [true, undefined]);
   await post("/tenants/gone");
   t.equal(await wasDeleted("gone:INV"), undefined);
@@ -375,7 +375,7 @@ t.test("adding a tenant warns about another letter case and a missing id, over R
 });
 
 t.test("the log warns when a draw, an import or a reset creates a doubtful or deleted tenant's sequence", async (t) => {
-  const { world, backend, asked } = await withShared(t);
+  const { world, backend, callRest } = await withShared(t);
   const lines: string[] = [];
   const logger = pino({}, { write: (line) => void lines.push(JSON.parse(line).msg) });
   const { onDrawn, onCopied } = watchTenants(backend, logger);
@@ -384,7 +384,8 @@ t.test("the log warns when a draw, an import or a reset creates a doubtful or de
     onCopied,
   });
   for (const prefix of ["org_ab:INV", "gone:INV", "left:INV"]) world.apply(draw(prefix));
-  for (const prefix of ["gone:INV", "left:INV"]) await asked("DELETE", `/sequences/${prefix}?force=true&reason=left`);
+  for (const prefix of ["gone:INV", "left:INV"])
+    await callRest("DELETE", `/sequences/${prefix}?force=true&reason=left`);
   for (const prefix of ["fine:INV", "org_ab:CN", "gone:INV", "gone:INV", "undefined:INV", "FINE:INV"]) {
     await watched.propose(draw(prefix));
   }

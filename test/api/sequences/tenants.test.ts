@@ -19,19 +19,19 @@ const TEMPLATE = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perT
 /** INV is copied for tenants; acme and globex have drawn one number each. */
 async function withTenants(t: Test) {
   const node = await person(t);
-  const { asked, world } = node;
+  const { callRest, world } = node;
   world.configured("INV", TEMPLATE);
-  const next = async (prefix: string, key?: string) => (await asked("POST", "/next", { prefix }, key)).body;
+  const next = async (prefix: string, key?: string) => (await callRest("POST", "/next", { prefix }, key)).body;
   for (const prefix of ["acme:INV", "globex:INV"]) await next(prefix);
   const list = async (query: string, key?: string) => {
-    const { sequences } = (await asked("GET", `/sequences?${query}`, undefined, key)).body;
+    const { sequences } = (await callRest("GET", `/sequences?${query}`, undefined, key)).body;
     return (sequences as { prefix: string }[]).map(({ prefix }) => prefix);
   };
   return { ...node, next, list };
 }
 
 t.test("each tenant gets its own copy of the shared definition and counts from 1", async (t) => {
-  const { next, asked, world } = await withTenants(t);
+  const { next, callRest, world } = await withTenants(t);
   t.match(await next("acme:INV"), { full_number: "INV2026-0002", prefix: "acme:INV" });
   for (const tenant of ["Acme", "42", "org_2aB", "0b8f6c1e-6a3d-4f0e-9c57-1d2e3f4a5b6c", "x".repeat(64)]) {
     t.match(await next(`${tenant}:INV`), { full_number: "INV2026-0001" }, tenant);
@@ -39,9 +39,9 @@ t.test("each tenant gets its own copy of the shared definition and counts from 1
   for (const prefix of [`${"x".repeat(65)}:INV`, ":INV", "acme:", "a:b:INV", "acme:*", "a/b:INV"]) {
     t.match(await next(prefix), { code: "VALIDATION_ERROR" }, prefix);
   }
-  t.match((await asked("GET", "/sequences/acme:INV")).body, { reset_rule: "yearly", per_tenant: false, version: 1 });
+  t.match((await callRest("GET", "/sequences/acme:INV")).body, { reset_rule: "yearly", per_tenant: false, version: 1 });
 
-  await asked("POST", "/sequences/early:INV", { start: 500 });
+  await callRest("POST", "/sequences/early:INV", { start: 500 });
   t.match(
     await next("early:INV"),
     { full_number: "INV2026-0500" },
@@ -52,13 +52,13 @@ t.test("each tenant gets its own copy of the shared definition and counts from 1
     [await next("acme:INV"), await next("late:INV")],
     [{ full_number: "INV2026-0003" }, { full_number: "INV/2026/0001" }],
   );
-  t.match((await asked("POST", "/sequences/acme:INV", { per_tenant: true })).body, {
+  t.match((await callRest("POST", "/sequences/acme:INV", { per_tenant: true })).body, {
     errors: [{ field: "per_tenant" }],
   });
 
-  const { reservation_id: id } = (await asked("POST", "/reservations", { prefix: "new:INV", ttl_seconds: 60 })).body;
-  t.match(await asked("POST", `/reservations/${String(id).replace("new", "acme")}/confirm`, {}), { status: 404 });
-  t.match(await asked("POST", `/reservations/${id}/confirm`, {}), { status: 200 });
+  const { reservation_id: id } = (await callRest("POST", "/reservations", { prefix: "new:INV", ttl_seconds: 60 })).body;
+  t.match(await callRest("POST", `/reservations/${String(id).replace("new", "acme")}/confirm`, {}), { status: 404 });
+  t.match(await callRest("POST", `/reservations/${id}/confirm`, {}), { status: 200 });
 });
 
 t.test("without AUTO_CREATE, a draw creates a tenant's sequence only if a per_tenant definition exists", async (t) => {
@@ -91,9 +91,9 @@ t.test("tenants require feature level 9", async (t) => {
 });
 
 t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
-  const { asked, next } = await withTenants(t);
+  const { callRest, next } = await withTenants(t);
   const define = (prefix: string, template: string, more = {}) =>
-    asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
+    callRest("POST", `/sequences/${prefix}`, { format_template: template, ...more });
   t.match(await define("acme:A", "INV{YYYY}-{SEQ:4}"), { status: 409, body: { detail: /acme:A and acme:INV/ } });
   t.match(
     await define("fresh:A", "INV{YYYY}-{SEQ:4}"),
@@ -112,12 +112,12 @@ t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
 
   await define("TWIN", "INV{YYYY}-{SEQ:4}", { per_tenant: true, allow_overlap: true });
   await next("acme:TWIN");
-  t.same((await asked("GET", "/overlaps")).body["overlaps"], [], "copies inherit allow_overlap");
+  t.same((await callRest("GET", "/overlaps")).body["overlaps"], [], "copies inherit allow_overlap");
   await define("acme:E", "X{SEQ:6}");
   await next("acme:X");
-  t.match((await asked("GET", "/overlaps")).body["overlaps"], { length: 1, 0: { prefixes: ["acme:E", "acme:X"] } });
+  t.match((await callRest("GET", "/overlaps")).body["overlaps"], { length: 1, 0: { prefixes: ["acme:E", "acme:X"] } });
 
-  t.same((await asked("GET", "/overlaps?prefix=globex:*")).body["overlaps"], []);
+  t.same((await callRest("GET", "/overlaps?prefix=globex:*")).body["overlaps"], []);
 
   const inUse = ["a:INVOICE", "a:INVOICF", "b:INVOICG", "aa:INVOICE"].map((prefix, createdAt) => ({
     prefix,
@@ -130,9 +130,9 @@ t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
 t.test(
   "a per_tenant format is checked for overlaps with a tenant's sequences even before that tenant first uses it",
   async (t) => {
-    const { asked, next } = await withTenants(t);
+    const { callRest, next } = await withTenants(t);
     const define = (prefix: string, template: string, more: object = { per_tenant: true }) =>
-      asked("POST", `/sequences/${prefix}`, { format_template: template, ...more });
+      callRest("POST", `/sequences/${prefix}`, { format_template: template, ...more });
     const conflict = (other: string) => ({ status: 409, body: { detail: new RegExp(` and ${other} could`) } });
     t.match(await define("INV", "NEW{YYYY}-{SEQ:4}"), { status: 200 });
     t.match(
@@ -161,7 +161,7 @@ t.test(
 );
 
 t.test("lists, searches, the audit trail and events accept prefix patterns", async (t) => {
-  const { asked, next, list, make } = await withTenants(t);
+  const { callRest, next, list, make } = await withTenants(t);
   for (const prefix of ["acme:OWN", "acme2:INV", "zeta"]) await next(prefix);
   t.same(await list(""), ["INV", "zeta", "acme2:INV", "acme:INV", "acme:OWN", "globex:INV"]);
   t.same(await list("prefix=*"), ["INV", "zeta"]);
@@ -178,11 +178,11 @@ t.test("lists, searches, the audit trail and events accept prefix patterns", asy
   t.match(await next("acme2:INV", key), { code: "FORBIDDEN" });
 
   const owners = async (url: string, field: string) => {
-    const rows = (await asked("GET", url)).body[field] as { prefix: string }[];
+    const rows = (await callRest("GET", url)).body[field] as { prefix: string }[];
     return [...new Set(rows.map(({ prefix }) => prefix))];
   };
   const search = "/numbers?full_number=INV2026-0001";
-  t.match((await asked("GET", search)).body["numbers"], [
+  t.match((await callRest("GET", search)).body["numbers"], [
     { tenant: "acme2" },
     { tenant: "acme" },
     { tenant: "globex" },
@@ -192,16 +192,16 @@ t.test("lists, searches, the audit trail and events accept prefix patterns", asy
   t.same(await owners("/events?prefix=*:OWN", "events"), ["acme:OWN"]);
   t.same(await owners("/events?prefix=*", "events"), ["INV", "zeta"]);
   t.same(await owners("/validate?prefix=globex:*", "series"), ["globex:INV"]);
-  const { next: after } = (await asked("GET", "/validate?limit=1")).body;
+  const { next: after } = (await callRest("GET", "/validate?limit=1")).body;
   t.same(await owners(`/validate?limit=1&after=${after}`, "series"), ["acme2:INV"]);
   t.same(await owners("/validate?limit=1&after=acme2:INV~2026~", "series"), ["acme:INV"]);
 });
 
 t.test("a tenant's key only sees that tenant's warnings", async (t) => {
-  const { asked, make, world } = await withTenants(t);
+  const { callRest, make, world } = await withTenants(t);
   for (const tenant of ["acme", "globex"]) world.configured(`${tenant}:INV`, { maximum: 1 });
   const key = await make("portal", "reader", { prefixes: ["acme:*"] });
-  t.has((await asked("GET", "/warnings", undefined, key)).body["warnings"], [{ prefix: "acme:INV" }]);
+  t.has((await callRest("GET", "/warnings", undefined, key)).body["warnings"], [{ prefix: "acme:INV" }]);
 });
 
 t.test("the intersection of two patterns matches exactly the prefixes that both match", async (t) => {
@@ -251,14 +251,14 @@ function outcomes({ stdout }: { readonly stdout: string }): string[] {
 t.test(
   "`config set` with a prefix pattern previews its changes, continues after a failure, and is safe to rerun",
   async (t) => {
-    const { script, types, next, asked } = await withTenants(t);
+    const { script, atTerminal, next, callRest } = await withTenants(t);
     await next("acme:INV");
     const set = "config set *:INV --maximum 1";
     t.same(outcomes(await script(`${set} --dry-run`)), ["acme:INV failed", "globex:INV planned"]);
     t.match(await script(set), { code: 2, stderr: /pass --yes/ });
-    t.match(await types(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
+    t.match(await atTerminal(set, "n\n"), { code: 2, stdout: /globex:INV.*maximum/ });
     t.same(outcomes(await script("config set globex:INV --maximum 1 --dry-run")), ["globex:INV planned"]);
-    t.match((await asked("GET", "/sequences/globex:INV")).body, { version: 1 });
+    t.match((await callRest("GET", "/sequences/globex:INV")).body, { version: 1 });
 
     const done = await script(`${set} --yes`);
     t.match(done, { code: 4, stderr: /acme:INV: .*maximum.*2 sequences: 1 done, 1 failed.*Fix what failed/s });

@@ -7,27 +7,27 @@ import { batch, confirm, draw, voided } from "../../sequence/world.js";
 import { person } from "../harness/terminal-user.js";
 
 t.test("a bookkeeper can review and close a month, then save a report for verifying exports", async (t) => {
-  const { world, types, script, asked } = await person(t);
+  const { world, atTerminal, script, callRest } = await person(t);
   world.apply(batch("INV", 3));
   world.apply(voided("INV", 2, { period: "2026", reason: "wrong\n\u001b[2Jaddress" }));
   const folder = t.testdir();
   const close = ["close", "INV", "2026-11", "--generated-by", "maria", "--folder", folder];
 
-  t.match(await types(close, "\n"), {
+  t.match(await atTerminal(close, "\n"), {
     code: 2,
     stdout: /INV, November 2026.*3 +2 in use, 1 void.*INV2026-0002 +void .*wrong\?\?\[2Jaddress/s,
     stderr: /Close November 2026 of INV\? \[y\/N\].*nothing was closed/,
   });
-  t.match(await types(close, ""), { code: 2 }, "Ctrl-D declines");
+  t.match(await atTerminal(close, ""), { code: 2 }, "Ctrl-D declines");
   t.match(await script(close), { code: 2, stderr: /--yes/ });
   t.match(await script([...close, "--yes", "--folder", join("package.json", "below-a-file")]), {
     code: 2,
     stderr: /folder .* can't be created/,
   });
   t.match(await script([...close, "--yes", "--api-key", "wrong"]), { code: 5 });
-  t.same([readdirSync(folder), (await asked("GET", "/periods/INV")).body["closings"]], [[], []]);
+  t.same([readdirSync(folder), (await callRest("GET", "/periods/INV")).body["closings"]], [[], []]);
 
-  t.match(await types(close, "y\n"), { code: 0, stderr: /is closed\.\nSaved the report/ });
+  t.match(await atTerminal(close, "y\n"), { code: 0, stderr: /is closed\.\nSaved the report/ });
   t.match(world.refused(draw("INV")), { detail: /is closed/ });
   const saved = (name: string) => readFileSync(join(folder, name), "utf8");
   const first = saved("INV-2026-11.txt");
@@ -43,7 +43,7 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
   await script(["export", "INV", exported]);
   const verified = await script(["verify", exported, "--checkpoint", join(folder, "INV-2026-11.json")]);
   t.match(JSON.parse(verified.stdout), { valid: true, proven_to_record: 4, beginning_proven: true });
-  t.match((await types("report INV 11/2026")).stdout, /since it was closed.*INV2026-0003 voided/s);
+  t.match((await atTerminal("report INV 11/2026")).stdout, /since it was closed.*INV2026-0003 voided/s);
   t.match((await script("report INV 2026-11 -o csv")).stdout, /INV2026-0003,1,void/);
 
   world.time = Date.UTC(2026, 11, 2);
@@ -53,7 +53,7 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
 });
 
 t.test("close lists the month's unconfirmed numbers before it asks, and still closes", async (t) => {
-  const { world, types, script } = await person(t);
+  const { world, atTerminal, script } = await person(t);
   world.configured("I", { template: "I-{SEQ}", perTenant: true });
   const dates = ["2026-10-30", "2026-10-30", "2026-09-30", "2026-11-02"];
   world.entry(
@@ -71,8 +71,8 @@ t.test("close lists the month's unconfirmed numbers before it asks, and still cl
     "Unconfirmed: I-5 to I-6 \\(2\\), dated 2026-10-31, no document",
   ].join(".*\\n.*");
   const question = new RegExp(`${lines}\\n.*Close October`);
-  t.match(await types(close("a:I"), "n\n"), { code: 2, stderr: question });
-  t.match(await types(close("*:I"), "n\n"), { code: 2, stderr: question });
+  t.match(await atTerminal(close("a:I"), "n\n"), { code: 2, stderr: question });
+  t.match(await atTerminal(close("*:I"), "n\n"), { code: 2, stderr: question });
   t.match(await script([...close("*:I"), "--dry-run"]), { code: 0, stderr: new RegExp(lines) });
   t.match(await script([...close("a:I"), "--yes"]), { code: 0, stderr: new RegExp(`${lines}\\n.*is closed`) });
   t.notMatch(
@@ -83,7 +83,7 @@ t.test("close lists the month's unconfirmed numbers before it asks, and still cl
 });
 
 t.test("gaps and unconfirmed name the sequence only under a pattern", async (t) => {
-  const { world, types, script } = await person(t);
+  const { world, atTerminal, script } = await person(t);
   world.configured("I", { template: "I-{SEQ}", perTenant: true });
   world.entry([batch("a:I", 2), voided("a:I", 1)]);
   for (const [name, filter] of [
@@ -95,15 +95,15 @@ t.test("gaps and unconfirmed name the sequence only under a pattern", async (t) 
     const [header, row] = await csv("a:I");
     t.notMatch(header, /prefix/);
     t.same(await csv("*:I"), [`${header},prefix`, `${row},a:I`]);
-    t.match((await types(`${name} *:I${filter}`)).stdout, /SEQUENCE.*a:I/s);
+    t.match((await atTerminal(`${name} *:I${filter}`)).stdout, /SEQUENCE.*a:I/s);
   }
 });
 
 t.test("--dry-run previews a single sequence, and changes nothing", async (t) => {
-  const { world, script, asked } = await person(t);
+  const { world, script, callRest } = await person(t);
   world.apply(batch("INV", 3));
   const folder = t.testdir({ taken: "" });
-  const before = (await asked("GET", "/audit")).body;
+  const before = (await callRest("GET", "/audit")).body;
   const dry = (...words: string[]) => script([...words, "--dry-run"]);
   t.match(await dry("close", "INV", "2026", "--yes", "--folder", folder), { code: 0, stdout: /Numbers: 3, gaps: 0/ });
   t.match(await dry("export", "INV", join(folder, "new")), { code: 0, stdout: /"planned"/ });
@@ -118,7 +118,7 @@ t.test("--dry-run previews a single sequence, and changes nothing", async (t) =>
     const { code } = await dry(...words);
     t.same([code === 0, code], [false, (await script(words)).code], `${words.join(" ")} fails as it would for real`);
   }
-  t.same([readdirSync(folder), (await asked("GET", "/audit")).body], [["taken"], before]);
+  t.same([readdirSync(folder), (await callRest("GET", "/audit")).body], [["taken"], before]);
 });
 
 t.test("verify checks every file in a ZIP file", async (t) => {

@@ -52,7 +52,7 @@ function interruption(random: Random, rows: number, calls: number): (command: Co
  */
 export async function playInterruptedImport(t: Test, seed: number, level?: number): Promise<readonly string[]> {
   const random = new Random(seed, "import");
-  const { script, list, world, asked, failCommands } = await tenantOffice(t, { tenant_required: true });
+  const { script, list, world, callRest, failCommands } = await tenantOffice(t, { tenant_required: true });
   world.level = level ?? world.level;
   const sizes = seed % 2 === 0 ? [random.integer(1001, 2300)] : [40, 3, 25, random.chance(0.3) ? 1100 : 60, 2];
   const rows = sizes.flatMap((size, index) => rowsOf(random, `t${index}`, size));
@@ -82,7 +82,7 @@ export async function playInterruptedImport(t: Test, seed: number, level?: numbe
         document_date: `${row.date.slice(0, 4)}-11-20`,
       };
       // A tenant that the import hasn't reached gets a 404.
-      const { status, body } = await asked("POST", "/next", request);
+      const { status, body } = await callRest("POST", "/next", request);
       const text = String(body["full_number"]);
       if (status !== 200 || (document === row.document && text === row.number)) continue;
       if (rows.some(({ tenant, number }) => tenant === row.tenant && number === text))

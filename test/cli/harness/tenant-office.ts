@@ -9,7 +9,7 @@ export const BY_COMPANY = ["--tenant-column", "Company"];
 /** A node in memory where INV is shared with tenants, and none has drawn yet. */
 export async function tenantOffice(t: Test, settings: object = {}) {
   const node = await person(t);
-  await node.asked("POST", "/config/INV", { per_tenant: true, time_zone: "UTC", ...settings });
+  await node.callRest("POST", "/config/INV", { per_tenant: true, time_zone: "UTC", ...settings });
   const folder = t.testdir();
   const { backend } = node;
   const propose = backend.propose.bind(backend);

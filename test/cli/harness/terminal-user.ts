@@ -10,7 +10,7 @@ export async function person(t: Test) {
   const env = commandEnvironment({ FOLIO_SERVER: server, FOLIO_API_KEY: "admin-key", NO_COLOR: "1" });
   return {
     ...edge,
-    types: (line: string | readonly string[], answer = "") => runHere(wordsOf(line), env, answer),
+    atTerminal: (line: string | readonly string[], answer = "") => runHere(wordsOf(line), env, answer),
     script: (line: string | readonly string[]) => runHere(wordsOf(line), env),
   };
 }

@@ -9,15 +9,17 @@ import { tenantOffice } from "../harness/tenant-office.js";
 const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0")}`;
 
 t.test("after the first of two calls, a draw skips the list, and a rerun names its document", async (t) => {
-  const { script, list, asked, failCommands } = await tenantOffice(t);
+  const { script, list, callRest, failCommands } = await tenantOffice(t);
   const rows = Array.from({ length: 1500 }, (_, index) => `${numberAt(index + 1)},2026-03-15,order-${index + 1}`);
   const words = ["import", "acme:INV", list("Invoice no.,Date,Order", ...rows), ...WRITE, ...LONG_DEADLINE];
   failCommands((command) => (command.kind === "takeOver" && command.first > 1000 ? CUT_OFF : undefined));
   t.match(await script(words), { stderr: /run the command again to continue/ });
   failCommands();
-  t.match((await asked("GET", "/status/acme:INV")).body, { next_full_number: "INV2026-1501" });
-  t.match((await asked("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, { counter: 1501 });
-  t.match((await asked("GET", "/gaps/acme:INV")).body["gaps"], [{ count: 500, reason: /^unfinished import/ }]);
+  t.match((await callRest("GET", "/status/acme:INV")).body, { next_full_number: "INV2026-1501" });
+  t.match((await callRest("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, {
+    counter: 1501,
+  });
+  t.match((await callRest("GET", "/gaps/acme:INV")).body["gaps"], [{ count: 500, reason: /^unfinished import/ }]);
   const rerun = await script(words);
   t.match(rerun, { code: 0, stderr: /order-1200 drew INV2026-1501 .* INV2026-1200 is imported without it/ });
   t.match(JSON.parse(rerun.stdout), {
@@ -25,9 +27,11 @@ t.test("after the first of two calls, a draw skips the list, and a rerun names i
     repeated: 1000,
     drawn_meanwhile: [{ document_ref: "order-1200", listed_number: "INV2026-1200", drawn_number: "INV2026-1501" }],
   });
-  t.same((await asked("GET", "/gaps/acme:INV")).body["gaps"], []);
-  t.match((await asked("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, { counter: 1501 });
-  t.match((await asked("GET", "/audit/acme:INV?document_ref=order-1200")).body["records"], [{ kind: "drawn" }]);
+  t.same((await callRest("GET", "/gaps/acme:INV")).body["gaps"], []);
+  t.match((await callRest("POST", "/next", { prefix: "acme:INV", document_ref: "order-1200" })).body, {
+    counter: 1501,
+  });
+  t.match((await callRest("GET", "/audit/acme:INV?document_ref=order-1200")).body["records"], [{ kind: "drawn" }]);
 });
 
 t.test("numbers whose response was lost count as imported", async (t) => {
@@ -42,8 +46,8 @@ t.test("numbers whose response was lost count as imported", async (t) => {
 });
 
 t.test("an import resends its call without last_numbers if an older node rejects that field", async (t) => {
-  const { asked } = await tenantOffice(t);
-  const { body } = await asked("POST", "/import/acme:INV", {
+  const { callRest } = await tenantOffice(t);
+  const { body } = await callRest("POST", "/import/acme:INV", {
     numbers: [{ full_number: "X" }],
     reason: "a",
     unknown: 1,

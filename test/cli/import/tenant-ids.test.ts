@@ -4,7 +4,7 @@ import { WRITE } from "../harness/import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "../harness/tenant-office.js";
 
 t.test("an import doesn't create an id that differs in zeros, punctuation or letter case", async (t) => {
-  const { script, list, asked } = await tenantOffice(t, { tenant_required: true });
+  const { script, list, callRest } = await tenantOffice(t, { tenant_required: true });
   t.match(await script("tenants add 0010 acme 7"), { code: 0, stderr: /^$/ });
   for (const [id, other] of [
     ["10", "0010"],
@@ -23,7 +23,7 @@ t.test("an import doesn't create an id that differs in zeros, punctuation or let
     const one = await script(["import", `${id}:INV`, list("Number", "INV2026-0001"), ...WRITE]);
     t.match(one, { code: 3, stderr: `existing tenant ${other}: correct the id, or create it on purpose` });
   }
-  t.equal(((await asked("GET", "/tenants")).body["tenants"] as unknown[]).length, 3);
+  t.equal(((await callRest("GET", "/tenants")).body["tenants"] as unknown[]).length, 3);
   t.match(await script("tenants add 10"), { code: 0, stderr: /10 and 0010 differ only in leading zeros/ });
   const ids = ["10", "100", "70", "ac.me", "0"];
   const file = list("Company,Number", ...ids.map((id) => `${id},INV2026-0001`));
@@ -52,14 +52,14 @@ t.test("a list for tenants isn't imported into their shared definition", async (
 });
 
 t.test("a deleted tenant doesn't return without a warning that says how to continue", async (t) => {
-  const { script, types, list, world } = await tenantOffice(t);
+  const { script, atTerminal, list, world } = await tenantOffice(t);
   for (let count = 0; count < 3; count++) world.number("acme:INV");
   await script("config delete acme:INV --force --reason left");
   const advice = /acme:INV was deleted.*folio (reset acme:INV 3 --period 2026 --reason TEXT)/;
   const refusal = await script("reset acme:INV 2 --reason back");
   t.match(refusal, { code: 4, stderr: advice });
   t.match(refusal.stderr, /had issued numbers up to 3 before it was deleted/);
-  t.match(await types("tenants add acme", "n\n"), { code: 2, stderr: advice });
+  t.match(await atTerminal("tenants add acme", "n\n"), { code: 2, stderr: advice });
   const file = list("Company,Number", "acme,INV2026-0001");
   t.match(await script(["import", "acme:INV", file]), { code: 0, stderr: advice });
   t.match(await script(["import", "*:INV", file, ...BY_COMPANY, ...WRITE]), { code: 2, stderr: advice });
@@ -118,9 +118,9 @@ t.test("every series of a deleted tenant is guarded, also after a reset has brou
 });
 
 t.test("a deleted tenant's unfinished import still counts for a reset", async (t) => {
-  const { script, world, asked } = await tenantOffice(t);
+  const { script, world, callRest } = await tenantOffice(t);
   const list = { numbers: [{ full_number: "INV2025-0001" }], last_numbers: ["INV2025-0500", "INV2026-0070"] };
-  await asked("POST", "/import/acme:INV", { ...list, reason: "old" });
+  await callRest("POST", "/import/acme:INV", { ...list, reason: "old" });
   await script("config delete acme:INV --force --reason left");
   t.match(world.refused(reset("acme:INV", 1, { period: "2025" })), { detail: /reset it to 500/ });
   t.match(world.refused(reset("acme:INV", 1)), { detail: /reset it to 70/ });

@@ -23,7 +23,7 @@ async function interrupted(t: Test, lines: readonly string[], settings: object =
   t.not((await office.script(words)).code, 0);
   office.failCommands();
   const next = async (fields: object = {}) =>
-    (await office.asked("POST", "/next", { prefix: "acme:INV", ...fields })).body["full_number"];
+    (await office.callRest("POST", "/next", { prefix: "acme:INV", ...fields })).body["full_number"];
   return { ...office, words, next };
 }
 
@@ -76,8 +76,8 @@ t.test("the printed command gives up a mistyped year, also if the number needs q
 });
 
 t.test("a close warns of an unfinished import in its period first, even after a draw has skipped", async (t) => {
-  const { script, types, folder, next } = await interrupted(t, ["Number", numberAt(1, 2025), numberAt(500, 2025)]);
-  const close = (period: string) => types(["close", "acme:INV", period, "--hard", "--folder", folder], "no\n");
+  const { script, atTerminal, folder, next } = await interrupted(t, ["Number", numberAt(1, 2025), numberAt(500, 2025)]);
+  const close = (period: string) => atTerminal(["close", "acme:INV", period, "--hard", "--folder", folder], "no\n");
   const warning = /up to INV2025-0500 is unfinished.*\n.*can never be imported[\s\S]*nothing was closed/;
   t.match((await close("2025")).stderr, warning);
   t.notMatch((await close("2024")).stderr, /unfinished/);
@@ -103,9 +103,9 @@ t.test("a rerun reads its list as the first run did, although a draw has named a
 });
 
 t.test("after a restore, the preview, the import and reconcile name a document that retried early", async (t) => {
-  const { script, list, asked, world } = await tenantOffice(t);
+  const { script, list, callRest, world } = await tenantOffice(t);
   const next = async (document: string) =>
-    (await asked("POST", "/next", { prefix: "acme:INV", document_ref: document })).body["full_number"];
+    (await callRest("POST", "/next", { prefix: "acme:INV", document_ref: document })).body["full_number"];
   await next("a");
   world.reset("acme:INV", 100, { mayBeIssued: true });
   t.equal(await next("b"), numberAt(101));

@@ -146,7 +146,7 @@ t.test("the export of a pattern includes deleted sequences", async (t) => {
 });
 
 t.test("doctor has notes, not findings, for suspicious tenant ids and explained trial data", async (t) => {
-  const { json, script, world, asked } = await office(t, "acme");
+  const { json, script, world, callRest } = await office(t, "acme");
   const { findings: usual } = await json("doctor");
   for (const tenant of ["ACME", "undefined"]) world.number(`${tenant}:INV`);
   t.match(await json("doctor"), { findings: usual, notes: [/ACME/, /undefined/] });
@@ -158,11 +158,13 @@ t.test("doctor has notes, not findings, for suspicious tenant ids and explained 
   };
   const startAgain = () => [world.reset("acme:INV", 0, { force: true }), world.number("acme:INV")];
   startAgain();
-  await asked("POST", "/audit/acme:INV", { reason: "printed twice", document_ref: "a" });
+  await callRest("POST", "/audit/acme:INV", { reason: "printed twice", document_ref: "a" });
   t.same(await repeats(), { findings: 1, notes: [] }, "an explanation for one document doesn't clear the finding");
-  t.match(await asked("POST", "/audit/acme:INV", { reason: "on paper", full_number: "INV2026-0001" }), { status: 200 });
+  t.match(await callRest("POST", "/audit/acme:INV", { reason: "on paper", full_number: "INV2026-0001" }), {
+    status: 200,
+  });
   t.same(await repeats(), { findings: 1, notes: [] }, "nor does one for a number");
-  await asked("POST", "/audit/acme:INV", { reason: "trial data" });
+  await callRest("POST", "/audit/acme:INV", { reason: "trial data" });
   t.match(await repeats(), { findings: 0, notes: [/INV2026-0001 was issued twice.*trial data/] });
   t.match(await json("validate acme:INV"), { valid: false });
   startAgain();
@@ -179,13 +181,13 @@ t.test("doctor advises tenant_required only while a shared definition lacks it",
 });
 
 t.test("an operator restarts a deleted tenant only by answering yes or with --restart-deleted", async (t) => {
-  const { script, types, asked } = await office(t, "acme");
-  const { key } = (await asked("POST", "/keys", { name: "billing", role: "operator" })).body;
+  const { script, atTerminal, callRest } = await office(t, "acme");
+  const { key } = (await callRest("POST", "/keys", { name: "billing", role: "operator" })).body;
   const add = `tenants add acme --api-key ${key}`;
-  const remove = () => asked("DELETE", "/sequences/acme:INV?force=true&reason=left");
+  const remove = () => callRest("DELETE", "/sequences/acme:INV?force=true&reason=left");
   await remove();
   t.match(await script(add), { code: 4, stderr: /restart_deleted/ });
-  t.match(await types(add, "y\n"), { code: 0, stderr: /acme:INV starts again/ });
+  t.match(await atTerminal(add, "y\n"), { code: 0, stderr: /acme:INV starts again/ });
   await remove();
   t.match(await script(`${add} --restart-deleted`), { code: 0, stderr: /acme:INV starts again/ });
 });

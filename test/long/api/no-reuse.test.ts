@@ -6,7 +6,7 @@ import { batch, closePeriod, counters, draw, NOWHERE, release, reserve, World } 
 const OCTOBER = { documentDate: "2026-10-30" };
 
 t.test("numbers from a closed month are not reused", async (t) => {
-  const { world, asked: request } = await startServerWithKeys(t);
+  const { world, callRest: request } = await startServerWithKeys(t);
   const giveBack = async (prefix: string, counter: number) =>
     (await request("POST", "/release", { prefix, counter, reason: "cancelled" })).body;
   const next = (prefix: string, count = 1) => counters(world.drawn(batch(prefix, count, { contiguous: false })));

@@ -33,7 +33,7 @@ function* edits(value: unknown, path: Path = []): Generator<{ path: string; edit
 }
 
 t.test("the auditor's file saved by `folio close`", async (t) => {
-  const { world, script, types } = await person(t);
+  const { world, script, atTerminal } = await person(t);
   const folder = t.testdir();
   const path = (name: string) => join(folder, name);
   const inYear = { period: "2026" };
@@ -60,7 +60,7 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
   const file = JSON.parse(text);
   const verifyEdited = (edited: string, ...before: string[]) => {
     writeFileSync(path("edited.json"), edited);
-    return types(["verify", ...before, path("edited.json")]);
+    return atTerminal(["verify", ...before, path("edited.json")]);
   };
 
   await t.test("the auditor's file verifies offline and contains no data from other sequences", async (t) => {
@@ -109,18 +109,18 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
 
   await t.test("the auditor's file for a month without records verifies", async (t) => {
     await script(["close", "INV", "2026-03", "--yes", "--folder", folder]);
-    t.match(await types(["verify", path("INV-2026-03.json")]), { code: 0, stdout: /Count: 0 / });
+    t.match(await atTerminal(["verify", path("INV-2026-03.json")]), { code: 0, stdout: /Count: 0 / });
   });
 });
 
 t.test("a report from an earlier version can still be verified against an export", async (t) => {
-  const { types } = await person(t);
+  const { atTerminal } = await person(t);
   const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/admin/verify/unsealed", name));
   const text = readFileSync(String(saved), "utf8");
-  t.match(await types(`verify ${exported} --checkpoint ${saved}`), { code: 0, stdout: /match the records/ });
-  t.match(await types(`verify ${saved}`), { code: 2, stderr: /doesn't include its records.*folio export INV/ });
+  t.match(await atTerminal(`verify ${exported} --checkpoint ${saved}`), { code: 0, stdout: /match the records/ });
+  t.match(await atTerminal(`verify ${saved}`), { code: 2, stderr: /doesn't include its records.*folio export INV/ });
   const copy = join(t.testdir({ "my report.json": text }), "my report.json");
-  t.match((await types(["verify", copy])).stderr, `folio verify - --checkpoint "${copy}"`);
+  t.match((await atTerminal(["verify", copy])).stderr, `folio verify - --checkpoint "${copy}"`);
 
   const records = readFileSync(String(exported), "utf8")
     .trim()

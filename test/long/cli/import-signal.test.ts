@@ -9,7 +9,7 @@ import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { once } from "../../cluster/harness/wait.js";
 
 t.test("Ctrl-C says how to finish an import, and that works after a draw with a document", async (t) => {
-  const { app, backend, list, script, asked } = await tenantOffice(t);
+  const { app, backend, list, script, callRest } = await tenantOffice(t);
   const rows = [1, 3, 5].map((counter) => `INV2026-000${counter},2026-03-15,${7000 + counter}`);
   const words = ["import", "acme:INV", list("Invoice no.,Date,Delivery note", ...rows), ...WRITE];
   const env = commandEnvironment({ FOLIO_SERVER: app.listeningOrigin, FOLIO_API_KEY: "admin-key" });
@@ -27,8 +27,8 @@ t.test("Ctrl-C says how to finish an import, and that works after a draw with a 
   const [, option = ""] = /run the same command again, with (\S+)\.$/m.exec(await stderr) ?? [];
   t.equal(option, "--no-documents");
   backend.propose = propose;
-  t.match((await asked("POST", "/next", { prefix: "acme:INV", document_ref: "order-1" })).body, { counter: 6 });
+  t.match((await callRest("POST", "/next", { prefix: "acme:INV", document_ref: "order-1" })).body, { counter: 6 });
   t.match(JSON.parse((await script([...words, option])).stdout), { taken_over: 2, repeated: 1 });
   const holes = [2, 4].map((counter) => ({ first_counter: counter, reason: WRITE.at(-1) }));
-  t.match((await asked("GET", "/gaps/acme:INV")).body["gaps"], holes, "the holes have the import's reason");
+  t.match((await callRest("GET", "/gaps/acme:INV")).body["gaps"], holes, "the holes have the import's reason");
 });

@@ -16,7 +16,7 @@ async function office(t: Test) {
     writeFileSync(path, lines.join("\n"));
     return path;
   };
-  const read = async (url: string) => (await node.asked("GET", url)).body;
+  const read = async (url: string) => (await node.callRest("GET", url)).body;
   /** Each tenant's next number. */
   const nextNumbers = async () => {
     const { sequences } = await read("/sequences?prefix=*:*&with_status=true");
@@ -31,9 +31,9 @@ function outcomes({ stdout }: { readonly stdout: string }): readonly string[] {
 }
 
 t.test("one list is split by its tenant column, previewed without creating anything, and safe to rerun", async (t) => {
-  const { script, list, world, nextNumbers, asked } = await office(t);
+  const { script, list, world, nextNumbers, callRest } = await office(t);
   world.configured("own:INV", { template: "R-{YYYY}/{SEQ:2}", timeZone: "Asia/Tokyo" });
-  await asked("POST", "/config/own:INV", { time_zone: "Asia/Tokyo" });
+  await callRest("POST", "/config/own:INV", { time_zone: "Asia/Tokyo" });
   const file = list(
     "tenant,Invoice no.,Date,Order",
     "acme,INV2026-0001,2026-01-05T20:00:00Z,order-1",
@@ -53,8 +53,10 @@ t.test("one list is split by its tenant column, previewed without creating anyth
   t.same(outcomes(await script([...words, ...WRITE])), ["acme:INV done", "globex:INV done", "own:INV done"]);
   t.same(outcomes(await script([...words, ...WRITE])), ["acme:INV skipped", "globex:INV skipped", "own:INV skipped"]);
   t.same(await nextNumbers(), ["acme:INV INV2026-0003", "globex:INV INV2026-0002", "own:INV R-2026/02"]);
-  t.match((await asked("POST", "/next", { prefix: "globex:INV", document_ref: "order-2" })).body, { counter: 1 });
-  t.match((await asked("GET", "/audit/own:INV?kind=takenOver")).body, { records: [{ document_date: "2026-01-08" }] });
+  t.match((await callRest("POST", "/next", { prefix: "globex:INV", document_ref: "order-2" })).body, { counter: 1 });
+  t.match((await callRest("GET", "/audit/own:INV?kind=takenOver")).body, {
+    records: [{ document_date: "2026-01-08" }],
+  });
   t.match(await script(["reconcile", "*:INV", file, ...SPLIT]), { code: 0 });
 });
 
@@ -140,12 +142,12 @@ t.test("a rerun corrects a date, whether a tenant's audit trail has one page or 
 });
 
 t.test("a rerun doesn't bring back a deleted sequence, but an import by name does", async (t) => {
-  const { script, list, asked, nextNumbers } = await office(t);
+  const { script, list, callRest, nextNumbers } = await office(t);
   const file = list("tenant,number", "gone,INV2026-0001", "stays,INV2026-0001");
   const words = ["import", "*:INV", file, ...SPLIT, ...WRITE];
   await script(words);
-  await asked("POST", "/next", { prefix: "gone:INV" });
-  await asked("DELETE", "/sequences/gone:INV?force=true&reason=left");
+  await callRest("POST", "/next", { prefix: "gone:INV" });
+  await callRest("DELETE", "/sequences/gone:INV?force=true&reason=left");
   const rerun = await script(words);
   t.match(rerun, { code: 2, stderr: /gone:INV was deleted.*by name with folio import gone:INV/ });
   t.same(outcomes(rerun), ["gone:INV failed", "stays:INV skipped"]);
@@ -229,7 +231,7 @@ t.test("reconcile names the sequence of each difference, and the tenants that th
 t.test(
   "an import for one tenant prompts if a column mixes its id with others, matching case-sensitively",
   async (t) => {
-    const { script, types, list, nextNumbers } = await office(t);
+    const { script, atTerminal, list, nextNumbers } = await office(t);
     const mixed = () =>
       list("org,number,Status", "k1,INV2026-0001,Paid", "K1,INV2026-0002,paid", "b,INV2026-0003,PAID");
     t.match(await script(["import", "k1:INV", mixed(), ...WRITE]), {
@@ -242,7 +244,7 @@ t.test(
     });
     await script(["tenants", "add", "K1"]);
     t.match(await script(["import", "K1:INV", mixed(), "--tenant-column", "org", ...WRITE]), { code: 0 });
-    t.match(await types(["import", "b:INV", mixed(), "--no-documents", ...WRITE], "2\n"), {
+    t.match(await atTerminal(["import", "b:INV", mixed(), "--no-documents", ...WRITE], "2\n"), {
       code: 0,
       stdout: /3 numbers were imported/,
     });
@@ -263,8 +265,8 @@ t.test(
 );
 
 t.test("importing an export keeps its voids, and refuses states that it would lose", async (t) => {
-  const { script, list, asked, read } = await office(t);
-  const post = (path: string, body: object) => asked("POST", path, { prefix: "old:INV", ...body });
+  const { script, list, callRest, read } = await office(t);
+  const post = (path: string, body: object) => callRest("POST", path, { prefix: "old:INV", ...body });
   const exported = async (format: string) => list((await script(["export", "old:INV", "--format", format])).stdout);
   const states = async (prefix: string) => (await read(`/validate?prefix=${prefix}`))["series"];
   await post("/batch", { count: 3 });
@@ -275,7 +277,7 @@ t.test("importing an export keeps its voids, and refuses states that it would lo
     code: 2,
     stderr: /reserved but unconfirmed numbers.*: INV2026-0005\. /,
   });
-  await asked("POST", `/reservations/${id}/confirm`, {});
+  await callRest("POST", `/reservations/${id}/confirm`, {});
   for (const format of ["csv", "ndjson"]) {
     t.match(await script(["import", `${format}:INV`, await exported(format), ...WRITE]), { code: 0 }, format);
     t.match(await states(`${format}:INV`), [{ issued: 3, void: 2, last_counter: 5 }], format);

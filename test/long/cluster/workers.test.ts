@@ -20,7 +20,7 @@ async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
   });
   const origin = `http://${HOST}:${rest}`;
   await until(() => serves(origin));
-  const asked = async (path: string, key = "key-of-erp", options: RequestInit = {}) => {
+  const callRest = async (path: string, key = "key-of-erp", options: RequestInit = {}) => {
     const headers = { "x-api-key": key, ...(options.headers as Record<string, string>) };
     const response = await fetch(`${origin}${path}`, { ...options, headers });
     const told = await response.text();
@@ -32,7 +32,7 @@ async function nodeWithWorkers(t: Test, env: NodeJS.ProcessEnv = {}) {
       .split("\n")
       .filter((line) => line !== "")
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
-  return { node, origin, grpcAddress: `${HOST}:${grpc}`, asked, lines };
+  return { node, origin, grpcAddress: `${HOST}:${grpc}`, callRest, lines };
 }
 
 /** Sends raw bytes, and returns everything that the server sends until it closes the connection. */
@@ -45,16 +45,16 @@ async function said(origin: string, request: string): Promise<string> {
 t.test(
   "a node with worker processes returns the same responses as a node without them, and shuts down cleanly",
   async (t) => {
-    const { node, origin, grpcAddress, asked, lines } = await nodeWithWorkers(t);
+    const { node, origin, grpcAddress, callRest, lines } = await nodeWithWorkers(t);
     await t.test("REST requests get the same responses through workers", async (t) => {
-      t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
+      t.match(await callRest("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
       const keyed = { headers: { "idempotency-key": "order-1" } };
-      t.match(await asked("/api/v1/next/SG", "key-of-erp", keyed), { body: { full_number: "SG000002" } });
-      const again = await asked("/api/v1/next/SG", "key-of-erp", keyed);
+      t.match(await callRest("/api/v1/next/SG", "key-of-erp", keyed), { body: { full_number: "SG000002" } });
+      const again = await callRest("/api/v1/next/SG", "key-of-erp", keyed);
       t.match(again.body, { full_number: "SG000002" });
       t.equal(again.headers.get("idempotency-replayed"), "true");
       t.match(
-        await asked("/api/v1/next/SG", "key-of-ops", keyed),
+        await callRest("/api/v1/next/SG", "key-of-ops", keyed),
         { body: { full_number: "SG000003" } },
         "idempotency keys are scoped to the caller",
       );
@@ -63,18 +63,18 @@ t.test(
         headers: { "content-type": "application/json" },
         body: '{"prefix":"SG","count":3}',
       };
-      t.match(await asked("/api/v1/batch", "key-of-erp", batch), { body: { first_counter: 4, last_counter: 6 } });
-      t.match(await asked("/api/v1/next/SG", "made-up"), { status: 401, body: { code: "UNAUTHENTICATED" } });
-      t.match(await asked("/api/v1/next/SG", ""), { status: 401, body: { code: "UNAUTHENTICATED" } });
-      t.match(await asked("/api/v1/next/S%20G"), { status: 400, body: { errors: [{ field: "prefix" }] } });
-      t.match(await asked("/api/v1/next/SG", "key-of-erp", { method: "POST" }), { status: 405 });
-      t.match(await asked("/api/v1/status/SG"), { status: 200, body: { current_counter: 6 } });
-      t.match(await asked("/api/v1/audit/SG?limit=10"), {
+      t.match(await callRest("/api/v1/batch", "key-of-erp", batch), { body: { first_counter: 4, last_counter: 6 } });
+      t.match(await callRest("/api/v1/next/SG", "made-up"), { status: 401, body: { code: "UNAUTHENTICATED" } });
+      t.match(await callRest("/api/v1/next/SG", ""), { status: 401, body: { code: "UNAUTHENTICATED" } });
+      t.match(await callRest("/api/v1/next/S%20G"), { status: 400, body: { errors: [{ field: "prefix" }] } });
+      t.match(await callRest("/api/v1/next/SG", "key-of-erp", { method: "POST" }), { status: 405 });
+      t.match(await callRest("/api/v1/status/SG"), { status: 200, body: { current_counter: 6 } });
+      t.match(await callRest("/api/v1/audit/SG?limit=10"), {
         status: 200,
         body: { records: [{ principal: "erp" }, { principal: "erp" }, { principal: "ops" }, { principal: "erp" }] },
       });
-      t.match(await asked("/api/v1/config/SG", "key-of-erp", batch), { status: 403 });
-      t.match((await asked("/")).body["text"], /<!doctype html>/i);
+      t.match(await callRest("/api/v1/config/SG", "key-of-erp", batch), { status: 403 });
+      t.match((await callRest("/")).body["text"], /<!doctype html>/i);
     });
     await t.test("workers accept unusual HTTP requests, and reject cross-site draws from browsers", async (t) => {
       t.match(await said(origin, "GET /livez HTTP/1.0\r\n\r\n"), "HTTP/1.1 200 OK");
@@ -100,7 +100,7 @@ t.test(
     await t.test(
       "calls through worker processes are counted in metrics and recorded with the caller's identity",
       async (t) => {
-        const counted = async () => String((await asked("/metrics")).body["text"]);
+        const counted = async () => String((await callRest("/metrics")).body["text"]);
         await until(async () =>
           /http_requests_total\{method="GET",route="\/api\/v1\/next\/:prefix",status="200"\} 4/.test(await counted()),
         );
@@ -115,7 +115,7 @@ t.test(
       t.teardown(() => client.close());
       await client.next("DATED", { documentRef: "7", documentDate: "2026-10-31" });
       const redated = await client.next("DATED", { documentRef: "7", documentDate: "2026-11-02" });
-      const { body } = await asked("/api/v1/next/DATED?document_ref=7&document_date=2026-11-02");
+      const { body } = await callRest("/api/v1/next/DATED?document_ref=7&document_date=2026-11-02");
       t.same([redated.documentDate, body["document_date"]], ["2026-10-31", "2026-10-31"]);
     });
     await t.test("a worker process that exits is replaced, and clients keep working", async (t) => {
@@ -124,7 +124,7 @@ t.test(
       await until(() => lines().some((line) => String(line["msg"]).startsWith("a worker process exited")));
       // The worker's clients reconnect.
       await until(() => serves(origin));
-      t.match(await asked("/api/v1/next/SG"), { body: { full_number: "SG000008" } });
+      t.match(await callRest("/api/v1/next/SG"), { body: { full_number: "SG000008" } });
     });
     const events = await fetch(`${origin}/api/v1/events`, {
       headers: { accept: "text/event-stream", "x-api-key": "key-of-erp" },
@@ -142,8 +142,8 @@ t.test(
 t.test("a node runs without workers if the path of its temporary folder is too long for a socket", async (t) => {
   const name = "long".repeat(27);
   const parent = t.testdir({ [name]: {} });
-  const { asked, lines } = await nodeWithWorkers(t, { TMPDIR: join(parent, name) });
-  t.match(await asked("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
+  const { callRest, lines } = await nodeWithWorkers(t, { TMPDIR: join(parent, name) });
+  t.match(await callRest("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
   const logged = (text: string) => lines().find(({ msg }) => String(msg).includes(text));
   t.match(logged("no worker processes"), { level: "warn", msg: /shorter TMPDIR/ });
   t.has(logged("folio node listens"), { workers: 0 });

@@ -4,13 +4,13 @@ import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.j
 import { closePeriod, confirm, draw } from "../../sequence/world.js";
 
 t.test("the console only offers the changes that a closed period allows", { skip: noBrowser }, async (t) => {
-  const { app, world, asked } = await startServerWithKeys(t);
+  const { app, world, callRest } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
 
-  await asked("POST", "/sequences/INV", { format_template: "I-{SEQ}", time_zone: "Pacific/Auckland" });
+  await callRest("POST", "/sequences/INV", { format_template: "I-{SEQ}", time_zone: "Pacific/Auckland" });
   // It is already 1 December in Auckland.
   world.time = Date.UTC(2026, 10, 30, 18);
   for (const documentDate of ["2026-09-15", "2026-10-15", "2026-11-15", "", "2026-11-16"]) {
@@ -42,9 +42,9 @@ t.test("the console only offers the changes that a closed period allows", { skip
     t.same(offered, ["Explain", ...expected], number);
 
     const request = { full_number: number, reason: "a mistake" };
-    const corrected = await asked("POST", "/dates/INV", { ...request, document_date: "2026-11-20", dry_run: true });
+    const corrected = await callRest("POST", "/dates/INV", { ...request, document_date: "2026-11-20", dry_run: true });
     t.equal(corrected.status === 200, offered.includes("Correct the date"), "the node agrees about the date");
-    const voided = await asked("POST", "/void", { prefix: "INV", ...request });
+    const voided = await callRest("POST", "/void", { prefix: "INV", ...request });
     t.equal(voided.status === 200, offered.includes("Void"), "the node agrees about voiding");
   }
 });

@@ -15,13 +15,13 @@ const OCTOBER = "2026-10-15";
 /** A node with the shared sequence INV, and a browser whose clock agrees with it. */
 async function openConsole(t: Test) {
   const server = await startServerWithKeys(t);
-  const { app, world, asked } = server;
+  const { app, world, callRest } = server;
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC", viewport: DESK });
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shared = { description: "Invoices", per_tenant: true, tenant_required: true };
-  await asked("POST", "/sequences/INV", { format_template: "INV-{SEQ:4}", ...shared });
+  await callRest("POST", "/sequences/INV", { format_template: "INV-{SEQ:4}", ...shared });
   const table = page.getByRole("table", { name: "The month of each sequence" });
   return {
     ...server,
@@ -42,7 +42,7 @@ async function openConsole(t: Test) {
     /** Draws for documents of October, and confirms the first ones. */
     invoices: async (tenant: string, count: number, confirmed: number) => {
       const prefix = `${tenant}:INV`;
-      await asked("POST", `/tenants/${tenant}`, {});
+      await callRest("POST", `/tenants/${tenant}`, {});
       for (let counter = 1; counter <= count; counter++) {
         world.apply(draw(prefix, { documentDate: OCTOBER, documentRef: `${tenant}-order-${700 + counter}` }));
         if (counter <= confirmed) world.apply(confirm({ prefix, counter, date: OCTOBER }));
@@ -52,7 +52,7 @@ async function openConsole(t: Test) {
 }
 
 t.test("a bookkeeper closes the month of three tenants in the console", { skip: noBrowser }, async (t) => {
-  const { world, asked, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
+  const { world, callRest, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
   const shoot = camera(page);
   const unconfirmed = (within = page.locator("main")) =>
     within.getByRole("table", { name: "Unconfirmed numbers" }).first();
@@ -119,7 +119,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     await fitsPhone(t, "close-one-dialog");
     await settle(list, "INV-0005", "Void");
     await settle(list, "INV-0006", "Confirm");
-    t.same((await asked("GET", "/periods/initech:INV")).body["closings"], [], "settling closes nothing");
+    t.same((await callRest("GET", "/periods/initech:INV")).body["closings"], [], "settling closes nothing");
     await press("Cancel");
     await follow("Back to Month-end");
     await see("Checked 3 sequences: 3 ready to close.");
@@ -147,7 +147,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
       files.map(([name]) => name).sort(),
       ["acme", "globex", "initech"].map((id) => `${id}@INV-2026-10.json`),
     );
-    await asked("POST", "/next", { prefix: "acme:INV" });
+    await callRest("POST", "/next", { prefix: "acme:INV" });
     await page.evaluate("window.print = () => undefined");
     await press("Print 3 reports");
     await page.emulateMedia({ media: "print" });
@@ -177,8 +177,11 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
 
   await t.test("a document is found after 2 000 other draws and a void", async (t) => {
     const prefix = "globex:INV";
-    for (let one = 0; one < 2000; one++) await asked("POST", "/next", { prefix, document_ref: `later-${one}` });
-    t.equal((await asked("POST", "/void", { prefix, counter: 2008, reason: "the order was cancelled" })).status, 200);
+    for (let one = 0; one < 2000; one++) await callRest("POST", "/next", { prefix, document_ref: `later-${one}` });
+    t.equal(
+      (await callRest("POST", "/void", { prefix, counter: 2008, reason: "the order was cancelled" })).status,
+      200,
+    );
     await follow("Numbers");
     await page.getByRole("table", { name: "Activity, newest first" }).waitFor();
     await page.getByLabel("A number or a document").fill("globex-order-703");
@@ -222,8 +225,8 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
 });
 
 t.test("the month's end with many tenants, and with failures", { skip: noBrowser }, async (t) => {
-  const { world, asked, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
-  const closings = async (prefix: string) => (await asked("GET", `/periods/${prefix}`)).body["closings"];
+  const { world, callRest, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
+  const closings = async (prefix: string) => (await callRest("GET", `/periods/${prefix}`)).body["closings"];
   for (let id = 100; id < 204; id++) await invoices(`t${id}`, 2, id === 203 ? 1 : 2);
   const operator = await make("maria", "operator");
 
@@ -240,7 +243,7 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
   });
 
   await t.test("a sequence that fails, or needs work by now, stays open and doesn't stop the others", async (t) => {
-    await asked("POST", "/next", { prefix: "t199:INV", document_date: OCTOBER });
+    await callRest("POST", "/next", { prefix: "t199:INV", document_date: OCTOBER });
     const refusal = { status: 409, json: { code: "CONFLICT", detail: "too many closings" } };
     await page.route(/t200.*\/close$/, (route) => route.fulfill(refusal));
     await press("Close 4 ready sequences");
@@ -271,7 +274,7 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
   await t.test("a reserved number needs work too, and its row leads to where it is released", async (t) => {
     // A report is made at the machine's time, and the reservation must outlast that.
     world.time = Math.max(world.time, Date.now());
-    await asked("POST", "/reservations", { prefix: "t200:INV", document_date: OCTOBER, ttl_seconds: 604_800 });
+    await callRest("POST", "/reservations", { prefix: "t200:INV", document_date: OCTOBER, ttl_seconds: 604_800 });
     await signIn(operator, "month-end?month=2026-10&tenant=t200");
     await follow("Settle t200:INV");
     await see("Still to settle: 1 reserved number.");
@@ -308,8 +311,8 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
 });
 
 t.test("empty reports can be left out of the month's end", { skip: noBrowser }, async (t) => {
-  const { world, asked, make, page, signIn, press, invoices } = await openConsole(t);
-  await asked("POST", "/sequences/CN", { per_tenant: true });
+  const { world, callRest, make, page, signIn, press, invoices } = await openConsole(t);
+  await callRest("POST", "/sequences/CN", { per_tenant: true });
   await invoices("acme", 2, 2);
   await invoices("globex", 1, 0);
   world.apply(voided("globex:INV", 1));

@@ -5,7 +5,7 @@ import { requireAccessible } from "../../console/keyboard.js";
 import { confirm, draw, reset } from "../../sequence/world.js";
 
 t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowser }, async (t) => {
-  const { app, world, make, asked } = await startServerWithKeys(t);
+  const { app, world, make, callRest } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
@@ -22,10 +22,10 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
   const listed = () => table.getByRole("link").allTextContents();
 
   world.configured("INV", { template: "I-{SEQ}", perTenant: true, tenantRequired: true });
-  await asked("POST", "/sequences/INV", { time_zone: "Europe/Berlin" });
-  for (const tenant of ["a", "b"]) await asked("POST", `/tenants/${tenant}`, {});
+  await callRest("POST", "/sequences/INV", { time_zone: "Europe/Berlin" });
+  for (const tenant of ["a", "b"]) await callRest("POST", `/tenants/${tenant}`, {});
   const numbers = [{ full_number: "I-1", document_date: "2026-05-04" }];
-  await asked("POST", "/import/a:INV", { numbers, reason: "the old system" });
+  await callRest("POST", "/import/a:INV", { numbers, reason: "the old system" });
   const dated = (prefix: string, documentDate: string, count: number) =>
     world.entry(
       Array.from({ length: count }, (_, index) =>
@@ -69,11 +69,11 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
 
   await t.test("a number that was confirmed after the list was loaded isn't voided", async (t) => {
     await press("Void");
-    await asked("POST", "/confirm", { prefix: "b:INV", full_number: "I-62" });
+    await callRest("POST", "/confirm", { prefix: "b:INV", full_number: "I-62" });
     await submit("Void", "it looks lost");
     await dialog.getByText("I-62 has been confirmed or voided in the meantime").waitFor();
     await press("Cancel");
-    t.match((await asked("GET", "/periods/b:INV/report?period=2026-10")).body, { unconfirmed: 0, void: 0 });
+    t.match((await callRest("GET", "/periods/b:INV/report?period=2026-10")).body, { unconfirmed: 0, void: 0 });
   });
 
   await t.test("a report that fails doesn't prevent a close", async (t) => {
@@ -83,7 +83,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await dialog.getByText("couldn't be checked for unconfirmed numbers").waitFor();
     await submit("Close period");
     await see("September 2026 is closed");
-    t.match((await asked("GET", "/periods/b:INV")).body["closings"], [{ first_day: "2026-09-01" }]);
+    t.match((await callRest("GET", "/periods/b:INV")).body["closings"], [{ first_day: "2026-09-01" }]);
     await page.unrouteAll();
   });
 
@@ -93,7 +93,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await press("Reopen");
     await submit("Reopen", "a late invoice");
     await see("numbers can be drawn for these dates again");
-    t.same((await asked("GET", "/periods/b:INV")).body["closings"], []);
+    t.same((await callRest("GET", "/periods/b:INV")).body["closings"], []);
   });
 
   await t.test("numbers that are over an hour old are confirmed or voided", async (t) => {
@@ -108,7 +108,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await submit("Void", "the draft was deleted");
     await table.waitFor({ state: "detached" });
     await page.getByRole("table", { name: "Gaps" }).getByText("the draft was deleted").waitFor();
-    t.match((await asked("GET", "/periods/a:INV/report?period=2026-10")).body, { unconfirmed: 1, void: 1 });
+    t.match((await callRest("GET", "/periods/a:INV/report?period=2026-10")).body, { unconfirmed: 1, void: 1 });
   });
 
   await t.test("a card shows the document's date and keeps its explanation, and times name their zone", async () => {
@@ -139,12 +139,12 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
   });
 
   await t.test("an operator is asked before a deleted tenant starts again", async (t) => {
-    await asked("DELETE", "/sequences/b:INV?force=true&reason=left");
+    await callRest("DELETE", "/sequences/b:INV?force=true&reason=left");
     await press("Add a tenant");
     await dialog.getByLabel("Tenant id").fill("b");
     await submit("Add tenant");
     await see(/b:INV was deleted.*folio reset b:INV .*choose “Add tenant” again/);
-    t.equal((await asked("GET", "/sequences/b:INV")).status, 404);
+    t.equal((await callRest("GET", "/sequences/b:INV")).status, 404);
     await submit("Add tenant");
     await see("b:INV had been deleted");
   });

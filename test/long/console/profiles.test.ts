@@ -8,7 +8,7 @@ import { requireAccessible } from "../../console/keyboard.js";
 const ANSWERS: Readonly<Record<string, string>> = { text: "CSDF7T5H", number: "500", date: "2099-12-31" };
 
 t.test("profiles in the form of a sequence", { skip: noBrowser }, async (t) => {
-  const { app, asked, make } = await startServerWithKeys(t);
+  const { app, callRest, make } = await startServerWithKeys(t);
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC", viewport: { width: 1000, height: 950 } });
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
@@ -19,7 +19,7 @@ t.test("profiles in the form of a sequence", { skip: noBrowser }, async (t) => {
   const press = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
   const choose = (name: string, value: string) => dialog.getByRole("combobox", { name }).selectOption(value);
   const fill = (label: string, text: string) => dialog.getByLabel(label, { exact: true }).fill(text);
-  const stored = async (prefix: string) => (await asked("GET", `/sequences/${prefix}`)).body;
+  const stored = async (prefix: string) => (await callRest("GET", `/sequences/${prefix}`)).body;
   const begin = async (prefix: string, profile: string) => {
     await press("New sequence");
     await fill("Prefix", prefix);

@@ -160,14 +160,14 @@ function findNamed(books: Books, call: Naming) {
   const { prefix, period, scopeKey, messageId, epoch } = command;
   const lives = livesNamed(books, call);
   const holding = lives.at(-1);
-  const isOthers = holding !== undefined && messageId !== "" && holding.drawId !== messageId;
+  const isOfAnotherDraw = holding !== undefined && messageId !== "" && holding.drawId !== messageId;
   const isNamedEpoch = (one: Series) => one.period === period && one.scopeKey === scopeKey && one.epoch === epoch;
   const hasEpoch =
     epoch === undefined || books.sequence(prefix)?.epochs.some((epoch) => isNamedEpoch(epoch) && isValid(epoch));
   const must: Reasons = {
     "NOT_FOUND: the number was never issued": holding === undefined,
     "NOT_FOUND: there is no such sequence": books.sequence(prefix) === undefined,
-    "CONFLICT: it belongs to another draw": isOthers && (rest !== undefined || lives.length > 1),
+    "CONFLICT: it belongs to another draw": isOfAnotherDraw && (rest !== undefined || lives.length > 1),
     "CONFLICT: its counter was drawn again with another text": holding !== undefined && !isNewest(holding),
     "CONFLICT: a forced reset or a deletion has followed": holding ? !isValid(holding.series) : !hasEpoch,
     "CONFLICT: two series have this counter":
@@ -176,7 +176,7 @@ function findNamed(books: Books, call: Naming) {
       rest !== undefined && command.kind === "release" && messageId === "" && isReleasedAgain(books, command, lives),
   };
   // Apply only has to check the draw once the number was reused.
-  const may: Reasons = { "CONFLICT: it names another draw": isOthers };
+  const may: Reasons = { "CONFLICT: it names another draw": isOfAnotherDraw };
   return { holding, must, may };
 }
 
@@ -312,13 +312,13 @@ function judgeOneOfTicket(books: Books, call: Settling, ticket: Ticket): void {
   const holding = ticket.holdings.find(({ counter }) => counter === command.counter);
   const state = holding && books.stateOf(holding);
   const document = books.document(command.prefix, documentOf(call));
-  const isOthers = documentOf(call) !== "" && !document?.holdings.some((candidate) => candidate === holding);
+  const isOfAnotherDraw = documentOf(call) !== "" && !document?.holdings.some((candidate) => candidate === holding);
   const must: Reasons = {
     "CONFLICT: its counter has started over": isGone(books, ticket),
     "VALIDATION_ERROR: a late reservation has no numbers yet": ticket.holdings.length === 0,
     "NOT_FOUND: the reservation has no such number": ticket.holdings.length > 0 && holding === undefined,
     "CONFLICT: the number is no longer reserved": state !== undefined && state !== "reserved" && state !== to,
-    "CONFLICT: it was confirmed for another document": state === "confirmed" && isOthers,
+    "CONFLICT: it was confirmed for another document": state === "confirmed" && isOfAnotherDraw,
     ...(state === "reserved" && documentReasons(books, call)),
   };
   if (!books.wasAccepted(call, must)) return;

@@ -39,11 +39,11 @@ async function start(test: Test) {
     true,
   );
   edge.replica.sequence.tables.putKeyRing(ring);
-  const asked = async (method: "GET" | "POST", url: string, headers: Record<string, string>, payload?: object) => {
+  const callRest = async (method: "GET" | "POST", url: string, headers: Record<string, string>, payload?: object) => {
     const answer = await edge.app.inject({ method, url, headers, ...(payload === undefined ? {} : { payload }) });
     return { status: answer.statusCode, headers: answer.headers, body: answer.json() as Record<string, unknown> };
   };
-  return { asked, lines, replica: edge.replica };
+  return { callRest, lines, replica: edge.replica };
 }
 
 const UPDATES = "/v1/inventory/updates";
@@ -51,37 +51,40 @@ const lamp = { products: [{ productId: "A", name: "Lamp", available: 5, price: 1
 const one = (version: number) => ({ productId: "A", delta: -1, version, idempotencyKey: `k${version}` });
 
 t.test("the stock port accepts the cluster's tokens and API keys, and enforces their roles and limits", async (t) => {
-  const { asked, lines } = await start(t);
+  const { callRest, lines } = await start(t);
   const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
   const create = "/v1/admin/products/create";
-  t.match(await asked("POST", create, bearer("drawer"), lamp), {
+  t.match(await callRest("POST", create, bearer("drawer"), lamp), {
     status: 403,
     body: { message: /requires the operator role/ },
   });
-  t.match(await asked("POST", create, bearer("operator"), lamp), {
+  t.match(await callRest("POST", create, bearer("operator"), lamp), {
     status: 200,
     body: { summary: { totalRequests: 1 } },
   });
-  t.match(await asked("POST", UPDATES, bearer("reader"), one(1)), { status: 403 });
-  t.match(await asked("POST", UPDATES, bearer("forged"), one(1)), { status: 401, body: { message: /none of ours/ } });
-  t.match(await asked("POST", UPDATES, bearer("drawer"), one(1)), { status: 200, body: { newQuantity: 4 } });
-  t.match(await asked("POST", UPDATES, { "x-api-key": "erp" }, one(2)), { status: 200, body: { newQuantity: 3 } });
-  t.match(await asked("POST", UPDATES, { "x-api-key": "held" }, one(3)), {
+  t.match(await callRest("POST", UPDATES, bearer("reader"), one(1)), { status: 403 });
+  t.match(await callRest("POST", UPDATES, bearer("forged"), one(1)), {
+    status: 401,
+    body: { message: /none of ours/ },
+  });
+  t.match(await callRest("POST", UPDATES, bearer("drawer"), one(1)), { status: 200, body: { newQuantity: 4 } });
+  t.match(await callRest("POST", UPDATES, { "x-api-key": "erp" }, one(2)), { status: 200, body: { newQuantity: 3 } });
+  t.match(await callRest("POST", UPDATES, { "x-api-key": "held" }, one(3)), {
     status: 403,
     body: { message: /restricted to/ },
   });
-  t.match(await asked("GET", "/v1/inventory", { "x-api-key": "held" }), { status: 200 });
-  t.match(await asked("GET", "/v1/inventory", { "x-api-key": "slow" }), { status: 200 });
-  const spent = await asked("GET", "/v1/inventory", { "x-api-key": "slow" });
+  t.match(await callRest("GET", "/v1/inventory", { "x-api-key": "held" }), { status: 200 });
+  t.match(await callRest("GET", "/v1/inventory", { "x-api-key": "slow" }), { status: 200 });
+  const spent = await callRest("GET", "/v1/inventory", { "x-api-key": "slow" });
   t.match(spent, { status: 429, headers: { "retry-after": /^[1-9][0-9]?$/ } });
   t.match(
-    await asked("POST", UPDATES, { "x-api-key": "demo" }, one(3)),
+    await callRest("POST", UPDATES, { "x-api-key": "demo" }, one(3)),
     { status: 200 },
     "keys from the settings still work",
   );
-  t.match(await asked("POST", UPDATES, { "x-api-key": "nobody's" }, one(4)), { status: 401 });
+  t.match(await callRest("POST", UPDATES, { "x-api-key": "nobody's" }, one(4)), { status: 401 });
   t.match(
-    await asked("GET", "/v1/inventory", { "x-api-key": "demo", ...bearer("of-a-gateway") }),
+    await callRest("GET", "/v1/inventory", { "x-api-key": "demo", ...bearer("of-a-gateway") }),
     { status: 200 },
     "a valid key is accepted alongside a token meant for another service",
   );
@@ -96,9 +99,9 @@ t.test("the stock port accepts the cluster's tokens and API keys, and enforces t
 });
 
 t.test("a stock change is logged as denied if its API key is revoked while the request is in flight", async (t) => {
-  const { asked, lines, replica } = await start(t);
+  const { callRest, lines, replica } = await start(t);
   replica.sequence.tables.putKeyRing(new KeyRing([], true));
-  const refused = await asked("POST", UPDATES, { "x-api-key": "erp" }, one(1));
+  const refused = await callRest("POST", UPDATES, { "x-api-key": "erp" }, one(1));
   t.match(refused, { status: 409, body: { errorType: "unauthenticated" } });
   t.match(lines, [{ msg: "change refused", principal: "erp", role: "drawer", url: UPDATES, code: "unauthorized" }]);
 });
