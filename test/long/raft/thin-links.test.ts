@@ -79,6 +79,34 @@ for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, rou
   });
 }
 
+for (const bitsPerSecond of [1_000_000, 2_000_000]) {
+  for (const roundTripMs of [100, 200]) {
+    const link = `${bitsPerSecond / 1e6} Mbit/s and ${roundTripMs} ms`;
+
+    t.test(`at ${link}, the only follower's bursts don't delay its replies until the leader steps down`, async (t) => {
+      const cluster = await shapedCluster({ bitsPerSecond, roundTripMs });
+      const [absent, ...followers] = cluster.followers;
+      await absent?.crash();
+      const outcomes = Array.from({ length: 20 }, (_, round) => {
+        cluster.time.advance(700 + 37 * round);
+        return untilAnswered(cluster, drawAtOnce(followers, 100 - 20 * (round % 5), LARGE_DRAW));
+      });
+      t.same(
+        outcomes.filter(({ failed, campaigns }) => failed + campaigns > 0),
+        [],
+      );
+    });
+  }
+}
+
+t.test("a snapshot that fills a long link doesn't make its window grow beyond it", async (t) => {
+  const outcome = await catchUp(
+    { bitsPerSecond: 2_000_000, roundTripMs: 200 },
+    { logEntriesMax: 5, logTailEntries: 0 },
+  );
+  t.match(outcome, { isReady: true, campaigns: 0 });
+});
+
 t.test("callers that give up at once leave no lasting backlog", async (t) => {
   const cluster = await shapedCluster(THIN);
   for (let step = 0; step < 150; step++) {

@@ -16,6 +16,8 @@ interface Request {
   /** The bytes that were in flight, and since when. The receipt turns them into a rate. */
   readonly bytes: number;
   readonly since: number;
+  /** Those of the bytes that were sent within PIECE_MS before the request. */
+  readonly burstBytes: number;
   /** Its round trip replaces the base. */
   readonly remeasures: boolean;
 }
@@ -76,11 +78,13 @@ export class SendWindow {
     if (offset === this.#requested) return offset;
     this.#requested = offset;
     const remeasures = this.#isRemeasuring && this.#requests.length === 0;
+    const burstStart = this.#requests.findLast(({ sentAt }) => now - sentAt >= PIECE_MS)?.offset ?? this.#received;
     this.#requests.push({
       offset,
       sentAt: now,
       bytes: offset - this.#received,
       since: this.#inFlightSince,
+      burstBytes: offset - burstStart,
       remeasures,
     });
     return offset;
@@ -104,8 +108,10 @@ export class SendWindow {
     this.#watchBase(queuedMs - busyMs, now);
 
     const bytesPerMs = request.bytes / Math.max(1, now - request.since);
-    // A piece that passed in a fifth of its time suggests a link that is five times as fast.
-    const headroom = clamp(PIECE_MS / queuedMs, { min: 1, max: this.#growthMax });
+    // A burst that hardly queued shows that the link has room for a larger one. Bytes that were sent earlier prove
+    // nothing: on a link that is exactly full, evenly spaced pieces don't queue either.
+    const burstGrowth = Math.min(PIECE_MS / queuedMs, this.#growthMax);
+    const headroom = Math.max(1, (burstGrowth * request.burstBytes) / request.bytes);
     const allowedMs = baseMs + QUEUE_MS + Math.min(busyMs, BUSY_MS_MAX);
     const fitting = Math.min(bytesPerMs * allowedMs * headroom, request.bytes * this.#growthMax);
     // A low rate without a queue only means that there was little to send.
