@@ -89,6 +89,10 @@ export class RaftCore {
   get leader(): NodeId | undefined {
     return leaderOf(this.#state);
   }
+  /** Whether the leader has changed since the last `takeEffects`, even if it is the same node again. */
+  get hasLeaderChanged(): boolean {
+    return this.#state.effects.transitions.some(({ kind }) => kind === "leaderChanged");
+  }
   get commitIndex(): LogIndex {
     return this.#state.commitIndex;
   }

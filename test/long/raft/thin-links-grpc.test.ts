@@ -20,7 +20,10 @@ for (const { missed, entries, entryBytes, options } of [
     const { network, replicas, start, stop, bytes } = await relayedHosts(t, options);
     const others = replicas.slice(0, 2) as [Replica, Replica];
     await stop(3);
-    for (let entry = 0; entry < entries; entry++) await add(others[0], entryBytes);
+    // A follower resends a command that takes long, and the log would then hold more than a megabyte.
+    await until(() => others.some(({ isLeader }) => isLeader), { what: "a leader" });
+    const leader = others[0].isLeader ? others[0] : others[1];
+    for (let entry = 0; entry < entries; entry++) await add(leader, entryBytes);
     if ("logEntriesMax" in options) {
       await until(() => others.every(({ core }) => (core?.baseIndex ?? 0) > 15), { what: "the logs to be compacted" });
     }
