@@ -25,19 +25,21 @@ for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, rou
     t.match(await burst(shape), { failed: 0, campaigns: 0, resent: 0 });
   });
 
-  t.test(`at ${link}, a burst outlasts the leader's crash`, async (t) => {
-    const cluster = await shapedCluster(shape);
-    const answers = drawAtOnce(cluster.followers, 100, LARGE_DRAW);
-    cluster.time.advance(1000);
-    await cluster.leader.crash();
-    untilAnswered(cluster, answers);
-    // The last few may be too close to their deadline to be sent, and their callers retry.
-    const unsent = answers.filter(({ failure }) => failure === "NOT_EXECUTED").length;
-    t.ok(unsent <= 10, `${unsent} were not sent`);
-    t.equal(answers.filter(({ result }) => result === undefined).length, unsent);
-    untilAnswered(cluster, drawAtOnce([cluster.leader], unsent, LARGE_DRAW));
-    t.equal(cluster.settledLines().length, answers.length);
-  });
+  for (const afterMs of [500, 1000, 1500, 2000]) {
+    t.test(`at ${link}, a burst outlasts the leader's crash after ${afterMs} ms`, async (t) => {
+      const cluster = await shapedCluster(shape);
+      const answers = drawAtOnce(cluster.followers, 100, LARGE_DRAW);
+      cluster.time.advance(afterMs);
+      await cluster.leader.crash();
+      untilAnswered(cluster, answers);
+      // The last few may be too close to their deadline to be sent, and their callers retry.
+      const unsent = answers.filter(({ failure }) => failure === "NOT_EXECUTED").length;
+      t.ok(unsent <= 10, `${unsent} were not sent`);
+      t.equal(answers.filter(({ result }) => result === undefined).length, unsent);
+      untilAnswered(cluster, drawAtOnce([cluster.leader], unsent, LARGE_DRAW));
+      t.equal(cluster.settledLines().length, answers.length);
+    });
+  }
 
   t.test(`at ${link}, a voter catches up from the log and keeps hearing its leader`, async (t) => {
     const outcome = await catchUp(shape);

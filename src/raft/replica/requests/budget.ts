@@ -41,9 +41,11 @@ export class CommandBudget {
   }
 
   /** How long to allow for a command that waits for room, once it is sent; 0 unless the links are congested but moving. */
-  latencyMs(now: number): number {
-    const latencyMs = LATENCY_MARGIN * (this.#completedAt - this.#lastSentAt);
-    return this.isCongested && now - this.#completedAt < latencyMs ? latencyMs : 0;
+  latencyMs(now: number, queuedBytes: number): number {
+    const lastMs = this.#completedAt - this.#lastSentAt;
+    if (!this.isCongested || now - this.#completedAt >= LATENCY_MARGIN * lastMs) return 0;
+    // The end of a burst finds emptier links than its start did, so a margin would reject commands that can finish.
+    return queuedBytes > PIPELINE_BYTES ? LATENCY_MARGIN * lastMs : lastMs;
   }
 
   spend(bytes: number): void {

@@ -286,7 +286,9 @@ export class Proposals {
   expire(now: number, options: { readonly repeatUnanswered: boolean; readonly congestedAt?: number }): void {
     this.discardWithheld("The request timed out before a majority confirmed this node's result.", now);
     this.#budget.expire(now);
-    const latencyMs = this.#budget.latencyMs(now);
+    let queuedBytes = 0;
+    for (const { attempt, bytes } of this.#waiting.values()) if (attempt === undefined) queuedBytes += bytes;
+    const latencyMs = this.#budget.latencyMs(now, queuedBytes);
     const isOverdue = ({ sentAt, retryMs }: Pending) =>
       now - Math.max(this.#budget.waitingSince(sentAt), options.congestedAt ?? sentAt) >= retryMs;
     const expired: Pending[] = [];
