@@ -143,7 +143,8 @@ async function measureRate(trial: Trial): Promise<void> {
     if (wrong !== "") throw new Error(wrong);
     return rate(outcome);
   };
-  await onLoopback(trial, async () => void (await draw("WARM-UP", CALLERS, WARM_UP_SECONDS)));
+  // Not on loopback: the nodes would spend the measurement adapting to a route that has just become longer.
+  await draw("WARM-UP", 4 * CALLERS, WARM_UP_SECONDS);
   await sleep(QUIET_MS);
   for (const inFlight of [CALLERS, 4 * CALLERS]) {
     trial.record(`draws/s, ${inFlight} callers`, await draw(`RATE-${inFlight}`, inFlight, RATE_SECONDS));
