@@ -45,13 +45,12 @@ const FROM: Readonly<Record<string, number>> = {
   "restored-import": 22,
   "no-new-series": 27,
   "forgotten-voids": 12,
-  "range-typo": 13,
   "range-distance": 184,
   "disaster-first-range": 57,
   "disaster-expiry": 38,
   "disaster-advice": 38,
   "disaster-retry": 94,
-  "range-merged": 101,
+  "range-not-yet": 168,
 };
 
 /** The faults that the focused lives are for. */

@@ -479,4 +479,11 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "&& notGranted === undefined",
     "",
   ),
+  mutant(
+    "range-not-yet",
+    "a warning counts the numbers of a range that isn't valid yet",
+    "draws/remaining",
+    "last < future.start",
+    "last + 1 === future.start",
+  ),
 ];

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { CLUSTER_STEPS, commandSteps, type Life, restore, SEQUENCE_STEPS, type Step } from "./generator.js";
 import { DAY_MS } from "./ledger/calendar.js";
-import { pick, RANGE_CHANGES, RANGE_LISTS, rarely } from "./values.js";
+import { LATE_RANGES, pick, RANGE_CHANGES, RANGE_LISTS, rarely } from "./values.js";
 
 const { configure, draw, ...others } = SEQUENCE_STEPS;
 const change = (weight: number, ...changes: typeof RANGE_CHANGES) => ({
@@ -12,7 +12,9 @@ const change = (weight: number, ...changes: typeof RANGE_CHANGES) => ({
 });
 const FIELDS = { prefix: rarely(0, 3), key: rarely("", "k"), document: rarely("", "x", "y") };
 
-const setRanges = fc.oneof(...commandSteps({ configure: change(1, ...RANGE_LISTS) }, { prefix: pick(0) }));
+const setRanges = fc.oneof(
+  ...commandSteps({ configure: change(1, ...RANGE_LISTS, ...LATE_RANGES) }, { prefix: pick(0) }),
+);
 const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps({ configure: change(14, ...RANGE_LISTS, ...RANGE_CHANGES) }, FIELDS),
   ...commandSteps(

@@ -164,6 +164,8 @@ export const RANGE_LISTS = each(
   [range(11, 16, "1-01-01"), range(51, 120, "1-04-06")],
   [range(21, 40), range(51, 120)],
 );
+/** The first range is long enough to warn before its last number, while the second isn't valid yet. */
+export const LATE_RANGES = each("ranges", [range(1, 10), range(21, 40, "", "1-04-06")]);
 /** Ranges that a safety distance may use up, and that are too far apart for it to reach the next by chance. */
 export const SHORT_RANGES = each(
   "ranges",
