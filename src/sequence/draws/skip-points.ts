@@ -70,7 +70,7 @@ export function addSkipPoints(
   const points = new Map(skipPoints(state, before).map((point) => [rangeHolding(next.ranges, point)?.start, point]));
   points.delete(undefined);
   const earlier = new Set(points.keys());
-  // The restore counted a range that has only expired since.
+  // As of the restore, not today: a range that has expired since then was still counted towards the distance.
   const formerEnds = precedingEnds(before, restore.time);
   const firstLost = firstLostCounter(state, restore, before);
   for (const [start, end] of precedingEnds(next, time)) {
@@ -109,7 +109,7 @@ function firstLostCounter(state: SequenceState, { skips }: Restore, { prefix, st
   if (series === undefined) return start;
   // A series only remembers the latest restore.
   if (skips.length > 1 || series.firstAfterRestore === undefined) return NO_FLOOR;
-  // A series that the restore created has 1 there, even if it starts at 0 or at 101.
+  // If the restore created the series, `firstAfterRestore` is 1 even for a start of 0 or 101. Its first skipped slot is exact.
   return series.firstAfterRestore === 1 ? (state.dates.skipped(series)[0]?.first ?? 0) : series.firstAfterRestore;
 }
 

@@ -120,7 +120,8 @@ export function skipBeforeDraw(
   const restore = state.restore();
   if (end === NO_FLOOR && !isSkipping(restore)) return undefined;
   const first = nextCounter(definition, series?.current, floor);
-  // With the slots 10, 20 and 30, a list that ends at 15 takes 20 too. Otherwise 10 and 20 could form a run that hides 15.
+  // With a step of 10 and a list that ends at 15, the draw skips 20 and gets 30. Otherwise 10 and 20 could be recorded as
+  // neighbouring slots, with no gap between them for the import to put 15 in.
   const listed = end === NO_FLOOR ? end : end + step - 1;
   // If a list ends at 500, a lost draw skipped to 501. So the distance begins there.
   const past = (cause: PendingSkip["cause"], { highest, distance }: Unknown) =>
@@ -167,7 +168,8 @@ export function settleRestoreSkip(
   series: Series,
   { skipped, drawn, index }: { readonly skipped: number; readonly drawn: number; readonly index: number },
 ): void {
-  // A second skip must not move `firstAfterRestore`. If a retry got 21 before it, a list with 21 still shows a duplicate.
+  // Only the first skip sets `firstAfterRestore`. Say that a draw skipped to 21, and a later one to 521. If an imported list
+  // then has 21 too, that is a duplicate. Had the second skip moved the field, 21 would pass as drawn before the restore.
   if (owesRestoreSkip(state, series.prefix, series)) markRestored(series, skipped, index);
   passSkipPoints(state, definition, drawn, index);
 }
