@@ -8,7 +8,7 @@ import type { Mutant } from "../simulation/mutants/mutant.js";
 import { QUICK } from "../simulation/mutants/quick.js";
 
 /** Only few seeds show it: the hunt begins where one did. Others will when the runs have changed. */
-const FROM: Readonly<Record<string, number>> = { "8": 113, "19a": 166, "deposed leader": 21 };
+const FROM: Readonly<Record<string, number>> = { "8": 143, "19a": 166, "deposed leader": 21 };
 /** Who was made for it. */
 const CHECKERS: Readonly<Record<string, string>> = {
   "8": "matchIndex is true",

@@ -109,6 +109,17 @@ t.test("a snapshot that fills a long link doesn't make its window grow beyond it
   t.match(outcome, { isReady: true, campaigns: 0 });
 });
 
+t.test("under lasting overload with short deadlines, no command times out after it was sent", async (t) => {
+  const cluster = await shapedCluster({ ...THIN, roundTripMs: 80 });
+  const answers: Answer[] = [];
+  for (let step = 0; step < 400; step++) {
+    answers.push(...drawAtOnce(cluster.followers, 2, "".padEnd(4000), 3000));
+    cluster.time.advance(75);
+  }
+  untilAnswered(cluster, answers);
+  t.same(new Set(answers.map(({ failure }) => failure)), new Set([undefined, "NOT_EXECUTED"]));
+});
+
 t.test("callers that give up at once leave no lasting backlog", async (t) => {
   const cluster = await shapedCluster(THIN);
   for (let step = 0; step < 150; step++) {

@@ -26,6 +26,9 @@ export class CommandBudget {
   /** When the command that completed last was sent, and when `expire` first saw it completed. */
   #lastSentAt = 0;
   #completedAt = Number.NEGATIVE_INFINITY;
+  /** Whether commands were submitted since the last `expire`, and when it last saw any. */
+  #hasNewCommands = false;
+  #submittedAt = Number.NEGATIVE_INFINITY;
 
   /** The bytes that the next group may have; negative after a command that was larger than the room. */
   get room(): number {
@@ -45,7 +48,13 @@ export class CommandBudget {
     const lastMs = this.#completedAt - this.#lastSentAt;
     if (!this.isCongested || now - this.#completedAt >= LATENCY_MARGIN * lastMs) return 0;
     // The end of a burst finds emptier links than its start did, so a margin would reject commands that can finish.
-    return queuedBytes > PIPELINE_BYTES ? LATENCY_MARGIN * lastMs : lastMs;
+    // A short queue alone doesn't show that end: short deadlines keep it short under lasting overload too.
+    const isBurstEnding = queuedBytes <= PIPELINE_BYTES && now - this.#submittedAt >= lastMs;
+    return isBurstEnding ? lastMs : LATENCY_MARGIN * lastMs;
+  }
+
+  submitted(): void {
+    this.#hasNewCommands = true;
   }
 
   spend(bytes: number): void {
@@ -79,6 +88,8 @@ export class CommandBudget {
 
   /** Called periodically. @param now monotonic ms */
   expire(now: number): void {
+    if (this.#hasNewCommands) this.#submittedAt = now;
+    this.#hasNewCommands = false;
     if (this.#completed > (this.#totals.at(-1)?.completed ?? 0)) this.#completedAt = now;
     this.#totals.push({ at: now, completed: this.#completed });
     while (now - (this.#totals[1]?.at ?? now) >= PERIOD_MS) this.#totals.shift();

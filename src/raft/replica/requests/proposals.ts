@@ -138,6 +138,7 @@ export class Proposals {
     };
     this.#waiting.set(request, pending);
     this.#queue.push(pending);
+    this.#budget.submitted();
   }
 
   /**
