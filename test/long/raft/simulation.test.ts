@@ -105,7 +105,7 @@ t.test(
   "the simulation doesn't flag a follower for requesting votes when its heartbeats were lost (seed 101201)",
   async (t) => {
     // At this loss, about one run in fourteen rightly loses its leader, too. These three don't.
-    for (const seed of [1, 2, 4]) {
+    for (const seed of [2, 3, 4]) {
       const plan = planRun({ seed });
       const weather = { ...plan.weather, loss: 0.3, reordering: true };
       const { violation } = await runPlan(
