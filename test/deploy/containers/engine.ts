@@ -66,7 +66,7 @@ export function imageOf(container: string): string {
   return docker("inspect", "--format", "{{.Image}}", container).text;
 }
 
-function keepContainerLogs(): void {
+export function keepContainerLogs(): void {
   const names = docker("ps", "--all", "--format", "{{.Names}}", "--filter", LABEL).text.split("\n").filter(Boolean);
   for (const name of names) {
     const { stdout, stderr } = spawnSync("docker", ["logs", "--tail=2000", name], { timeout: 30_000 });

@@ -7,7 +7,7 @@ import t, { type Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { once, serves, within } from "../../cluster/harness/wait.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
-import { clonedFolder, imageOf, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
+import { clonedFolder, imageOf, keepContainerLogs, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
 import { surviveDisasters } from "./production.js";
 
 // Types the Compose commands of docs/operations/containers.md into a real Docker engine.
@@ -92,6 +92,8 @@ class Cluster {
       isDone = true;
     };
     await Promise.all([load(), work().finally(finish)]);
+    // Later steps replace these containers.
+    if (failures.length > 0) keepContainerLogs();
     this.t.same(failures, [], `none of ${this.#last - first} draws fails`);
   }
 
