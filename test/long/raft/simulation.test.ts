@@ -65,6 +65,10 @@ t.test("the simulator treats a faulty node as sound once it starts on a peer's s
   t.equal(node.integrity, "sound");
 });
 
+t.test("a simulated snapshot doesn't wait for a queue that ended with its stream (seed 276885)", async (t) => {
+  t.equal((await runSeed(276_885)).violation, undefined);
+});
+
 t.test("a seed gives the same run in another thread, with or without tracing", async (t) => {
   const bySeed = new Map<number, SeedResult>();
   const runners = [runnerInThread(), runnerHere(runSeed)];

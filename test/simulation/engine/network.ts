@@ -215,9 +215,12 @@ export class SimulatedNetwork {
     Object.assign(this.#link(from, to).weather, { bitsPerSecond: undefined }, this.#calm);
     const stream = this.#streams.get(pairOf(from, to));
     // Arrivals are already scheduled, so a long queue can only be emptied by ending its stream.
-    const isJammed = this.#link(from, to).freeAtMs > this.#queue.nowMs + JAMMED_MS;
-    if (stream?.lostHello === true || isJammed) this.reset(from, to);
+    if (stream?.lostHello === true || this.#isJammed(from, to)) this.reset(from, to);
     this.#connectLater(from, to);
+  }
+
+  #isJammed(from: NodeId, to: NodeId): boolean {
+    return this.#link(from, to).freeAtMs > this.#queue.nowMs + JAMMED_MS;
   }
 
   /** Ends the stream between two nodes; both are told, and it is tried again. */
@@ -226,6 +229,7 @@ export class SimulatedNetwork {
     if (stream === undefined) return;
     stream.open = false;
     this.#streams.delete(pairOf(one, other));
+    const wasJammed = this.#isJammed(one, other) || this.#isJammed(other, one);
     for (const [id, peer] of [
       [one, other],
       [other, one],
@@ -243,6 +247,8 @@ export class SimulatedNetwork {
       endpoint.leaving.set(peer, tell);
       this.#queue.schedule(this.#random.between(0, 1), "input", endpoint.time, tell);
     }
+    // A snapshot's steps are scheduled behind the queue that has just gone, and would still wait for it.
+    if (wasJammed) this.#snapshots.cut((sender, receiver) => pairOf(sender, receiver) === pairOf(one, other));
     this.#connectLater(one, other);
   }
 
