@@ -14,14 +14,13 @@ import { surviveDisasters } from "./production.js";
 
 const page = new PageCommands("Compose");
 const THREE = [1, 2, 3];
-/** In both spellings. Timeouts are long, because tests share the machine: a node may get 2% of a core. */
+/** In both spellings. Timeouts are long, because tests share the machine. */
 const SETTINGS = `ADMIN_API_KEYS=operations: ${ADMIN_KEY}
 FOLIO_API_KEYS=${CLIENT_KEY}
 FOLIO_TIME_ZONE=Europe/Berlin
 AUTO_CREATE=false
 ELECTION_TIMEOUT_MS=2000
 HEARTBEAT_MS=200
-REQUEST_DEADLINE_MS=30000
 SHUTDOWN_DRAIN_MS=3000
 `;
 const TLS_SETTINGS = "FOLIO_CERTS=./certs\nPEER_TLS_DIR=/tls\nTLS_DIR=/tls\nTLS_OPTIONAL=true\n";
