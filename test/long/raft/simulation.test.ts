@@ -65,7 +65,7 @@ t.test("the simulator treats a faulty node as sound once it starts on a peer's s
   t.equal(node.integrity, "sound");
 });
 
-t.test("a simulated snapshot doesn't wait for a queue that ended with its stream (seed 276885)", async (t) => {
+t.test("the simulator ends a snapshot transfer when it resets a congested link (seed 276885)", async (t) => {
   t.equal((await runSeed(276_885)).violation, undefined);
 });
 

@@ -85,7 +85,7 @@ for (const bitsPerSecond of [1_000_000, 2_000_000]) {
   for (const roundTripMs of [100, 200]) {
     const link = `${bitsPerSecond / 1e6} Mbit/s and ${roundTripMs} ms`;
 
-    t.test(`at ${link}, the only follower's bursts don't delay its replies until the leader steps down`, async (t) => {
+    t.test(`at ${link}, bursts at the only running follower cause no election`, async (t) => {
       const cluster = await shapedCluster({ bitsPerSecond, roundTripMs });
       const [absent, ...followers] = cluster.followers;
       await absent?.crash();
@@ -101,7 +101,7 @@ for (const bitsPerSecond of [1_000_000, 2_000_000]) {
   }
 }
 
-t.test("a snapshot that fills a long link doesn't make its window grow beyond it", async (t) => {
+t.test("a snapshot transfer at 2 Mbit/s and 200 ms causes no election", async (t) => {
   const outcome = await catchUp(
     { bitsPerSecond: 2_000_000, roundTripMs: 200 },
     { logEntriesMax: 5, logTailEntries: 0 },

@@ -16,7 +16,7 @@ interface Request {
   /** The bytes that were in flight, and since when. The receipt turns them into a rate. */
   readonly bytes: number;
   readonly since: number;
-  /** Those of the bytes that were sent within PIECE_MS before the request. */
+  /** The bytes in flight that were sent in the last PIECE_MS before this request. */
   readonly burstBytes: number;
   /** Its round trip replaces the base. */
   readonly remeasures: boolean;
