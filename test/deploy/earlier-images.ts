@@ -25,6 +25,7 @@ const RELEASES = [
   { commit: "50aa01eb", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
   { commit: "825b8bbd", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
   { commit: "9f6c8af1", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
+  { commit: "5ee0bec9", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
 ];
 const HOST = "127.0.0.1";
 /** Slots 1 to 5 are the voters. */

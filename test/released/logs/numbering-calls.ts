@@ -210,6 +210,30 @@ const USE_RANGES = [
   build.draw("D"),
 ].map(propose);
 
+/** Imports that begin past the maximum, end past it, or follow the last granted range. */
+const IMPORT_PAST_MAXIMUM = [
+  build.configure("A", { ...PLAIN, maximum: 9 }),
+  build.importing("A", 12),
+  build.importing("A", 8, { count: 3 }),
+  build.configure("B", { ...PLAIN, ranges: [FIRST, SHORT] }),
+  build.importing("B", 24),
+].map(propose);
+
+/** Ranges that change after a restore, and a list that goes beyond Folio's own draws, until the skipping ends. */
+const CHANGE_WHILE_SKIPPING = [
+  build.configure("A", { ...PLAIN, ranges: [FIRST, LAST] }),
+  build.draw("A"),
+  restore(5),
+  build.draw("A", { documentRef: "x" }),
+  build.configure("A", { ranges: [FIRST, range(41, 45), range(101, 200)] }),
+  build.draw("A"),
+  build.importing("A", 2, { documentRef: "y", expectedVersion: 2 }),
+  build.importing("A", 120, { documentRef: "z", expectedVersion: 2 }),
+  { kind: "endSkipping", provenance: build.NOBODY, reason: "" } as const,
+  build.configure("A", { ranges: [FIRST, range(41, 45), range(101, 121), range(301, 400)] }),
+  build.batch("A", 2),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -229,6 +253,10 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[12, UUIDS_AND_CHECKS]],
   [[11, UUIDS_AND_CHECKS], [12, UUIDS_AND_CHECKS]],
   [[12, USE_RANGES]],
+  [[12, IMPORT_PAST_MAXIMUM], [13, IMPORT_PAST_MAXIMUM]],
+  [[13, CHANGE_WHILE_SKIPPING]],
+  [[12, CHANGE_WHILE_SKIPPING.slice(0, 4)], [13, CHANGE_WHILE_SKIPPING.slice(4)]],
+  [[13, USE_RANGES]],
 ];
 
 const DAY_MS = 86_400_000;
