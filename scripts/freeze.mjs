@@ -17,7 +17,8 @@ async function step(args, advice, env = {}) {
 }
 
 const { version, level, releases } = readVersions();
-const isLevelOpen = releases.at(-1).level < level;
+const last = releases.at(-1);
+const isListed = last.version === version && last.level === level;
 const checkVersion = () => step([".ci/check.mjs", "version"], "fix the version first.");
 const testRelease = (mode, advice) => step(["dist/test/main.js", "test/released"], advice, { FOLIO_RELEASE: mode });
 
@@ -27,7 +28,8 @@ async function freeze() {
   }
   await checkVersion();
   await testRelease("1", "this version breaks an earlier release.");
-  if (isLevelOpen) writeReleases([...releases, { level, version, commit: git("rev-parse", "--short=8", "HEAD") }]);
+  if (!isListed) writeReleases([...releases, { level, version, commit: git("rev-parse", "--short=8", "HEAD") }]);
+  // For a version without a new level, the recorder finds the logs complete and adds none.
   await step(
     ["dist/test/released/logs/record.js", String(level)],
     `the logs of level ${level} are incomplete. See "Coverage" in test/released/logs/README.md, then run this again.`,
@@ -35,10 +37,9 @@ async function freeze() {
   process.stdout.write(`Version ${version} and level ${level} are frozen. Commit test/released.\n`);
 }
 
-/** A version without a new level has no entry in releases.json, so only its APIs can show that it wasn't frozen. */
 async function check() {
   const notFrozen = (reason) => `version ${version} is not frozen: ${reason}. See "Releasing" in CONTRIBUTING.md.`;
-  if (isLevelOpen) fail(notFrozen(`level ${level} is still open`));
+  if (!isListed) fail(notFrozen(`releases.json doesn't list it with level ${level}`));
   await checkVersion();
   await testRelease("check", notFrozen("it differs from test/released"));
   process.stdout.write(`Version ${version} and level ${level} are frozen.\n`);

@@ -4,7 +4,7 @@ import { root } from "./paths.mjs";
 
 const releasesPath = join(root, "test/released/releases.json");
 
-/** @returns this checkout's version and newest level, and the release of each frozen level, oldest first */
+/** @returns this checkout's version and newest level, and every release, oldest first */
 export function readVersions() {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const levels = readFileSync(join(root, "src/raft/state-machine/feature-levels.ts"), "utf8");

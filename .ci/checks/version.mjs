@@ -13,7 +13,7 @@ function compareMinor(a, b) {
   return left[0] - right[0] || left[1] - right[1];
 }
 
-/** @param last the release of the newest frozen level */
+/** @param last the last release */
 function findProblem(version, level, last) {
   if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version)) return `"${version}" is not a version such as 1.2.3`;
   if (level !== last.level && level !== last.level + 1) {

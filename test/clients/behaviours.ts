@@ -42,10 +42,10 @@ const OUTDATED: readonly string[] = [
   "over REST, the error names a wrong port or scheme",
 ];
 
+const RELEASES = ["5ee0bec9", "9f6c8af1", "825b8bbd", "50aa01eb", "682ae825", "bbc889a5", "65fb1376"];
+
 // Callers rely on what a release promised, so a behaviour that was edited or removed since then also runs in its released form.
-for (const commit of ["5ee0bec9", "9f6c8af1", "825b8bbd", "50aa01eb", "682ae825", "bbc889a5", "65fb1376"].filter(
-  hasCommit,
-)) {
+for (const commit of RELEASES.filter(hasCommit)) {
   for (const released of parse(readAt(commit, "clients/behaviours.yaml"), expandEach) as Behaviour[]) {
     const isCovered = behaviours.some(({ steps }) => isDeepStrictEqual(steps, released.steps));
     if (isCovered || OUTDATED.includes(released.name)) continue;

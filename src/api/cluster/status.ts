@@ -173,7 +173,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.13.0",
+          version: "0.14.0",
           newest_level: 10,
         },
       ],

@@ -10,10 +10,13 @@ export const SOURCES = ["package.json", "src", "cluster"];
 /** The bundle looks for its package.json three folders up, so it needs the usual depth. */
 const BUNDLE = "dist/bin/folio";
 
-/** The release that fixed each level's rules. `npm run freeze` adds the next one. */
-export const RELEASED_LEVELS: readonly { readonly level: number; readonly commit: string }[] = JSON.parse(
+/** Every release, oldest first. One without a new level repeats the level before it. `npm run freeze` adds the next one. */
+export const RELEASES: readonly { readonly level: number; readonly commit: string }[] = JSON.parse(
   readFileSync(join(ROOT, "test/released/releases.json"), "utf8"),
 );
+
+/** The first release of each level, which fixed that level's rules. */
+export const RELEASED_LEVELS = RELEASES.filter(({ level }, at) => level !== RELEASES[at - 1]?.level);
 
 function inRoot(command: string, parameters: readonly string[]): void {
   execFileSync(command, parameters, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"], timeout: BUILD_MS });

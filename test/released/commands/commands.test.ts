@@ -1,5 +1,5 @@
 import t from "tap";
-import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { RELEASES } from "../../cluster/harness/earlier-version.js";
 import { IS_RELEASE, release, releasedSurface } from "../frozen-files.js";
 import { compileProtocols } from "../protocols.js";
 import { logContents } from "./contents.js";
@@ -7,7 +7,7 @@ import { HARMLESS } from "./harmless.js";
 import { objections } from "./objections.js";
 
 const FROZEN = "log-contents";
-const last = RELEASED_LEVELS.at(-1);
+const last = RELEASES.at(-1);
 if (last === undefined) throw new Error("releases.json is empty");
 const { commit, level } = last;
 
