@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { BUILD_MS, WAIT_MS } from "./wait.js";
@@ -49,10 +50,21 @@ export function programOfVersion(commit: string): string {
   const folder = `dist/earlier/${commit}`;
   const program = join(ROOT, folder, BUNDLE, "main.js");
   if (existsSync(program)) return program;
-  mkdirSync(join(ROOT, folder), { recursive: true });
-  inRoot("git", ["archive", "--output", `${folder}/source.tar`, commit, ...SOURCES]);
-  inRoot("tar", ["-xf", `${folder}/source.tar`, "-C", folder]);
-  return bundleSources(folder);
+  // Other processes may need the same version now. Each builds in its own folder, so none can run half a build.
+  const partial = `${folder}.${randomUUID()}.partial`;
+  mkdirSync(join(ROOT, partial), { recursive: true });
+  try {
+    inRoot("git", ["archive", "--output", `${partial}/source.tar`, commit, ...SOURCES]);
+    inRoot("tar", ["-xf", `${partial}/source.tar`, "-C", partial]);
+    bundleSources(partial);
+    renameSync(join(ROOT, partial), join(ROOT, folder));
+  } catch (error) {
+    // The rename fails if another process finished first.
+    if (!existsSync(program)) throw error;
+  } finally {
+    rmSync(join(ROOT, partial), { recursive: true, force: true });
+  }
+  return program;
 }
 
 /** Builds the copy of SOURCES in a folder, given relative to the checkout. @returns the path of its `folio` */
