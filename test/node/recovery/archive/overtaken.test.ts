@@ -1,4 +1,4 @@
-// In test/long/node, overtaken.test.ts has the rarer cases, and false-alarms.test.ts those that must stop no other node.
+// In test/long/simulated, overtaken.test.ts has the rarer cases, and false-alarms.test.ts those that must stop no other node.
 import t from "tap";
 import { mount } from "./archived-cluster.js";
 import { ALARMED, archiveOf, issuesNothing, LOST, rolledBack } from "./rolled-back.js";

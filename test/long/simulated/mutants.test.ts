@@ -1,11 +1,11 @@
 import t from "tap";
-import type { Plan } from "../simulation/engine/plan/plan.js";
-import { planRun } from "../simulation/engine/plan/plan-run.js";
-import { MUTANTS } from "../simulation/mutants/catalogue.js";
-import { hunt } from "../simulation/mutants/hunt.js";
-import { withMutant } from "../simulation/mutants/mirror.js";
-import type { Mutant } from "../simulation/mutants/mutant.js";
-import { QUICK } from "../simulation/mutants/quick.js";
+import type { Plan } from "../../simulation/engine/plan/plan.js";
+import { planRun } from "../../simulation/engine/plan/plan-run.js";
+import { MUTANTS } from "../../simulation/mutants/catalogue.js";
+import { hunt } from "../../simulation/mutants/hunt.js";
+import { withMutant } from "../../simulation/mutants/mirror.js";
+import type { Mutant } from "../../simulation/mutants/mutant.js";
+import { QUICK } from "../../simulation/mutants/quick.js";
 
 /** Only few seeds show it: the hunt begins where one did. Others will when the runs have changed. */
 const FROM: Readonly<Record<string, number>> = { "8": 143, "19a": 166, "deposed leader": 21 };
