@@ -9,7 +9,7 @@ import { UNREACHABLE } from "../released/behaviour/everyday-grpc.js";
 import { protocolOf } from "../released/behaviour/grpc-caller.js";
 import { INTENDED } from "../released/behaviour/intended.js";
 import { isSuccess, type Observation } from "../released/behaviour/observation.js";
-import { buildWith, PLANTED } from "../released/behaviour/planted.js";
+import { buildPlanted, PLANTED } from "../released/behaviour/planted.js";
 import { play } from "../released/behaviour/play.js";
 import type { Scenario } from "../released/behaviour/scenario.js";
 import { seededScenario } from "../released/behaviour/seeded.js";
@@ -96,16 +96,17 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
     "the metrics were read",
   );
 
-  for (const planted of PLANTED) {
-    await t.test(`the comparison catches ${planted.name}`, async (t) => {
-      const changed = await play(t, buildWith(t, planted), protocol, EVERYDAY);
-      const reported = unlisted(compare(EVERYDAY, before, changed), intended);
-      t.not(reported.length, 0, `it reports ${reported[0]}`);
-      t.same(
-        reported.filter((difference) => !planted.reported.test(difference)),
-        [],
-        "no other difference is reported",
-      );
-    });
-  }
+  await t.test("the comparison catches each planted change", async (t) => {
+    const changed = await play(t, buildPlanted(t), protocol, EVERYDAY);
+    const reported = unlisted(compare(EVERYDAY, before, changed), intended);
+    for (const planted of PLANTED) {
+      const first = reported.find((difference) => planted.reported.test(difference));
+      t.ok(first, `${planted.name} is reported: ${first}`);
+    }
+    t.same(
+      reported.filter((difference) => PLANTED.filter((planted) => planted.reported.test(difference)).length !== 1),
+      [],
+      "each reported difference belongs to exactly one planted change",
+    );
+  });
 });

@@ -11,7 +11,7 @@ interface Planted {
   /** Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** What the comparison must report, and it must report nothing else. */
+  /** What the comparison must report. All changes share one build, so this must not match another change's differences. */
   readonly reported: RegExp;
 }
 
@@ -61,13 +61,15 @@ export const PLANTED: readonly Planted[] = [
   },
 ];
 
-/** Builds a copy of today's source with the change, until the test ends. @returns the path of its `folio` */
-export function buildWith(t: Test, { name, file, find, replace }: Planted): string {
+/** Builds a copy of today's source with all planted changes, until the test ends. @returns the path of its `folio` */
+export function buildPlanted(t: Test): string {
   // Inside the checkout, where its packages are found.
   const folder = mkdtempSync(join(ROOT, "dist/planted-"));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   for (const source of SOURCES) cpSync(join(ROOT, source), join(folder, source), { recursive: true });
-  const path = join(folder, file);
-  writeFileSync(path, replacedOnce(readFileSync(path, "utf8"), { find, replace, where: `${name}, ${file}` }));
+  for (const { name, file, find, replace } of PLANTED) {
+    const path = join(folder, file);
+    writeFileSync(path, replacedOnce(readFileSync(path, "utf8"), { find, replace, where: `${name}, ${file}` }));
+  }
   return bundleSources(relative(ROOT, folder));
 }
