@@ -35,9 +35,7 @@ async function writeReports(
         record: Number.MAX_SAFE_INTEGER,
         time: NOW,
       } as const;
-      // Version 0.12.0 lacks this list.
-      const shared = (name: string, value: unknown) => (name === "not_granted" ? undefined : value);
-      reports.push(JSON.stringify(await queries.run(query, NOW, level), shared));
+      reports.push(JSON.stringify(await queries.run(query, NOW, level)));
     }
   }
   await replayer.finish();

@@ -19,7 +19,7 @@ const CIRCUMSTANCES = [
   /\.(?:(?:applied_|commit_|last_|match_)?index|term|(?:newest_)?level|(?:rest_|grpc_)?address|server|bytes|journal\.record)$/,
   /^(?:folio (?:members|backup)|GET (?:cluster|\/health)).*\.version$|^folio backup .*: body\.rows$/,
   /^gRPC \S+\/Health(?:Check)? .*: body\.details\.version$/,
-  /\.(?:uptime(?:_seconds)?|processingTimeMs|(?:average|peak)LatencyMs)$/,
+  /\.(?:uptime(?:_seconds)?|sync_ms|processingTimeMs|(?:average|peak)LatencyMs)$/,
 ];
 const IGNORED = [...WORDING, ...IDS, ...CIRCUMSTANCES];
 /** A rate limit follows the monotonic clock, which still runs. */

@@ -106,6 +106,7 @@ Explain {"prefix":"GA","document_ref":"bill-2","reason":"reprinted",${WHO}}
 GetNext {"prefix":"GI"}
 Explain {"prefix":"GI","full_number":"GI-5","message_id":"$message_id","reason":"torn"}
 Explain {"prefix":"GA","full_number":"GA2026-0003","reason":"torn"}
+Explain {"prefix":"GA","full_number":"GA2026-0003","message_id":"","reason":"torn"}
 ! Explain {"prefix":"GA","full_number":"GA2026-0999","reason":"torn"}
 ResetCounter {"prefix":"GA","new_value":100,"reason":"new-book","client_id":"setup"}
 ResetCounter {"prefix":"GC","new_value":50,"reason":"new-book","scope":{"site":"SIN"}}
@@ -146,9 +147,11 @@ Audit {"prefix":"GA","limit":3}
 Audit {"prefix":"GA","after":"$next"}
 Audit {"kind":"voided","newest_first":true}
 Audit {"document_ref":"bill-2","client_id":"till"}
+Audit {"kind":"settingsChanged"}
 ! Audit {"kind":"nothing"}
 Watch {"prefix":"GA","expand":true}
 Watch {"prefix":"GA","kind":"voided"}
+Watch {"kind":"settingsChanged"}
 ! Watch {"after":"nowhere"}
 ExportRecords {"prefix":"GA"}
 ExportRecords {"prefix":"GA","period":"2026-03"}

@@ -1,10 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { zipSync } from "fflate";
 import { ROOT } from "../../runner/files.js";
 import { RPC_LINES } from "./everyday-grpc.js";
 import { type Call, keyOf, type Scenario, toRpc } from "./scenario.js";
 
 const SAMPLES = join(ROOT, "test/admin/number-lists/samples");
+const EXPORT = readFileSync(join(ROOT, "test/admin/verify/unsealed/INV.ndjson"));
+const EDITED_EXPORT = Buffer.from(EXPORT.toString().replace('"kind":"drawn"', '"kind":"voided"'));
 
 const list = (...dates: string[]) => `Invoice,Date\n${dates.map((date, at) => `RE-${at + 1},${date}\n`).join("")}`;
 
@@ -28,6 +31,16 @@ const FILES = {
   "initech.csv": "Invoice\nSALE-0001\nSALE-0002\n",
   "companies.csv": "Invoice,Company\nSALE-0001,hooli\nSALE-0003,hooli\nSALE-0001,umbrella\n",
   "mistyped-company.csv": "Invoice,Company\nSALE-0001,ACME\n",
+  "one-site.csv": "Counter;Site;Date\n1;MUC;14/01/2025\n",
+  "long-ids.ndjson": [1, 2, 3]
+    .map((at) => `{"full_number":"ID00000${at}","document_ref":900719925474099${at}1}\n`)
+    .join(""),
+  "suspicious-ids.csv": "Invoice,Document\nID000004,undefined\nID000005,9.0072E+16\n",
+  "other-id.csv": "Invoice,Key\nID000001,90071992547409911\nID000002,90071992547409921\nID000003,other\n",
+  "exports.zip": zipSync({ "a.ndjson": EXPORT, "b.ndjson": EXPORT }),
+  "edited.zip": zipSync({ "a.ndjson": EXPORT, "b.ndjson": EDITED_EXPORT }),
+  "empty.zip": zipSync({}),
+  "granted.csv": "Invoice\nFG1\nFG2\nFG12\n",
 };
 
 // One call per line. A leading ! marks those that fail in today's build. "-o *" stands for one call per output format, and paths are
@@ -54,6 +67,7 @@ folio import RE ambiguous-dates.csv -o json
 folio reconcile INV invoices.csv -o *
 folio reconcile INV invoices.csv --period 2025 -o json
 folio reconcile DN delivery-notes.csv -o json
+folio reconcile DN one-site.csv -o *
 folio reconcile PO orders.ndjson -o json
 folio reconcile RE dates.csv -o json
 folio reconcile RE ambiguous-dates.csv -o json
@@ -66,6 +80,15 @@ folio reconcile RE wrong-date.csv --no-dates -o json
 ! folio reconcile RE strangers.csv --skip-others -o json
 ! folio reconcile NONE dates.csv
 folio import RE cancelled.csv --void Status=cancelled --write --reason old -o json
+`;
+
+const DOCUMENT_IDS = `
+POST sequences/ID {}
+folio import ID long-ids.ndjson --write --reason old -o json
+folio find ID --document-ref 90071992547409911 -o json
+folio import ID suspicious-ids.csv --document-column Document -o json
+! folio reconcile ID other-id.csv -o *
+folio reconcile ID other-id.csv --no-documents -o json
 `;
 
 const UNFINISHED_IMPORT = `
@@ -94,6 +117,8 @@ GET imports?prefix=TYPO
 ! folio give-up-import TYPO TYPO999999 --reason typo --api-key ${keyOf("erp")}
 folio give-up-import TYPO TYPO999999 --reason typo -o json
 folio status TYPO -o *
+POST import/TYPO {"numbers":[{"full_number":"TYPO000003"}],"last_numbers":["TYPO888888"],"reason":"old"}
+folio give-up-import TYPO TYPO888888 --reason typo -o csv
 ! POST import/TYPO/give-up {"last_full_number":"TYPO000005"}
 POST import/TYPO/give-up {"last_full_number":"TYPO000005","reason":"not-needed"}
 folio next TYPO -o json
@@ -123,6 +148,12 @@ folio status FE -o *
 folio gaps FE -o json
 folio audit FE -o *
 folio report FE 2026-03 -o json
+folio config set FG --template FG{SEQ} --ranges [{"start":1,"maximum":2},{"start":11,"maximum":14},{"start":21,"maximum":99,"valid_from":"2026-06-01"}] -o json
+folio import FG granted.csv -o json
+folio batch FG 2 -o json
+folio next FG -o json
+folio report FG 2026-03 -o json
+POST sequences/plan {"sequences":[{"prefix":"FG","ranges":[{"start":11,"maximum":14}]}]}
 GET warnings
 `;
 
@@ -131,6 +162,7 @@ folio config set GTIN --template 5901234{SEQ:5}{CHECK:gs1} --maximum 99999 -o js
 folio config set QR --template 0000000000{SEQ:16}{CHECK:qr} -o json
 folio config set OGM --template +++010/{YYYY}/{SEQ:3}{CHECK:ogm}+++ --maximum 999 -o json
 folio config set RF --template RF{CHECK:rf}{SEQ:8} -o json
+folio config set GTIN --maximum 99999999999999 --dry-run -o json
 folio batch GTIN 3 -o json
 folio batch QR 3 -o json
 folio batch OGM 3 -o json
@@ -192,12 +224,18 @@ folio next NEW -o json
 POST next {"prefix":"NEW"}
 POST audit/NEW {"full_number":"NEW000003","message_id":"$message_id","reason":"repeated"}
 ! POST audit/NEW {"full_number":"NEW000003","message_id":"999999-0","reason":"repeated"}
+POST audit/NEW {"full_number":"NEW000003","message_id":"","reason":"repeated"}
+POST confirm {"prefix":"INV","full_number":"INV2026-0002","message_id":""}
+POST release {"prefix":"INV","full_number":"INV2026-0003","message_id":"","reason":"unused"}
+POST void {"prefix":"INV","full_number":"INV2026-0004","message_id":"","reason":"spoilt"}
 GET numbers?prefix=NEW&full_number=NEW000003
 GET next/PO?document_ref=req-9
 POST batch/PO {"count":2}
 POST reset {"prefix":"PO","new_value":300,"reason":"new-book"}
 ! POST next {"prefix":"INV","count":"many"}
 ! POST next {"prefix":
+! POST next {"prefx":"INV"}
+! GET next
 ! DELETE next
 ! GET nothing
 `;
@@ -205,6 +243,8 @@ POST reset {"prefix":"PO","new_value":300,"reason":"new-book"}
 const DEFINITIONS = `
 folio config set CN --template {PREFIX}{YY}/{SEQ:3} --reset-rule yearly --maximum 2 -o json
 folio config set CN --description credit-notes -o json
+folio config set CN --description notes --dry-run -o *
+! folio config set CN --description notes --if-version 9 --dry-run -o json
 folio batch CN 2 -o json
 ! folio next CN
 ! folio config set CN --step 2 --if-version 9
@@ -229,7 +269,10 @@ const PERIODS = `
 folio report INV 2026-03 -o *
 ! folio report INV 2026-13
 folio close * 2025-12 --dry-run -o json
+folio close INV 2025-12 --dry-run -o *
+! folio close NONE 2025-12 --dry-run -o json
 folio close INV 2025-12 --yes --reason audited -o json
+folio close INV 2025-12 --dry-run -o json
 folio periods close INV 2026-01 --reason audited -o json
 ! folio next INV --document-date 2026-01-20 --api-key ${keyOf("erp")}
 folio periods open INV 2026-01 --reason late-invoice -o json
@@ -265,11 +308,19 @@ folio audit --all -o csv
 folio audit INV --kind voided --newest-first -o json
 ! folio audit INV --kind nothing
 folio events PO -o json
+folio reconcile INV invoices.csv --period 2025 -o json
+! folio reconcile INV invoices.csv --period 2026 -o json
+folio export INV inv.ndjson --dry-run -o *
+! folio export NONE --dry-run -o json
 folio export INV inv.ndjson -o json
+! folio export INV inv.ndjson --dry-run -o json
 ! folio export INV inv.ndjson
 folio export INV --format csv
 folio verify inv.ndjson -o json
 ! folio verify orders.ndjson -o json
+folio verify exports.zip -o json
+! folio verify edited.zip -o json
+! folio verify empty.zip
 folio checkpoints INV -o *
 folio checkpoints --keys -o json
 GET status/INV
@@ -278,6 +329,7 @@ GET status/GST
 ! GET status/NONE
 GET audit/INV?limit=3
 GET audit/INV?limit=3&after=$next
+GET audit/INV?limit=3&after=
 GET audit?document_ref=order-7
 ! GET audit/INV?limit=0
 GET events?prefix=INV
@@ -381,6 +433,26 @@ GET sequence/audit
 ! GET sequence/next
 `;
 
+const SETTINGS = `
+folio change-settings --no-auto-create --reason defined --client-id setup -o *
+! folio next UNDEFINED
+GET cluster
+folio change-settings --auto-create --idempotency-keys-max 5000 --reason tills -o json
+folio next UNDEFINED -o json
+! folio change-settings --idempotency-keys-max 1 --reason fewer
+! folio change-settings --reason nothing
+! folio change-settings --auto-create --reason tills --api-key ${keyOf("erp")}
+POST cluster/settings {"idempotency_keys_max":6000,"reason":"tills"}
+! POST cluster/settings {"reason":"nothing"}
+folio audit --all --kind settingsChanged -o *
+GET events?kind=settingsChanged
+GET cluster/skipping
+folio end-skipping --reason imported --yes -o *
+! folio end-skipping --reason imported --yes --api-key ${keyOf("erp")}
+POST cluster/end-skipping {"reason":"imported"}
+! POST cluster/end-skipping {}
+`;
+
 const CLUSTER = `
 folio members -o *
 ! folio members promote 9
@@ -399,6 +471,7 @@ GET /metrics
 
 const LINES = [
   LISTS,
+  DOCUMENT_IDS,
   UNFINISHED_IMPORT,
   GIVEN_UP_IMPORT,
   NUMBERS,
@@ -409,6 +482,7 @@ const LINES = [
   READS,
   TENANTS,
   MULTI_SITE,
+  SETTINGS,
   RPC_LINES,
   CLUSTER,
 ]

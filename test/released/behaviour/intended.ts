@@ -4,12 +4,4 @@ import type { Intended } from "./differences.js";
  * The deliberate changes since a release, by its commit in releases.json. Only the last release's count, so `npm run freeze` needs no edit
  * here. Replace the older ones when you add the first change after it.
  */
-export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
-  "9f6c8af1": [
-    {
-      calls: ["folio import RE wrong-date.csv -o json"],
-      difference: /^body\.notes\.length: 0 -> 1$/,
-      explanation: "An import's `notes` warn about changed dates",
-    },
-  ],
-};
+export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {};

@@ -33,7 +33,7 @@ export interface Scenario {
   /** Clocks stand still at this time, so no day ends and no reservation expires between two runs. */
   readonly now: string;
   /** Files in the commands' working directory, by name. */
-  readonly files: Readonly<Record<string, string>>;
+  readonly files: Readonly<Record<string, string | Uint8Array>>;
   readonly calls: readonly Call[];
 }
 
