@@ -59,13 +59,19 @@ t.test(
   async (t) => {
     const { app } = await startTestServer(t);
     const socket = await connected(t, app);
+    // With the clock stopped, the client counts as busy however slow this machine is.
+    const now = performance.now();
+    const clock = t.capture(performance, "now", () => now);
     socket.write(WHOLE);
     await once(socket, "data");
     let isLetGo = false;
     const letGo = app.endKeepAlive().then(() => {
       isLetGo = true;
     });
-    t.notOk(isLetGo);
+    // The server reads the clock each time it checks the connection.
+    const reads = clock.calls.length;
+    await until(() => isLetGo || clock.calls.length >= reads + 3);
+    t.notOk(isLetGo, "the server is still waiting for the next request");
     socket.write(WHOLE);
     let answer = "";
     for await (const chunk of socket) answer += String(chunk);

@@ -111,13 +111,15 @@ function viewing(t: Test, makePlace: (t: Test) => Promise<GenerationPlace>): voi
       await writing;
       const view = store.openView();
       let delivered = false;
-      const reading = nextRows(view).then((rows) => {
-        delivered = true;
-        return rows;
+      const reading = new Promise<readonly StateRow[] | Error>((resolve) => {
+        view.next(1024, (failure, rows) => {
+          delivered = true;
+          resolve(failure ?? rows);
+        });
       });
       t.equal(delivered, false);
       t.throws(() => view.next(10, () => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
-      t.equal((await reading).length, 1);
+      t.has(await within("the store to call back", reading), { length: 1 });
       view.close();
       t.throws(() => view.next(10, () => t.fail("the callback of a rejected call was invoked")), InvariantViolation);
       const other = store.openView();
