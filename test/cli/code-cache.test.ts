@@ -3,11 +3,14 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
+import { withoutFile, withoutFileModes } from "../support/probes.js";
 import { addStrayFiles } from "../support/stray-files.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
 const CODE_CACHE = new URL("../../src/cli/serve/code-cache.js", import.meta.url);
 const NOBODY = 65_534;
+/** Folio only uses a cache if its mode shows that no other user can have changed it. */
+const skip = withoutFileModes;
 const unlessRoot = canSwitchUser() ? false : "this process can't act as another user";
 
 /** Only root can, and some builds of Node 20 disable setuid altogether. */
@@ -71,7 +74,7 @@ function installation(t: Test) {
 const UNCACHED = { isCached: false, word: "old" };
 const CACHED = { isCached: true, word: "old" };
 
-t.test("a second start reuses the code cache unchanged, and has the same stack traces", async (t) => {
+t.test("a second start reuses the code cache unchanged, and has the same stack traces", { skip }, async (t) => {
   const { chunk, file, run } = installation(t);
   const frame = `at Object.speak (${chunk}:2:32)`;
   t.strictSame(await run(), { ...UNCACHED, frame });
@@ -80,7 +83,7 @@ t.test("a second start reuses the code cache unchanged, and has the same stack t
   t.equal(fs.statSync(file).ino, ino);
 });
 
-t.test("a damaged cache is ignored and replaced", async (t) => {
+t.test("a damaged cache is ignored and replaced", { skip }, async (t) => {
   const { file, run } = installation(t);
   await run();
   const intact = fs.readFileSync(file);
@@ -93,7 +96,7 @@ t.test("a damaged cache is ignored and replaced", async (t) => {
   t.has(await run(), CACHED);
 });
 
-t.test("the cache of another file with the same length is ignored and replaced", async (t) => {
+t.test("the cache of another file with the same length is ignored and replaced", { skip }, async (t) => {
   const { chunk, run } = installation(t);
   await run();
   fs.writeFileSync(chunk, chunkThatSays("new"));
@@ -112,7 +115,7 @@ t.test("a file still loads after an upgrade has deleted it, and runs only once",
   t.has(await run(), UNCACHED);
 });
 
-t.test("stray files beside the bundle neither stop a start nor outdate the cache", async (t) => {
+t.test("stray files beside the bundle neither stop a start nor outdate the cache", { skip }, async (t) => {
   const { root, folder, run } = installation(t);
   await run();
   for (const place of [root, folder]) addStrayFiles(place);
@@ -121,14 +124,14 @@ t.test("stray files beside the bundle neither stop a start nor outdate the cache
   t.has(await run(), CACHED);
 });
 
-t.test("a cache that was made with other V8 flags is replaced", async (t) => {
+t.test("a cache that was made with other V8 flags is replaced", { skip }, async (t) => {
   const { run } = installation(t);
   await run();
   t.has(await run({ flags: ["--no-opt"] }), UNCACHED);
   t.has(await run({ flags: ["--no-opt"] }), CACHED);
 });
 
-t.test("a folder that other users can write to is neither read nor written", async (t) => {
+t.test("a folder that other users can write to is neither read nor written", { skip }, async (t) => {
   const { folder, file, run } = installation(t);
   await run();
   const { ino } = fs.statSync(file);
@@ -139,7 +142,7 @@ t.test("a folder that other users can write to is neither read nor written", asy
   }
 });
 
-t.test("a code cache file that other users can write to is ignored", async (t) => {
+t.test("a code cache file that other users can write to is ignored", { skip }, async (t) => {
   const { file, run } = installation(t);
   await run();
   fs.chmodSync(file, 0o664);
@@ -174,7 +177,7 @@ t.test("a cache that can't be written doesn't stop the script, and leaves no par
   t.equal(fs.readdirSync(folder).length, 1);
 });
 
-t.test("processes that start at once leave one intact cache", async (t) => {
+t.test("processes that start at once leave one intact cache", { skip }, async (t) => {
   const { folder, run } = installation(t);
   const results = await Promise.all([run(), run(), run(), run()]);
   t.strictSame(new Set(results.map(({ word }) => word)), new Set(["old"]));
@@ -193,7 +196,7 @@ function copyNode(folder: string) {
   return { path, engine, env: { ...process.env, LD_LIBRARY_PATH: `${dirname(engine)}:${dirname(library)}` } };
 }
 
-const unlessLinux = process.platform === "linux" ? false : "only Linux runs a modified copy of Node";
+const unlessLinux = skip || withoutFile("/proc/self/maps");
 
 t.test(
   "the cache of another build of the same Node version is ignored and replaced",
@@ -222,11 +225,11 @@ t.test("builds of the same size don't share a cache", { skip: unlessLinux }, asy
   t.has(await run({ node }), UNCACHED);
 });
 
-const isOfficial = process.platform === "linux" && Object(process.config.variables).node_shared === false;
+const isOfficial = Object(process.config.variables).node_shared === false;
 
 t.test(
   "a copy of the same Node uses the cache, as in the image",
-  { skip: isOfficial ? false : "the image has a statically linked Node for Linux" },
+  { skip: unlessLinux || (isOfficial ? false : "needs a statically linked Node, as in the image") },
   async (t) => {
     const { root, run } = installation(t);
     await run();

@@ -1,7 +1,8 @@
-import { execFile, spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
+import { withoutUnixProgram } from "../support/probes.js";
 import { folio } from "./harness/command-line.js";
 
 /** What is typed, and a word that Tab then offers. */
@@ -15,10 +16,6 @@ const TYPED = [
   ["folio cluster rem", "remove"],
 ] as const;
 
-function missing(shell: string): string | false {
-  return spawnSync(shell, ["-c", ":"]).status === 0 ? false : `${shell} is missing`;
-}
-
 /** Runs a shell program in a folder that has the completion script as `./script`. */
 async function inShell(t: Test, shell: string, program: string): Promise<string> {
   const { code, stdout, stderr } = await folio(`completion ${shell}`);
@@ -27,7 +24,7 @@ async function inShell(t: Test, shell: string, program: string): Promise<string>
   return (await promisify(execFile)(shell, ["-c", program], { cwd, env: { PATH: process.env["PATH"] } })).stdout;
 }
 
-t.test("bash completes commands, options and choices", { skip: missing("bash") }, async (t) => {
+t.test("bash completes commands, options and choices", { skip: withoutUnixProgram("bash") }, async (t) => {
   const tried = TYPED.map(
     ([typed]) => `COMP_WORDS=(${typed}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _folio; echo "\${COMPREPLY[*]}"`,
   );
@@ -35,18 +32,19 @@ t.test("bash completes commands, options and choices", { skip: missing("bash") }
   for (const [place, [typed, word]] of TYPED.entries()) t.match(offered[place]?.split(" "), [word], typed);
 });
 
-t.test("fish completes commands, options and choices", { skip: missing("fish") }, async (t) => {
+t.test("fish completes commands, options and choices", { skip: withoutUnixProgram("fish") }, async (t) => {
   const tried = TYPED.map(([typed]) => `complete -C '${typed}' | tr '\\n' ' '; echo`);
   const offered = (await inShell(t, "fish", `source ./script\n${tried.join("\n")}`)).split("\n");
   for (const [place, [typed, word]] of TYPED.entries()) t.match(offered[place], word, typed);
 });
 
-t.test("zsh completes commands, options and choices", { skip: missing("zsh") }, async (t) => {
+t.test("zsh completes commands, options and choices", { skip: withoutUnixProgram("zsh") }, async (t) => {
   // zsh only completes in its line editor, so type the line and let the command print what it became.
+  // Without -u, compinit stops to ask about folders that a group can write to, such as Homebrew's.
   const program = `
 zmodload zsh/zpty
 zpty editor zsh -f -i
-zpty -w editor "autoload -U compinit; compinit -D; source ./script; folio() { print -r -- \\"<\\$*>\\" }; echo rea''dy"
+zpty -w editor "autoload -U compinit; compinit -D -u; source ./script; folio() { print -r -- \\"<\\$*>\\" }; echo rea''dy"
 zpty -r -m editor line '*ready*'
 for typed in ${TYPED.map(([typed]) => `'${typed}'`).join(" ")}; do
   zpty -w -n editor "$typed"$'\\t\\n'

@@ -16,7 +16,7 @@ t.test("without --server, commands use the running local cluster, whatever its p
   t.same(localServers(folder).servers, [usual, ...others], "a stopped cluster's ports aren't used");
   await writeFile(join(folder, "control.json"), "{}");
   t.same(localServers(folder).servers, [url]);
-  const { code, stderr } = await folioProcess("next SG", {}, `cd '${t.testdirName}'`);
+  const { code, stderr } = await folioProcess("next SG", {}, { cwd: t.testdirName });
   t.equal(code, 0, stderr);
   t.equal(backend.commands.length, 1);
   await writeFile(join(folder, "control.json"), '{"ca":"/certs/ca.crt"}');

@@ -1,15 +1,14 @@
-import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import { withoutIpv6 } from "../support/probes.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { until } from "./harness/wait.js";
 
 const host = "::1";
-const found = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-const skip = found.some(({ address }) => address === host) ? false : "this machine has no IPv6";
+const skip = withoutIpv6;
 
 interface ClusterBody {
   readonly nodes: readonly { readonly kind: string; readonly id: number }[];

@@ -1,6 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
+import { withoutUnixProgram } from "../support/probes.js";
 import { READING_TIME, singleNodeEnvironment, typed, typist } from "./desk.js";
 import { blocksOf, commandBlocksOf } from "./page.js";
 
@@ -9,18 +10,24 @@ const PAGES = ["docs/taking-over.md", "docs/audit.md"] as const;
 /** When the commands ran, according to their sample output. */
 const SHOWN_TIME = "2026-11-20T08:30:00.000Z";
 
-t.test("the documented walkthrough of an invoicing year works, from import to export verification", async (t) => {
-  const desk = await singleNodeEnvironment(t, await typist(t));
-  const [list = ""] = blocksOf(PAGES[0], "csv");
-  await writeFile(join(desk.folder, "old.csv"), list);
-  const steps = PAGES.flatMap(commandBlocksOf)
-    .flat()
-    .filter(({ line }) => /\bSHOP\b/.test(line));
-  t.ok(steps.length > 10, "the test found the steps in the pages");
-  const outcomes = await typed(desk, steps);
-  for (const [place, { line, shown }] of steps.entries()) {
-    const { code, output = "" } = outcomes[place] ?? {};
-    t.equal(code, 0, line, { output });
-    if (shown !== "") t.equal(output.trim(), shown.replaceAll(SHOWN_TIME, READING_TIME), line);
-  }
-});
+const skip = withoutUnixProgram("sh") || withoutUnixProgram("curl");
+
+t.test(
+  "the documented walkthrough of an invoicing year works, from import to export verification",
+  { skip },
+  async (t) => {
+    const desk = await singleNodeEnvironment(t, await typist(t));
+    const [list = ""] = blocksOf(PAGES[0], "csv");
+    await writeFile(join(desk.folder, "old.csv"), list);
+    const steps = PAGES.flatMap(commandBlocksOf)
+      .flat()
+      .filter(({ line }) => /\bSHOP\b/.test(line));
+    t.ok(steps.length > 10, "the test found the steps in the pages");
+    const outcomes = await typed(desk, steps);
+    for (const [place, { line, shown }] of steps.entries()) {
+      const { code, output = "" } = outcomes[place] ?? {};
+      t.equal(code, 0, line, { output });
+      if (shown !== "") t.equal(output.trim(), shown.replaceAll(SHOWN_TIME, READING_TIME), line);
+    }
+  },
+);

@@ -3,9 +3,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { readCertificates } from "../../src/lib/tls/certificates.js";
+import { skipUnless } from "../support/probes.js";
 
-const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
-const skip = hasOpenssl || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no openssl here";
+// The `openssl` of macOS is LibreSSL, whose `req` can't sign with a CA.
+const hasOpenssl = /-CAkey/.test(String(spawnSync("openssl", ["req", "-help"]).output));
+const skip = skipUnless(hasOpenssl, "needs OpenSSL 3");
 
 t.test("a certificate's expiry is the earliest in its chain, ignoring unrelated CAs", { skip }, async (t) => {
   const folder = t.testdir();

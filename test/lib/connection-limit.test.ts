@@ -6,6 +6,7 @@ import t from "tap";
 import { ConnectionBudget, ConnectionLimit } from "../../src/lib/net/connection-limit.js";
 import { startTestServer } from "../api/harness/rest.js";
 import { until } from "../cluster/harness/wait.js";
+import { withoutSecondLoopback } from "../support/probes.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../support/silent-connection.js";
 import { certifyNode, testAuthority, watched } from "./certificates.js";
 
@@ -38,11 +39,15 @@ t.test("a connection isn't evicted until its request finishes", async (t) => {
   await until(() => busy.closed);
 });
 
-t.test("all addresses of a host name share one connection limit", { timeout: 20_000 }, async (t) => {
-  const { app } = await startTestServer(t, { connectionsMax: 2, lookup: async () => ["127.0.0.1", "127.0.0.2"] });
-  const port = await app.listenAt("several.test", 0);
-  t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);
-});
+t.test(
+  "all addresses of a host name share one connection limit",
+  { timeout: 20_000, skip: withoutSecondLoopback },
+  async (t) => {
+    const { app } = await startTestServer(t, { connectionsMax: 2, lookup: async () => ["127.0.0.1", "127.0.0.2"] });
+    const port = await app.listenAt("several.test", 0);
+    t.equal(await stayingConnections(t, port, ["127.0.0.1", "127.0.0.2"]), 2);
+  },
+);
 
 /** A connection limit whose drops the test triggers by hand, with its log lines. */
 function scriptedCap(logIntervalMs: number) {

@@ -64,7 +64,8 @@ t.test("every kind of failure is reported, and the remaining files still run", a
     /one is two.*last test: crashes.*unhandled.*uncaught.*has no tests.*too late.*FAILED \(after the last file\)/s,
   );
   t.match(output, /^# FAILED .*wrong.mjs: one is two$/m, "the last lines name the cause");
-  t.match(output, /^# FAILED .*crashes.mjs: the process exited with SIGKILL; last test: crashes > inner$/m);
+  // On Windows, a killed process has the exit code 1 instead of a signal.
+  t.match(output, /^# FAILED .*crashes.mjs: the process exited with (SIGKILL|1); last test: crashes > inner$/m);
 });
 
 t.test("the last lines name every skipped test with its reason", async (t) => {

@@ -1,11 +1,11 @@
 import type { Test } from "tap";
 import { type PostgresqlAddress, postgresqlPrograms, startPostgresql } from "../../bench/systems/postgresql-server.js";
+import { skipUnless } from "./probes.js";
 import { temporaryFolder } from "./temporary-folder.js";
 
-/** The `skip` option for tests that need PostgreSQL. With FOLIO_TEST_ALL=1 nothing is skipped. */
+/** The `skip` option for tests that need PostgreSQL. */
 export function withoutPostgres(): string | false {
-  const isThere = postgresqlPrograms() !== undefined || process.env["FOLIO_TEST_ALL"] === "1";
-  return isThere ? false : "left out: PostgreSQL is not installed (Debian: postgresql)";
+  return skipUnless(postgresqlPrograms() !== undefined, "needs PostgreSQL (Debian: postgresql)");
 }
 
 /** Starts a PostgreSQL server with an empty database, until the test ends. */

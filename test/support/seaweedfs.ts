@@ -6,16 +6,16 @@ import type { Test } from "tap";
 import { isInstalled } from "../../bench/child.js";
 import { ServerProcess } from "../../bench/systems/server-process.js";
 import { freePorts } from "../../cluster/free-ports.js";
+import { skipUnless } from "./probes.js";
 
 const HOST = "127.0.0.1";
 const CREDENTIALS = { accessKeyId: "folio-test", secretAccessKey: "folio-test-secret" };
 const WARM_UP_WRITES = 20;
 export const BUCKET = "backups";
 
-/** The `skip` option for tests that need S3. With FOLIO_TEST_ALL=1 nothing is skipped. */
+/** The `skip` option for tests that need S3. */
 export function withoutSeaweed(): string | false {
-  const isThere = isInstalled("weed") || process.env["FOLIO_TEST_ALL"] === "1";
-  return isThere ? false : "left out: SeaweedFS is not installed (conda-forge: seaweedfs)";
+  return skipUnless(isInstalled("weed"), "needs SeaweedFS (conda-forge: seaweedfs)");
 }
 
 /**

@@ -7,6 +7,7 @@ import t, { type Test } from "tap";
 import { Listener } from "../../../src/api/grpc/listener.js";
 import { HealthRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
 import { until } from "../../cluster/harness/wait.js";
+import { withoutSecondLoopback } from "../../support/probes.js";
 import { silentConnection, stayingConnections, takesTwoConnections } from "../../support/silent-connection.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
 
@@ -128,7 +129,7 @@ t.test("the server listens on every local address of a host name", async (t) => 
 
 t.test(
   "the connection limit is shared by all the addresses that the server binds for a host name",
-  { timeout: 20_000 },
+  { timeout: 20_000, skip: withoutSecondLoopback },
   async (t) => {
     const addresses = ["192.0.2.1", "127.0.0.1", "127.0.0.2"];
     const { server } = await startTestServer(t, {

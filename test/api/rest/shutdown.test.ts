@@ -3,6 +3,7 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import t, { type Test } from "tap";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { until } from "../../cluster/harness/wait.js";
+import { withoutSecondLoopback } from "../../support/probes.js";
 import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
 import type { ScriptedBackend } from "../harness/scripted-backend.js";
 
@@ -180,7 +181,7 @@ t.test(
 
 t.test(
   "shutdown drains connections on every address that the host name resolves to",
-  { timeout: 20_000 },
+  { timeout: 20_000, skip: withoutSecondLoopback },
   async (t) => {
     const { app, backend } = await startTestServer(t, { lookup: async () => ["192.0.2.1", "127.0.0.1", "127.0.0.2"] });
     const port = await app.listenAt("several.test", 0);

@@ -1,6 +1,7 @@
-import { readFile, stat, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
+import { isPrivateFile } from "../../support/private-file.js";
 import { folio } from "../harness/command-line.js";
 import { draw, soloNode } from "../harness/single-node.js";
 
@@ -34,7 +35,7 @@ t.test("a node's backups and exports can be verified against its signed checkpoi
   t.match(other, { code: 2, stderr: /signed with a different key/ });
 
   const file = join(dataDir, "checkpoint-key.pem");
-  t.equal((await stat(file)).mode & 0o777, 0o600);
+  await isPrivateFile(t, file);
   t.match(await readFile(file, "utf8"), /^-----BEGIN PRIVATE KEY-----/);
   t.equal(JSON.parse((await folio("checkpoints INV -o json", env)).stdout).checkpoints[0].public_key, key);
 });

@@ -1,7 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { isPrivateFile } from "../../support/private-file.js";
 import { folio } from "../harness/command-line.js";
 
 t.test("folio certs reuses its CA across runs and issues new node and host certificates each time", async (t) => {
@@ -14,10 +15,10 @@ t.test("folio certs reuses its CA across runs and issues new node and host certi
   t.ok(seven.verify(authority.publicKey));
   t.ok(seven.checkHost("node-7.folio") && seven.checkHost("folio.example") && seven.checkIP("::7"));
   t.notOk(seven.checkHost("node-1.folio") || authority.checkHost("folio.example"));
-  for (const key of ["ca.key", "node-7/tls.key"]) t.equal(statSync(join(folder, key)).mode & 0o777, 0o600, key);
+  for (const key of ["ca.key", "node-7/tls.key"]) await isPrivateFile(t, join(folder, key));
   chmodSync(join(folder, "ca.key"), 0o644);
   t.match(await folio(line), { code: 0, stdout: /existing CA/ });
-  t.equal(statSync(join(folder, "ca.key")).mode & 0o777, 0o600);
+  await isPrivateFile(t, join(folder, "ca.key"));
   const renewed = certificate("node-7/tls.crt");
   t.not(renewed.serialNumber, seven.serialNumber);
   t.ok(renewed.verify(authority.publicKey));

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import t from "tap";
 import { folio, restNode } from "../harness/command-line.js";
 import { folioProcess } from "../harness/subprocess.js";
@@ -34,10 +33,9 @@ t.test("folio keys prints only the new key to stdout, and can update an existing
 t.test("folio reads the key from stdin, so it doesn't appear in the process list", async (t) => {
   const { backend, url } = await restNode(t);
   backend.answer = async () => ({ kind: "keyHolders", holders: [] });
-  const file = join(t.testdir({ key: "admin-key\n" }), "key");
   const keys = `keys list --server ${url} --api-key - -o json`;
-  t.match(await folioProcess(keys, {}, `exec < '${file}'`), { code: 0, stdout: /"callers":\s*\[\]/ });
-  t.match(await folioProcess(keys, {}, "exec < /dev/null"), { code: 2, stderr: /reads the key from standard input/ });
+  t.match(await folioProcess(keys, {}, { input: "admin-key\n" }), { code: 0, stdout: /"callers":\s*\[\]/ });
+  t.match(await folioProcess(keys, {}, { input: "" }), { code: 2, stderr: /reads the key from standard input/ });
 });
 
 t.test("`keys make` and `keys end` still work as hidden aliases of `keys create` and `keys revoke`", async (t) => {

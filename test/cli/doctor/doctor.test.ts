@@ -12,6 +12,7 @@ import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { redactor } from "../../../src/cli/doctor/debug.js";
 import { FolioError } from "../../../src/client/error.js";
 import { variableNames } from "../../../src/node/config/config.js";
+import { isPrivateFile } from "../../support/private-file.js";
 import { addStrayFiles } from "../../support/stray-files.js";
 import { folio, restNode } from "../harness/command-line.js";
 import { leave } from "../harness/single-node.js";
@@ -378,7 +379,7 @@ t.test("a debug bundle contains the diagnostics a maintainer needs, and no secre
   ];
   const { code, stderr } = await folio(parameters, env);
   t.equal(code, 0, stderr);
-  t.equal(statSync(file).mode & 0o777, 0o600);
+  await isPrivateFile(t, file);
   const packed = Object.entries(unzipSync(readFileSync(file))).map(
     ([name, bytes]) => [name, strFromU8(bytes)] as const,
   );

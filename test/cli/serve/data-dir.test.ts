@@ -2,6 +2,9 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { findDataDir } from "../../../src/cli/serve/node.js";
+import { withoutOddFileNames } from "../../support/probes.js";
+
+const skip = withoutOddFileNames;
 
 /** A folder in which these hold data of a node. */
 function withData(t: Test, ...names: readonly string[]): (name: string) => string {
@@ -10,7 +13,7 @@ function withData(t: Test, ...names: readonly string[]): (name: string) => strin
   return (name) => `${root}/${name}`;
 }
 
-t.test("a node keeps its existing data folder after a malformed DATA_DIR value is corrected", (t) => {
+t.test("a node keeps its existing data folder after a malformed DATA_DIR value is corrected", { skip }, (t) => {
   for (const former of ["d\r", "d ", 'd"']) {
     const at = withData(t, former);
     t.equal(findDataDir(at("d"), at(former)), at(former));
@@ -21,13 +24,13 @@ t.test("a node keeps its existing data folder after a malformed DATA_DIR value i
   t.end();
 });
 
-t.test("a folder that matches DATA_DIR exactly is used, even next to a similar one", (t) => {
+t.test("a folder that matches DATA_DIR exactly is used, even next to a similar one", { skip }, (t) => {
   const at = withData(t, "d", "d\r");
   t.equal(findDataDir(at("d")), at("d"));
   t.end();
 });
 
-t.test("a node doesn't guess between two candidate data folders", (t) => {
+t.test("a node doesn't guess between two candidate data folders", { skip }, (t) => {
   const at = withData(t, "d", "d\r");
   t.throws(() => findDataDir(at("d"), at("d\r")), { variable: "DATA_DIR", message: /both .*d\\r" contain a node/ });
   t.end();

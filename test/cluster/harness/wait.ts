@@ -1,5 +1,6 @@
 // Every wait here has a time limit, and its error says what was awaited and where.
 import { type EventEmitter, once as onceUnlimited } from "node:events";
+import { sep } from "node:path";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import type { NodeExit, NodeRun } from "../../../src/cli/launcher/node-process.js";
 
@@ -30,7 +31,8 @@ export function cancelTimeouts(): void {
 function onTimeout(what: Description, limitMs: number, callback: (error: Error) => void): () => void {
   const origin = new Error();
   const expire = () => {
-    const frames = (origin.stack ?? "").split("\n").filter((line) => /^\s+at (?!.*harness\/wait\.[jt]s)/.test(line));
+    const lines = (origin.stack ?? "").replaceAll(sep, "/").split("\n");
+    const frames = lines.filter((line) => /^\s+at (?!.*harness\/wait\.[jt]s)/.test(line));
     const where = /\b(?:test|bench)\/[\w./-]+:\d+/.exec(frames.join("\n"))?.[0] ?? "an unknown place";
     const awaited = typeof what === "string" ? what : what();
     const error = new Error(`timed out after ${limitMs / 1000} s at ${where}, waiting for ${awaited}`);

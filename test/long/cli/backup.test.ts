@@ -79,12 +79,12 @@ t.test("backup rejects - as a file name and points to the streaming route", asyn
     asked.push("backup");
     return chunks();
   };
-  const { code, stdout, stderr } = await folioProcess(["backup", "-"], env, `cd '${folder}'`);
+  const { code, stdout, stderr } = await folioProcess(["backup", "-"], env, { cwd: folder });
   t.equal(code, 2, stderr);
   t.match(stderr, /^folio: cannot write a backup to stdout.*GET \/api\/v1\/cluster\/backup.*\.\/-/);
   t.equal(stdout, "");
   t.same([asked, readdirSync(folder).includes("-")], [[], false]);
-  t.equal((await folioProcess(["backup", "./-"], env, `cd '${folder}'`)).code, 0);
+  t.equal((await folioProcess(["backup", "./-"], env, { cwd: folder })).code, 0);
   t.ok(existsSync(join(folder, "-")), "./- creates a file named -");
 });
 

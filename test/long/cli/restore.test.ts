@@ -98,7 +98,7 @@ t.test("a full disk fails the restore, and a retry into the same folder works", 
   const { file, folder, dataDir } = await backupOf(t, { SG: 5 });
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   // Files of 512 bytes at most: what goes beyond fails as on a full disk.
-  const failed = await folioProcess(line, {}, "unset NODE_OPTIONS; ulimit -f 1");
+  const failed = await folioProcess(line, {}, { before: "unset NODE_OPTIONS; ulimit -f 1" });
   t.equal(failed.code, 1, failed.stderr);
   t.match(failed.stderr, /^folio: .*could not be written: .*File too large/);
   t.notOk(existsSync(dataDir));

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { get } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -7,12 +7,11 @@ import type { Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { once, until, within } from "../../cluster/harness/wait.js";
+import { withoutFile, withoutUnixProgram } from "../../support/probes.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 export const HOST = "127.0.0.1";
-export const NEEDS_LINUX = {
-  skip: existsSync("/proc/net/tcp") && existsSync("/bin/bash") ? false : "needs bash and /proc",
-};
+export const NEEDS_LINUX = { skip: withoutFile("/proc/net/tcp") || withoutUnixProgram("bash") };
 
 /** More than any limit here, and fewer than a port's backlog. */
 const BURST = 400;

@@ -3,9 +3,11 @@ import { join } from "node:path";
 import t from "tap";
 import { type LineDescriptor, LineOutput } from "../../../src/node/telemetry/logger.js";
 import { until } from "../../cluster/harness/wait.js";
+import { withoutFile, withoutUnixProgram } from "../../support/probes.js";
 import { namedPipe } from "./pipe.js";
 
 const { O_NONBLOCK, O_WRONLY } = constants;
+const withoutPipes = withoutUnixProgram("mkfifo");
 
 /** Opens a file and never closes it, because the log writer keeps retrying. */
 function opened(path: string, flags: string | number, isSlow: boolean): LineDescriptor {
@@ -18,6 +20,7 @@ const lines = (first: number, last: number) =>
 
 t.test(
   "when the log reader is slow, lines are buffered, then dropped and counted, and a notice reports the loss",
+  { skip: withoutPipes },
   async (t) => {
     const pipe = namedPipe(t);
     let output: LineOutput;
@@ -39,7 +42,7 @@ t.test(
   },
 );
 
-t.test("logging to a pipe resumes when a new reader attaches", async (t) => {
+t.test("logging to a pipe resumes when a new reader attaches", { skip: withoutPipes }, async (t) => {
   const pipe = namedPipe(t);
   const output = new LineOutput(opened(pipe.path, O_WRONLY | O_NONBLOCK, false), () => undefined);
   pipe.closeReader();
@@ -52,7 +55,7 @@ t.test("logging to a pipe resumes when a new reader attaches", async (t) => {
   t.equal(output.dropped, 0);
 });
 
-t.test("a full disk doesn't block logging calls", { skip: process.platform !== "linux" }, async (t) => {
+t.test("a full disk doesn't block logging calls", { skip: withoutFile("/dev/full") }, async (t) => {
   for (const isSlow of [false, true]) {
     const output = new LineOutput(opened("/dev/full", "w", isSlow), () => undefined, 1000);
     for (let number = 0; number < 20; number++) output.write(line(number));

@@ -1,10 +1,10 @@
 import { connect as connectHttp2 } from "node:http2";
 import net from "node:net";
-import { networkInterfaces } from "node:os";
 import { Client, credentials, Metadata, Server, type ServerDuplexStream, status } from "@grpc/grpc-js";
 import t from "tap";
 import { DIALLER_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
 import { listenOnLoopback } from "../../support/grpc-port.js";
+import { withoutIpv6 } from "../../support/probes.js";
 import { GrpcWorld, worldOf } from "./grpc-world.js";
 import { transportContract } from "./transport-contract.js";
 import { connect, forward, meet, Witness } from "./witness.js";
@@ -290,11 +290,7 @@ t.test("an unresolvable host name is retried, and the peer connects once the nam
   await two.witness.untilSaw("connected 1");
 });
 
-const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
-  addresses?.some(({ address }) => address === "::1"),
-);
-
-t.test("IPv6 addresses are written in brackets", { skip: hasIpv6 ? false : "no IPv6 loopback here" }, async (t) => {
+t.test("IPv6 addresses are written in brackets", { skip: withoutIpv6 }, async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness(), { host: "::1" });
   const two = await world.start(2, new Witness());

@@ -5,6 +5,7 @@ import { defaultDefinition } from "../../../../src/sequence/definition/definitio
 import { definitionWarning } from "../../../../src/sequence/definition/warnings.js";
 import { readNumber, wrongCheckTest } from "../../../../src/sequence/format/parse.js";
 import { numberRenderer } from "../../../../src/sequence/format/render.js";
+import { skipUnless } from "../../../support/probes.js";
 import { configure, NOVEMBER, NOWHERE, World } from "../../world.js";
 
 const definitionOf = (template: string) => ({ ...defaultDefinition("A", 0), template, hasChosenZone: true });
@@ -68,7 +69,7 @@ t.test("a check before the counter gets a warning, and keeps its numbers", async
 
 const PYTHON = "/usr/bin/python3";
 const hasStdnum = spawnSync(PYTHON, ["-c", "import stdnum"]).status === 0;
-const skip = hasStdnum || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: there is no python3-stdnum here";
+const skip = skipUnless(hasStdnum, "needs python3-stdnum");
 const VALIDATE = `
 import json, sys
 from stdnum import ean, iso11649
