@@ -72,6 +72,43 @@ jobs:
       - run: npm test -- test/long/cluster/{crashes,backup}.test.ts
         shell: bash
 
+  # These two jobs have yet to pass, so they neither fail the run nor hold back a release. After a job's first pass,
+  # delete its `continue-on-error`, add it to the `needs` of `package`, and update what README.md, docs/guarantees.md and
+  # test/README.md say about that system.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 45
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm test
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-macos
+          path: test-logs
+          if-no-files-found: ignore
+
+  windows:
+    runs-on: windows-latest
+    timeout-minutes: 45
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm test
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-windows
+          path: test-logs
+          if-no-files-found: ignore
+
   # More seeds than .ci/run has time for.
   simulate:
     runs-on: ubuntu-latest
