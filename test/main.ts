@@ -11,6 +11,7 @@ import type { FileResult } from "./runner/worker-process.js";
 interface Options {
   readonly quick?: true;
   readonly long?: true;
+  readonly except?: readonly string[];
   readonly jobs: number;
   readonly timeout: number;
   readonly grep?: string;
@@ -27,10 +28,13 @@ function count(text: string): number {
   return Number(text);
 }
 
+const append = (path: string, earlier: readonly string[] = []) => [...earlier, path];
+
 const command = new Command("npm test --")
   .argument("[paths...]", "test files or folders (default: everything except test/long)")
   .option("--quick", "leave out the files in test/runner/slow-files.json")
   .option("--long", "run test/long by default")
+  .option("--except <path>", "leave out a file or folder; can be repeated", append)
   .option("--jobs <count>", "how many files run at the same time", count, JOBS)
   .option("--timeout <seconds>", "the time limit for each file", count, 1200)
   .option("--grep <pattern>", "run only the top-level tests whose name matches")
@@ -40,17 +44,22 @@ const command = new Command("npm test --")
   .parse();
 const options = command.opts<Options>();
 
-function chosenFiles(paths: readonly string[]): string[] {
-  if (paths.length === 0)
-    return testsAt("test").filter((file) => file.startsWith("test/long/") === (options.long ?? false));
+function filesAt(paths: readonly string[]): string[] {
   for (const path of paths) if (testsAt(path).length === 0) command.error(`error: no tests found at ${path}`);
   return [...new Set(paths.flatMap(testsAt))];
 }
 
+function chosenFiles(): string[] {
+  const isDefault = (file: string) => file.startsWith("test/long/") === (options.long ?? false);
+  const named = command.args.length === 0 ? testsAt("test").filter(isDefault) : filesAt(command.args);
+  const leftOut = new Set(filesAt(options.except ?? []));
+  return named.filter((file) => !leftOut.has(file));
+}
+
 const slow = readSlowFiles();
-const chosen = chosenFiles(command.args);
+const chosen = chosenFiles();
 const files = options.quick ? chosen.filter((file) => !(file in slow)) : slowestFirst(chosen, slow);
-if (files.length === 0) command.error("error: --quick leaves out all of these files");
+if (files.length === 0) command.error("error: the options leave out all of these files");
 
 const bundles = options.build ? bundlesNeededBy(files.map(compiledOf)) : "none";
 if (bundles !== "none") {

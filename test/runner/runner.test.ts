@@ -83,6 +83,14 @@ t.test("the last lines name every skipped test with its reason", async (t) => {
   );
 });
 
+t.test("--except leaves out only the files that it names, and rejects a path without tests", async (t) => {
+  const files = testFiles(t, { first: "t.fail();", second: "t.pass();", third: "t.fail();" });
+  const { code, output } = await npmTest([...files, `--except=${files[0]}`, `--except=${files[2]}`]);
+  t.equal(code, 0);
+  t.same(output.match(/(?<=^ok .*\/)\w+(?=\.mjs)/gm), ["second"]);
+  t.match(await npmTest([...files, "--except=test/typo"]), { code: 1, output: "no tests found at test/typo" });
+});
+
 t.test("a wait that one file abandons doesn't fail the next file", async (t) => {
   const wait = JSON.stringify(new URL("../cluster/harness/wait.js", import.meta.url));
   const files = testFiles(t, {
