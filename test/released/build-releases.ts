@@ -1,8 +1,8 @@
 // Builds every release into dist/earlier. Otherwise the first test that needs one builds it, which takes the processor
 // from the nodes of other tests. Run it after `node scripts/prepare.mjs --tests`.
-import { hasCommit, programOfVersion, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
+import { hasCommit, programOfVersion, RELEASES } from "../cluster/harness/earlier-version.js";
 
-for (const { commit } of RELEASED_LEVELS) {
+for (const { commit } of RELEASES) {
   const outcome = hasCommit(commit) ? programOfVersion(commit) : "not in this checkout's history";
   process.stdout.write(`${commit}: ${outcome}\n`);
 }
