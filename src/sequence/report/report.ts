@@ -34,7 +34,7 @@ const JUMP_REASON = "the counter continued above the numbers issued under other 
 /**
  * Completes a period's figures with full numbers, descriptions, and what lies between its numbers. Nothing here is
  * stored or replayed, and `folio verify` recomputes only the figures (figures.ts), so a change needs no level.
- * test/long/released-reports.test.ts compares the result with the last release's.
+ * test/long/simulated/released-reports.test.ts compares the result with the last release's.
  * @param now ms since the epoch
  */
 export async function writeReport(sources: Sources, now: number) {

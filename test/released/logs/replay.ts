@@ -105,6 +105,15 @@ export class Replayer {
     this.#replicated.reload();
   }
 
+  /** Moves all rows to the disk. Until then, every scan has to look at each changed row. */
+  flush(): Promise<void> {
+    this.#replicated.writeBack();
+    const flushed = new Promise<void>((resolve, reject) => {
+      this.#state.flush((failure) => (failure === undefined ? resolve() : reject(failure)));
+    });
+    return within("the state to be flushed", flushed);
+  }
+
   async finish(): Promise<Outcome> {
     this.#replicated.writeBack();
     // Keys before the quotation mark are the store's own, and aren't replicated.

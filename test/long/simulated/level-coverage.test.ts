@@ -1,7 +1,7 @@
 import t from "tap";
-import { RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
-import { instrument } from "../released/logs/coverage.js";
-import { findDifference, readRecording, replay } from "../released/logs/replay.js";
+import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { instrument } from "../../released/logs/coverage.js";
+import { findDifference, readRecording, replay } from "../../released/logs/replay.js";
 
 t.test("the recorded logs execute every branch that depends on a released feature level", async (t) => {
   const { version, findMissed } = await instrument();

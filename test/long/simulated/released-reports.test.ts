@@ -1,8 +1,8 @@
 import t from "tap";
-import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
-import { hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
-import { loadRelease } from "../released/logs/release.js";
-import { Replayer, readRecording, THIS_VERSION, type Version } from "../released/logs/replay.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import { hasCommit, RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { loadRelease } from "../../released/logs/release.js";
+import { Replayer, readRecording, THIS_VERSION, type Version } from "../../released/logs/replay.js";
 
 const { commit = "", level = 0 } = RELEASED_LEVELS.at(-1) ?? {};
 const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
@@ -20,6 +20,7 @@ async function writeReports(
 ): Promise<string[]> {
   const replayer = new Replayer(version);
   for (const entry of entries) replayer.apply(entry);
+  await replayer.flush();
   const queries = replayer.queries(Queries);
   const reports: string[] = [];
   for (const prefix of ["A", "B", "A1"]) {
