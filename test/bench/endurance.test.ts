@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import t from "tap";
 import type { Draw } from "../../bench/endurance/callers.js";
 import { faultsOf } from "../../bench/endurance/callers.js";
@@ -123,7 +123,7 @@ t.test("injected file corruption is deterministic for a seed and matches its des
   };
   t.same(some(3), some(3));
   t.notSame(some(3), some(4));
-  t.same(new Set(some(3).map(({ file }) => file.split("/")[0])), new Set(["log", "state"]));
+  t.same(new Set(some(3).map(({ file }) => dirname(file))), new Set(["log", "state"]));
   const file = join("log", "1.ldb");
   const read = () => readFileSync(join(folder, file));
   inflictDamage(folder, { harm: "flip", file, at: 5, bit: 0 });

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import { draw, soloNode } from "../cli/harness/single-node.js";
 import { serves, until } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 const YEAR_MS = 365 * 86_400_000;
 
@@ -10,7 +11,7 @@ t.test("after the clocks have run fast, the cluster warns until the cluster cloc
   t.teardown(() => {
     Date.now = now;
   });
-  const { node, restPort } = await soloNode(join(t.testdir(), "node-1"));
+  const { node, restPort } = await soloNode(join(temporaryFolder(t), "node-1"));
   t.teardown(() => node.stop(0));
   const answer = async (path: string) => (await fetch(`http://127.0.0.1:${restPort}${path}`)).text();
   await until(() => serves(`http://127.0.0.1:${restPort}`));

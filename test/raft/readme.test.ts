@@ -7,6 +7,7 @@ import t from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
 import type { Administration } from "../../src/lib/administration.js";
 import { ROOT } from "../runner/files.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 interface Counter {
   add(amount: number): Promise<number>;
@@ -21,7 +22,7 @@ t.test(
     const blocks = readFileSync(join(ROOT, "src/raft/README.md"), "utf8").match(/(?<=```ts\n).*?(?=```)/gs) ?? [];
     const { code } = transformSync(blocks.join(""), { loader: "ts" });
     const resolved = code.replace(/(?<=from ")[^"]+/g, (path) => import.meta.resolve(path.replace(/^\./, "../../src")));
-    const folder = t.testdir();
+    const folder = temporaryFolder(t);
     writeFileSync(join(folder, "counter.mjs"), resolved);
     const { startCounter, restoreCounter } = await import(pathToFileURL(join(folder, "counter.mjs")).href);
     const portsOf = await freePorts(4, "127.0.0.1");

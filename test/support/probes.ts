@@ -67,3 +67,8 @@ export const withoutOddFileNames = skipUnless(
   }),
   "needs file names with quotes and control characters",
 );
+
+/** For what can't be probed, such as how LevelDB opens and locks its files. */
+export function onWindows(reason: string): Skip {
+  return skipUnless(process.platform !== "win32", reason);
+}

@@ -2,11 +2,12 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { isPrivateFile } from "../../support/private-file.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 import { folio } from "../harness/command-line.js";
 import { draw, soloNode } from "../harness/single-node.js";
 
 t.test("a node's backups and exports can be verified against its signed checkpoints", async (t) => {
-  const folder = t.testdir();
+  const folder = temporaryFolder(t);
   const dataDir = join(folder, "data");
   const { node, restPort } = await soloNode(dataDir, 1, "operators-own");
   t.teardown(() => node.stop(0));

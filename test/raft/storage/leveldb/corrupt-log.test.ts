@@ -6,6 +6,7 @@ import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-stor
 import { encodeRecord, recordKey } from "../../../../src/raft/storage/log/record.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";
 import { allocateRow, rowValue, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { onWindows } from "../../../support/probes.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import {
   command,
@@ -21,6 +22,8 @@ import {
   writeLog,
 } from "../fixtures.js";
 import {
+  ALREADY_OPEN,
+  copyOpenStore,
   cutWriteAheadLog,
   damageTables,
   damageWriteAheadLog,
@@ -147,7 +150,7 @@ t.test("a directory that another process has open, or that a newer version wrote
   const store = await open(directory);
   const locked = await refusal(directory);
   t.equal(locked.code, "OPEN_FAILED");
-  t.match(locked.message, /is already open in this process/);
+  t.match(locked.message, ALREADY_OPEN);
   await store.close();
 
   const identity = Buffer.from(`folio log format=3 node=1 store=${STORE_ID}`);
@@ -206,7 +209,7 @@ t.test("a store that wasn't closed cleanly reopens with all acknowledged writes"
   const store = await open(directory);
   await fillLog(store, 20);
   const copy = `${directory}-killed`;
-  await cp(directory, copy, { recursive: true });
+  await copyOpenStore(directory, copy);
   await store.close();
   const again = await open(copy);
   t.equal(again.recovery.terms.length, 20);
@@ -219,7 +222,7 @@ t.test("a torn final write is discarded entirely, and the log ends at the previo
   const store = await open(directory);
   await fillLog(store, 20);
   const copy = `${directory}-torn`;
-  await cp(directory, copy, { recursive: true });
+  await copyOpenStore(directory, copy);
   await store.close();
   await cutWriteAheadLog(copy, 3);
   const again = await open(copy);
@@ -233,7 +236,7 @@ t.test("a gap in the write-ahead log, which LevelDB ignores, is reported as corr
   const store = await open(directory);
   await fillLog(store, 200, "x".repeat(1000));
   const copy = `${directory}-damaged`;
-  await cp(directory, copy, { recursive: true });
+  await copyOpenStore(directory, copy);
   await store.close();
   const lost = `${directory}-lost`;
   await cp(copy, lost, { recursive: true });
@@ -256,7 +259,7 @@ t.test(
     await writeLog(store, { base, entries: [] });
     await writeLog(store, { entries: [command(11, 1)] });
     const copy = `${directory}-damaged`;
-    await cp(directory, copy, { recursive: true });
+    await copyOpenStore(directory, copy);
     await store.close();
     const batchesBeforeTheCut = 1 + 1 + 1 + 10;
     await loseBatch(copy, batchesBeforeTheCut);
@@ -309,7 +312,7 @@ t.test("the latest vote is recovered even if earlier writes are missing from the
     await writeLog(store, { hardState: { term, votedFor: (term % 3) + 1 }, entries: [] });
   }
   const copy = `${directory}-damaged`;
-  await cp(directory, copy, { recursive: true });
+  await copyOpenStore(directory, copy);
   await store.close();
   for (let lost = 0; lost < 20; lost++) await loseBatch(copy, 700 + lost);
   const again = await open(copy);
@@ -334,28 +337,32 @@ t.test("a read detects a record that was damaged after the store was opened", as
   await again.close();
 });
 
-t.test("after a write fails, all later writes fail, but durable entries can still be read", async (t) => {
-  const directory = join(temporaryFolder(t), "log");
-  const store = await open(directory);
-  await fillLog(store, 1);
-  // LevelDB fails when it has to begin a new file, which it does within two full write buffers.
-  await rm(directory, { recursive: true });
-  let index = 1;
-  const large = "x".repeat(8 * 1024 * 1024);
-  const failure = await failureOf(
-    (async () => {
-      while (index < 20) await writeLog(store, { entries: [command(++index, 1, large)] });
-    })(),
-  );
-  t.equal(failure.code, "WRITE_FAILED");
-  t.match(failure.message, /could not be written/);
-  let within = true;
-  const again = new Promise((resolve) => {
-    store.write({ hardState: { term: 9, votedFor: 1 }, entries: [] }, (later) => resolve([within, later]));
-  });
-  within = false;
-  t.same(await again, [false, failure], "the later write fails asynchronously, with the first error");
-  t.equal(await failureOf(new Promise((_, reject) => store.bootstrap(FOUNDING, reject))), failure);
-  t.same(plain(store.read(1, 1)), plain([command(1, 1, "x")]));
-  await store.close();
-});
+t.test(
+  "after a write fails, all later writes fail, but durable entries can still be read",
+  { skip: onWindows("an open store can't be deleted on Windows") },
+  async (t) => {
+    const directory = join(temporaryFolder(t), "log");
+    const store = await open(directory);
+    await fillLog(store, 1);
+    // LevelDB fails when it has to begin a new file, which it does within two full write buffers.
+    await rm(directory, { recursive: true });
+    let index = 1;
+    const large = "x".repeat(8 * 1024 * 1024);
+    const failure = await failureOf(
+      (async () => {
+        while (index < 20) await writeLog(store, { entries: [command(++index, 1, large)] });
+      })(),
+    );
+    t.equal(failure.code, "WRITE_FAILED");
+    t.match(failure.message, /could not be written/);
+    let within = true;
+    const again = new Promise((resolve) => {
+      store.write({ hardState: { term: 9, votedFor: 1 }, entries: [] }, (later) => resolve([within, later]));
+    });
+    within = false;
+    t.same(await again, [false, failure], "the later write fails asynchronously, with the first error");
+    t.equal(await failureOf(new Promise((_, reject) => store.bootstrap(FOUNDING, reject))), failure);
+    t.same(plain(store.read(1, 1)), plain([command(1, 1, "x")]));
+    await store.close();
+  },
+);

@@ -1,11 +1,10 @@
-import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { failureOf, flush, noNotice, page, put, STORE_ID, type Test, thrownBy } from "../fixtures.js";
-import { cutWriteAheadLog, damageTables, flipBit, loseBatch, stored, tamper } from "./raw-level.js";
+import { copyOpenStore, cutWriteAheadLog, damageTables, flipBit, loseBatch, stored, tamper } from "./raw-level.js";
 
 function open(directory: string): Promise<StateStore> {
   return openLevelStateStore({ directory, nodeId: 1, storeId: STORE_ID, generation: 0, notice: noNotice });
@@ -32,7 +31,7 @@ async function unclosedState(t: Test, flushes: number): Promise<string> {
     await flush(store);
   }
   const copy = `${directory}-copy`;
-  await cp(directory, copy, { recursive: true });
+  await copyOpenStore(directory, copy);
   await store.close();
   return copy;
 }

@@ -7,6 +7,8 @@ import { Worker } from "node:worker_threads";
 import t from "tap";
 import { LevelDisk } from "../../../../src/raft/storage/leveldb/disk.js";
 import { isLevelLocked, takeLevelLock } from "../../../../src/raft/storage/leveldb/lock.js";
+import { onWindows } from "../../../support/probes.js";
+import { ALREADY_OPEN } from "./raw-level.js";
 
 const SIZES = { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 };
 
@@ -26,7 +28,7 @@ t.test(
   async (t) => {
     const directory = join(t.testdir(), "log");
     const disk = await LevelDisk.open({ directory, ...SIZES });
-    await t.rejects(LevelDisk.open({ directory, ...SIZES }), /already open in this process/);
+    await t.rejects(LevelDisk.open({ directory, ...SIZES }), ALREADY_OPEN);
     t.equal(await takeLevelLock(directory), undefined);
     t.ok(await isLevelLocked(directory));
     t.notOk(await othersGetIn(directory), "a failed second attempt didn't release the lock");
@@ -35,15 +37,19 @@ t.test(
   },
 );
 
-t.test("a lock left behind by a killed process doesn't block other processes", async (t) => {
-  const directory = t.testdir();
-  await writeFile(join(directory, "OPEN-0123456789abcdef"), "");
-  const disk = await LevelDisk.open({ directory, ...SIZES });
-  const claims = async () => (await readdir(directory)).filter((name) => name.startsWith("OPEN-")).length;
-  t.equal(await claims(), 1, "the stale lock file was removed");
-  await disk.close();
-  t.equal(await claims(), 0);
-});
+t.test(
+  "a lock left behind by a killed process doesn't block other processes",
+  { skip: onWindows("Folio leaves no such files on Windows") },
+  async (t) => {
+    const directory = t.testdir();
+    await writeFile(join(directory, "OPEN-0123456789abcdef"), "");
+    const disk = await LevelDisk.open({ directory, ...SIZES });
+    const claims = async () => (await readdir(directory)).filter((name) => name.startsWith("OPEN-")).length;
+    t.equal(await claims(), 1, "the stale lock file was removed");
+    await disk.close();
+    t.equal(await claims(), 0);
+  },
+);
 
 t.test("a lock taken by another thread is held until that thread exits", async (t) => {
   const options = { directory: t.testdir(), ...SIZES };
@@ -54,7 +60,7 @@ t.test("a lock taken by another thread is held until that thread exits", async (
       .then(() => parentPort.on("message", () => undefined).postMessage("open"));`;
   const worker = new Worker(program, { eval: true, workerData: options, execArgv: [] });
   await once(worker, "message");
-  await t.rejects(LevelDisk.open(options), /already open in this process/);
+  await t.rejects(LevelDisk.open(options), ALREADY_OPEN);
   await worker.terminate();
   t.notOk(await isLevelLocked(options.directory));
   const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => LevelDisk.open(options)));

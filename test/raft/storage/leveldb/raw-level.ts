@@ -1,5 +1,5 @@
-import { open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { cp, open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { Level } from "level";
 import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
 import { recordLog } from "../../../../src/raft/storage/leveldb/wal-writer.js";
@@ -89,4 +89,13 @@ async function largest(directory: string, extension: string): Promise<string> {
   const [first] = files.sort((a, b) => b.length - a.length);
   if (first === undefined) throw new Error(`no ${extension} file in the directory`);
   return join(directory, first.name);
+}
+
+/** The error for a store that this process has open. On Windows, Folio can't tell which process holds the lock. */
+export const ALREADY_OPEN =
+  process.platform === "win32" ? /is locked by another process/ : /is already open in this process/;
+
+/** Copies an open store, as a killed process would leave it. Leaves out LOCK, which is empty and which Windows can't read. */
+export function copyOpenStore(directory: string, copy: string): Promise<void> {
+  return cp(directory, copy, { recursive: true, filter: (path) => basename(path) !== "LOCK" });
 }
