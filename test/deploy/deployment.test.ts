@@ -368,20 +368,30 @@ t.test("tests run on the oldest supported Node.js version and on the version in 
   t.end();
 });
 
-t.test("the workflow runs the Compose tests on the runner's engine, and publishes only after every other job", (t) => {
+interface WorkflowJob {
+  readonly needs?: string | readonly string[];
+  readonly container?: string;
+  readonly "continue-on-error"?: boolean;
+  readonly steps: readonly { readonly run?: string }[];
+}
+
+t.test("the workflow runs the Compose tests on the runner's engine, and publishes after every required job", (t) => {
   const { jobs } = parse(read(".github/workflows/build.yml")) as {
-    readonly jobs: Readonly<
-      Record<string, { needs?: string | string[]; container?: string; steps: { run?: string }[] }>
-    >;
+    readonly jobs: Readonly<Record<string, WorkflowJob>>;
   };
   const running = (command: RegExp) =>
     Object.keys(jobs).filter((name) => jobs[name]?.steps.some(({ run = "" }) => command.test(run)));
   const before = (name: string): string[] => [jobs[name]?.needs ?? []].flat().flatMap((one) => [one, ...before(one)]);
   const publishing = running(/npm publish|docker push/);
   t.strictSame(publishing, ["package", "image"]);
+  const optional = Object.keys(jobs).filter((name) => jobs[name]?.["continue-on-error"]);
+  t.ok(
+    optional.every((name) => ["macos", "windows"].includes(name)),
+    "no job on Linux is optional",
+  );
   for (const name of publishing) {
     const missing = Object.keys(jobs).filter((job) => !publishing.includes(job) && !before(name).includes(job));
-    t.strictSame(missing, [], `jobs that ${name} doesn't wait for`);
+    t.strictSame(missing, optional, `jobs that ${name} doesn't wait for`);
   }
   t.strictSame(running(/test:containers/), ["compose"]);
   t.equal(jobs["compose"]?.container, undefined);
