@@ -5,51 +5,66 @@ import { withMutatedModule } from "../../simulation/mutants/mirror.js";
 
 type ModelModule = typeof import("../../sequence/model/run.js");
 
-/** Most faults show within a few hundred lives. */
-const LIVES_MAX = 3000;
-/** Where the search for a rarer fault starts: at a life that shows it. After a change to the generator, it goes on from there. */
+/** The rarest faults show in about one life in 500. A fault that is rarer still needs lives in rare-lives.ts. */
+const LIVES_MAX = 5000;
+/** To save time, each search starts at a life that once showed the fault. --verbose prints the one that does now. */
 const FROM: Readonly<Record<string, number>> = {
+  "settings-no-room": 4,
   "redated-key": 414,
   "joined-fills": 458,
-  "void-import": 1347,
+  "two-systems": 12,
+  "void-import": 46,
+  "unlisted-hole": 278,
   "changed-start": 297,
   "deleted-replay": 82,
-  "void-confirmed": 1204,
+  "void-confirmed": 37,
+  "void-pooled": 60,
+  "shared-reuse": 85,
   "no-floor": 61,
-  "unguarded-fill": 1680,
-  "wrong-code": 97,
+  "unguarded-fill": 118,
+  "stale-lane": 22,
+  "lost-on-restart": 12,
+  "closed-reuse": 55,
+  "wrong-code": 114,
   "wrong-next": 48,
+  "promised-number": 19,
+  "promised-rest": 7,
+  "void-by-counter": 14,
   "import-by-counter": 54,
+  "old-maximum": 1,
+  "current-formats": 1,
+  "known-series": 14,
   "archive-ignored": 487,
   "clipped-distance": 150,
-  "restored-pool": 6630,
-  "stale-copy": 607,
-  "close-revives": 2154,
-  "blocked-rerun": 132,
-  "unadded-tenant": 57,
-  "foreign-suggestion": 60,
-  "lost-explanation": 68,
-  "silent-restart": 106,
-  "unlisted-hole": 278,
-  "shared-reuse": 85,
-  "closed-reuse": 55,
-  "void-pooled": 60,
-  "no-tenant": 31,
-  "suspension-leaks": 1126,
-  "stale-lane": 22,
-  "two-systems": 12,
-  "lost-on-restart": 12,
-  "void-by-counter": 14,
-  "known-series": 14,
+  "restored-pool": 25,
   "restored-release": 26,
   "restored-import": 22,
   "no-new-series": 27,
+  "late-arrival": 3,
+  "stale-copy": 1,
+  "close-revives": 16,
+  "unadded-tenant": 57,
+  "no-tenant": 31,
+  "suspension-leaks": 23,
+  "suspension-lost": 20,
+  "foreign-suggestion": 60,
+  "unnoted-end": 2,
+  "blocked-rerun": 132,
+  "early-retry": 4,
+  "lost-explanation": 68,
+  "silent-restart": 106,
+  "uuid-case": 13,
+  "hidden-uuid": 13,
+  "stale-date": 16,
   "forgotten-voids": 12,
-  "range-distance": 184,
-  "disaster-first-range": 57,
-  "disaster-expiry": 38,
   "disaster-advice": 38,
+  "disaster-unnamed": 3,
   "disaster-retry": 94,
+  "disaster-expiry": 38,
+  "disaster-first-range": 57,
+  "range-typo": 3,
+  "range-distance": 184,
+  "range-late": 1,
   "range-not-yet": 168,
 };
 
@@ -65,10 +80,22 @@ const FOCUSED = [
   "promised-rest",
 ];
 
+/** The faults that the rare lives are for. */
+const RARE = [
+  "restored-pool",
+  "close-revives",
+  "unguarded-fill",
+  "void-import",
+  "void-confirmed",
+  "suspension-leaks",
+  "stale-copy",
+];
+
 function familyOf(bug: string): Family {
   if (bug.startsWith("range-")) return "ranges";
   if (bug.startsWith("disaster-")) return "restores";
   if (bug.startsWith("settings-")) return "settings";
+  if (RARE.includes(bug)) return "rare";
   return FOCUSED.includes(bug) ? "focused" : "general";
 }
 

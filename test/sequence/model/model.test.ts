@@ -12,6 +12,8 @@ const RANGE_LIVES = 10;
 const RESTORE_LIVES = 10;
 const FOCUSED_LIVES = 16;
 const SETTINGS_LIVES = 6;
+const RARE_LIVES = 12;
+const LIVES_MAX = 500;
 
 /** What the lives did successfully: the kinds of commands and queries, and whether any went through REST. */
 const produced = new Set<string>();
@@ -56,13 +58,20 @@ t.test("after a restore that follows the disaster page, no listed number is issu
   t.equal(await playLives({ seed: 1, count: RESTORE_LIVES, family: "restores", shrinks: true }), undefined);
 });
 
+t.test("short histories of voids, gaps, tenants and lost formats match the reference model", async (t) => {
+  t.equal(await playLives({ seed: 1, count: RARE_LIVES, family: "rare", shrinks: true }), undefined);
+});
+
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {
   const wanted = [...Object.keys(COMMANDS), ...Object.keys(QUERY_JUDGES), "direct", "REST"];
-  t.same(
-    wanted.filter((name) => !produced.has(name)),
-    [],
-    "generator.ts covers every command and query",
-  );
+  const missing = () => wanted.filter((name) => !produced.has(name));
+  // The few lives above may lack a rare command by chance.
+  for (let from = LIVES; from < LIVES_MAX && missing().length > 0; from += 10) {
+    for (const family of ["general", "focused", "settings"] as const) {
+      t.equal(await playLives({ seed: 1, from, count: 10, family, shrinks: true, onLife: note }), undefined);
+    }
+  }
+  t.same(missing(), [], "generator.ts covers every command and query");
 });
 
 t.test("the generator covers every setting and country profile", async (t) => {

@@ -4,6 +4,7 @@ import { focusedLives } from "./focused-lives.js";
 import { lives } from "./generator.js";
 import { LifeRun } from "./life.js";
 import { rangeLives } from "./range-lives.js";
+import { rareLives } from "./rare-lives.js";
 import { RestDriver } from "./rest.js";
 import { type RestoreLife, restoreLives } from "./restore-lives.js";
 import { settingsLives } from "./settings-lives.js";
@@ -21,6 +22,7 @@ const FAMILIES = {
   ranges: rangeLives,
   settings: settingsLives,
   restores: restoreLives,
+  rare: rareLives,
 };
 export type Family = keyof typeof FAMILIES;
 
