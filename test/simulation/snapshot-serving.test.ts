@@ -1,13 +1,13 @@
 import t from "tap";
 import type { ReplicaOptions } from "../../src/raft/replica/options.js";
+import type { DiskRow } from "../../src/raft/storage/disk.js";
 import {
   type Answer,
   readyCluster,
   type VirtualCluster,
   type VirtualNode,
 } from "../raft/replica/harness/virtual-cluster.js";
-import { damageRow } from "./engine/disk-damage.js";
-import { Random } from "./engine/random.js";
+import { allRows } from "./engine/disk-damage.js";
 
 /** A cluster with a node that was away for longer than the log reaches back. */
 async function clusterWithStraggler(
@@ -39,8 +39,9 @@ t.test(
   async (t) => {
     const { cluster, straggler } = await clusterWithStraggler();
     const { leader } = cluster;
-    const row = damageRow(leader.stateDisk, new Random(1, "damage"));
-    t.match(row, /^j\//, "the damaged row is one that only a snapshot reads");
+    // Only a snapshot reads the journal's oldest row.
+    const [key, value] = allRows(leader.stateDisk).find(([key]) => key.startsWith("j/")) as DiskRow;
+    leader.stateDisk.apply([{ type: "put", key, value: value.subarray(0, -1) }]);
     await straggler.start();
     cluster.time.until(() => leader.failure !== undefined);
     t.match(leader.failure, { code: "DAMAGED" });

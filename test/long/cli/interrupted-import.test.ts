@@ -2,6 +2,8 @@ import t from "tap";
 import { playInterruptedImport } from "../../cli/harness/interrupted-import.js";
 
 const SEEDS = 12;
+/** The search for a run that repeats a number ends at the first one. */
+const SEARCHED_SEEDS_MAX = 100;
 
 for (let seed = 1; seed <= SEEDS; seed++) {
   t.test(`an interrupted import repeats no number, and a rerun completes it (seed ${seed})`, async (t) => {
@@ -9,9 +11,9 @@ for (let seed = 1; seed <= SEEDS; seed++) {
   });
 }
 
-t.test("the same runs repeat numbers at a level that doesn't note where a list ends", async (t) => {
+t.test("such runs repeat numbers at a level that doesn't note where a list ends", async (t) => {
   const faults: string[] = [];
-  for (let seed = 2; seed <= SEEDS && faults.length === 0; seed += 2) {
+  for (let seed = 2; seed <= SEARCHED_SEEDS_MAX && faults.length === 0; seed += 2) {
     await t.test(`seed ${seed}`, async (t) => void faults.push(...(await playInterruptedImport(t, seed, 10))));
   }
   t.match(faults[0], /t0 drew INV20\d\d-\d+, which is in the list/);

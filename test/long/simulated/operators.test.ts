@@ -1,9 +1,11 @@
 import t from "tap";
 import { OPERATOR_MUTANTS } from "../../node/recovery/operators/mutants.js";
+import { RARE_HISTORIES } from "../../node/recovery/operators/rare-histories.js";
 import { playHistory, type Script } from "../../node/recovery/operators/run.js";
 import { withMutatedModule } from "../../simulation/mutants/mirror.js";
 
 type OperatorsModule = typeof import("../../node/recovery/operators/run.js");
+const OPERATORS = "test/node/recovery/operators/run.js";
 
 const HISTORIES_MAX = 300;
 /** Where the search for each fault starts: at a seed that shows it. After a change to the steps, it goes on from there. */
@@ -36,29 +38,22 @@ for (const [nodes, count] of [
   );
 }
 
-const RARE_HISTORIES = {
-  "a restore skips what the old nodes drew behind a copy's recorded end": 10118,
-  "a node that has waited for days serves again after start-afresh --keep": 10715,
-  "a drill that was restored from a copy doesn't replace production's shorter history": 10777,
-  "a restored node waits for a history whose objects don't say whom it continues": 30703,
-  "a restore without a distance inherits the pending skips of a competing history": 60552,
-  "a node whose archive is suddenly empty serves again after the restart that its message offers": 71822,
-  "a restore of a drill skips what the replaced data drew before the drill ended": 110636,
-  "a node that has waited for days offers a restart once its archive is empty": 113165,
-};
-
-for (const [title, seed] of Object.entries(RARE_HISTORIES)) {
-  t.test(title, async (t) => t.equal((await playHistory({ seed, nodes: 1, isPlain: true })).failure, undefined));
+for (const { title, script, patches } of RARE_HISTORIES) {
+  t.test(title, async (t) => {
+    t.equal((await playHistory(script)).failure, undefined);
+    const { failure } = await withMutatedModule(
+      { name: title, bug: title, patches },
+      OPERATORS,
+      (mutated: OperatorsModule) => mutated.playHistory(script),
+    );
+    t.ok(failure !== undefined, `seed ${script.seed} still shows the old bug: ${failure}`);
+  });
 }
-
-t.test("a restore skips the numbers of a branch that ended before the last two full backups", async (t) => {
-  t.equal((await playHistory({ seed: 70105, nodes: 3 })).failure, undefined);
-});
 
 for (const mutant of OPERATOR_MUTANTS) {
   t.test(`the operator histories detect the bug when ${mutant.name}`, async (t) => {
     const from = FROM[mutant.bug] ?? 1;
-    const found = await withMutatedModule(mutant, "test/node/recovery/operators/run.js", (mutated: OperatorsModule) =>
+    const found = await withMutatedModule(mutant, OPERATORS, (mutated: OperatorsModule) =>
       findFailure(mutated, { seed: from, nodes: mutant.bug === "lone-stop" ? 3 : 1 }),
     );
     t.ok(found !== undefined, found ?? "no history fails");

@@ -1,9 +1,14 @@
 import t from "tap";
 import { Divergence } from "../../simulation/checkers/divergence.js";
 import { EventQueue } from "../../simulation/engine/event-queue.js";
+import { type LinkWeather, SimulatedNetwork, steadyWeather } from "../../simulation/engine/network.js";
 import { NodeTime } from "../../simulation/engine/node-time.js";
 import type { Plan } from "../../simulation/engine/plan/plan.js";
 import { planRun } from "../../simulation/engine/plan/plan-run.js";
+import { Random } from "../../simulation/engine/random.js";
+import { stayWithLeader } from "../../simulation/engine/recovery-phase.js";
+import type { SimulatedNode } from "../../simulation/engine/simulated-node.js";
+import { Simulation } from "../../simulation/engine/simulation.js";
 import type { World, WorldNode } from "../../simulation/engine/world.js";
 import { type RunOutcome, runPlan, runSeed } from "../../simulation/run.js";
 import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "../../simulation/seed-runs.js";
@@ -66,7 +71,35 @@ t.test("the simulator treats a faulty node as sound once it starts on a peer's s
 });
 
 t.test("the simulator ends a snapshot transfer when it resets a congested link (seed 276885)", async (t) => {
-  t.equal((await runSeed(276_885)).violation, undefined);
+  const queue = new EventQueue();
+  const network = new SimulatedNetwork({ queue, random: new Random(1, "network"), calm: steadyWeather(1) });
+  const start = async (id: number, peer: number) => {
+    const transport = network.transport({ id, storeId: `store ${id}`, time: new NodeTime(queue, { originMs: 0 }) });
+    await transport.start({
+      connected: () => {},
+      disconnected: () => {},
+      received: () => {},
+      membersChangeRequested: () => {},
+      describeRequested: () => {
+        throw new Error("no node asks for a description");
+      },
+      snapshotRequested: (_peer, _least, respond) =>
+        respond({ source: { next: (done) => done(undefined, new Uint8Array(1_000_000)), close: () => {} } }),
+    });
+    transport.setPeers([{ id: peer, address: `node ${peer}` }]);
+    return transport;
+  };
+  await start(1, 2);
+  const receiver = await start(2, 1);
+  network.weather(1, 2).bitsPerSecond = 250_000;
+  const events: string[] = [];
+  receiver.fetchSnapshot(1, 1, { chunk: () => events.push("chunk"), ended: (failure) => events.push(String(failure)) });
+  queue.advance(1000);
+  t.ok(network.bytesSent(1, 2) > 1_000_000, "the link has a queue of more than 30 s");
+  t.same(events, []);
+  network.calmDown(1, 2);
+  queue.advance(100);
+  t.match(events, [/the connection was lost/]);
 });
 
 t.test("a seed gives the same run in another thread, with or without tracing", async (t) => {
@@ -105,18 +138,41 @@ t.test("a failing run is shrunk to a smaller one that shows the same violation",
   t.ok(small.runs < 100, `${small.runs} runs`);
 });
 
-t.test(
-  "the simulation doesn't flag a follower for requesting votes when its heartbeats were lost (seed 101201)",
-  async (t) => {
-    // At this loss, about one run in fourteen rightly loses its leader, too. These three don't.
-    for (const seed of [2, 3, 4]) {
-      const plan = planRun({ seed });
-      const weather = { ...plan.weather, loss: 0.3, reordering: true };
-      const { violation } = await runPlan(
-        { ...plan, weather, faults: [], operations: [], chaosMs: 3000 },
-        { isTraced: false },
-      );
-      t.equal(violation, undefined);
-    }
-  },
-);
+t.test("the simulation reports nothing on lossy links if the leader serves and stays", async (t) => {
+  const judged: (string | undefined)[] = [];
+  for (let seed = 1; seed <= 10; seed++) {
+    const plan = idlePlan(seed, { loss: 0.3, reordering: true });
+    const { violation } = await runPlan(plan, { isTraced: false });
+    // At this loss, a leader sometimes hears no majority and is right to step down, or the first draw is late.
+    if (/lost term|completed no draw/.test(violation?.message ?? "")) continue;
+    judged.push(violation && `seed ${seed}: ${violation.checker}: ${violation.message}`);
+  }
+  t.same(judged.filter(Boolean), []);
+  t.ok(judged.length >= 4, `${judged.length} of 10 runs served in time and kept their leader`);
+});
+
+t.test("the simulation only flags a follower for requesting votes if its link is reliable (seed 101201)", async (t) => {
+  /** Drops the heartbeats to a follower for a second while the checker watches, and then leaves this loss. */
+  async function afterSilence(loss: number) {
+    const simulation = new Simulation(idlePlan(1, steadyWeather(1), 3), { isTraced: false });
+    simulation.begin();
+    await simulation.runUntil(simulation.plan.chaosMs);
+    const { nodes, network } = simulation;
+    const leader = nodes.find(({ isLeader }) => isLeader) as SimulatedNode;
+    const follower = nodes.find(({ isLeader }) => !isLeader) as SimulatedNode;
+    const before = follower.preVoteCount;
+    simulation.later(2100, () => Object.assign(network.weather(leader.id, follower.id), { loss: 1 }));
+    simulation.later(3100, () => Object.assign(network.weather(leader.id, follower.id), { loss }));
+    await stayWithLeader(simulation, nodes, 2000);
+    t.ok(follower.preVoteCount > before, "the follower asked for votes");
+    return simulation.violation?.message;
+  }
+  t.equal(await afterSilence(0.01), undefined);
+  t.match(await afterSilence(0), /asked for votes, though it can hear its leader/);
+});
+
+/** A short run without faults or calls. */
+function idlePlan(seed: number, weather: Partial<LinkWeather>, nodeCount?: number): Plan {
+  const plan = planRun({ seed, nodeCount });
+  return { ...plan, weather: { ...plan.weather, ...weather }, faults: [], operations: [], chaosMs: 3000 };
+}

@@ -259,7 +259,11 @@ async function drawUntilAnswered(
  * Checks that no outsider deposes the healthy quorum's leader. An outsider with a higher term may do so once (section
  * 9.6), so the check first lets that settle.
  */
-async function stayWithLeader(simulation: Simulation, quorum: readonly SimulatedNode[], forMs: number): Promise<void> {
+export async function stayWithLeader(
+  simulation: Simulation,
+  quorum: readonly SimulatedNode[],
+  forMs: number,
+): Promise<void> {
   const { nodes } = simulation;
   await simulation.runUntil(simulation.queue.nowMs + forMs);
   const leader = quorum.find((node) => node.isLeader && node.core?.hasQuorum === true);

@@ -1,3 +1,5 @@
+import type { Plan } from "../engine/plan/plan.js";
+import { planRun } from "../engine/plan/plan-run.js";
 import { withMutant } from "./mirror.js";
 import type { Mutant } from "./mutant.js";
 
@@ -8,18 +10,28 @@ export interface Hunt {
   readonly seeds: number;
 }
 
+export interface HuntOptions {
+  /** The first seed; default: 1. */
+  readonly from?: number | undefined;
+  /** Ignores the runs in which another checker is the first to notice. */
+  readonly checker?: RegExp | undefined;
+  /** Default: the seed's random plan. */
+  readonly planOf?: (seed: number) => Plan;
+}
+
 /** Every mutant must be caught within so many. */
 const SEEDS_MAX = 1000;
 
 /** Runs seed after seed with the bug in place until some checker notices. */
-export function hunt(mutant: Mutant, { from = 1, seedsMax = SEEDS_MAX } = {}): Promise<Hunt> {
-  return withMutant(mutant, async ({ runSeed }) => {
-    for (let seed = from; seed < from + seedsMax; seed++) {
-      const { violation } = await runSeed(seed);
-      if (violation === undefined) continue;
+export function hunt(mutant: Mutant, options: HuntOptions = {}): Promise<Hunt> {
+  const { from = 1, checker: wanted = /./, planOf = (seed) => planRun({ seed }) } = options;
+  return withMutant(mutant, async ({ runPlan }) => {
+    for (let seed = from; seed < from + SEEDS_MAX; seed++) {
+      const { violation } = await runPlan(planOf(seed), { isTraced: false });
+      if (violation === undefined || !wanted.test(violation.checker)) continue;
       const { checker, message } = violation;
       return { mutant, caught: { seed, checker, message }, seeds: seed - from + 1 };
     }
-    return { mutant, caught: undefined, seeds: seedsMax };
+    return { mutant, caught: undefined, seeds: SEEDS_MAX };
   });
 }

@@ -1,0 +1,33 @@
+import t from "tap";
+import { configure, draw, fullNumbers, NOVEMBER } from "../../sequence/world.js";
+import { Cluster, readArchive, restoreBackup } from "./memory-cluster.js";
+
+async function drawAt(cluster: Cluster, time: number) {
+  const result = await cluster.run(draw("A"), time);
+  return result.kind === "drawn" ? fullNumbers(result) : result;
+}
+
+t.test("a restore without a distance inherits the pending skips of a competing history", async (t) => {
+  const original = await Cluster.create("a".repeat(32));
+  await original.run(draw("OTHER"), NOVEMBER);
+  const early = await original.backUp();
+  await original.run(configure("A", { template: "A-{SEQ}", resetRule: "never" }), NOVEMBER);
+  await original.run(draw("A"), NOVEMBER + 1000);
+  const late = await original.backUp();
+  t.same(await drawAt(original, NOVEMBER + 2000), ["A-2"], "no backup has this number");
+
+  // This restore doesn't know the sequence, so its distance is only noted for later.
+  const competing = await restoreBackup(early, {
+    clusterId: "b".repeat(32),
+    safetyDistance: 10,
+    now: NOVEMBER + 3000,
+    later: await readArchive([late], early),
+  });
+  const restored = await restoreBackup(late, {
+    clusterId: "c".repeat(32),
+    safetyDistance: 0,
+    now: NOVEMBER + 4000,
+    later: await readArchive([late, await competing.backUp()], late),
+  });
+  t.same(await drawAt(restored, NOVEMBER + 5000), ["A-12"]);
+});
