@@ -150,11 +150,10 @@ t.test("a node that a dead leader's rollback alarm stopped advises a restart, an
   await elect(cluster, wrong);
   await cluster.until(() => alarmed(cluster).includes(without.id));
   await wrong.crash();
-  await servesEverything(
-    t,
-    cluster,
-    cluster.running.filter((node) => node !== without),
-  );
+  const others = cluster.running.filter((node) => node !== without);
+  // The stopped node may win the election. It then rejects all commands until it has handed over.
+  await cluster.until(() => others.some(({ replica }) => replica?.isLeader === true));
+  await servesEverything(t, cluster, others);
   const view = without.replica?.view();
   t.match(view, {
     ready: false,

@@ -19,8 +19,8 @@ export function shapeLinks(cluster: VirtualCluster, { bitsPerSecond, roundTripMs
   }
 }
 
-export async function shapedCluster(shape: LinkShape): Promise<VirtualCluster> {
-  const cluster = await readyCluster(3);
+export async function shapedCluster(shape: LinkShape, seed = 1): Promise<VirtualCluster> {
+  const cluster = await readyCluster(3, {}, seed);
   shapeLinks(cluster, shape);
   cluster.time.advance(1000);
   return cluster;
