@@ -1,16 +1,17 @@
 import { cp, rename } from "node:fs/promises";
 import t, { type Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
-import type { Cluster } from "../../src/admin/responses.js";
-import { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { nodeCommand } from "../../src/cli/launcher/node-process.js";
-import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
-import { commandOfVersion, hasCommit, RELEASED_LEVELS } from "../cluster/harness/earlier-version.js";
-import { getJson, HOST, statusOf } from "../cluster/harness/real-cluster.js";
-import { restoreFirstNode } from "../cluster/harness/restore.js";
-import { until } from "../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../node/recovery/archive/archived-node.js";
-import { openClient } from "../support/client.js";
+import { freePorts } from "../../../cluster/free-ports.js";
+import type { Cluster } from "../../../src/admin/responses.js";
+import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { commandOfVersion, RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { getJson, HOST, statusOf } from "../../cluster/harness/real-cluster.js";
+import { restoreFirstNode } from "../../cluster/harness/restore.js";
+import { until } from "../../cluster/harness/wait.js";
+import { archiveWorld, drawAndStop } from "../../node/recovery/archive/archived-node.js";
+import { openClient } from "../../support/client.js";
+import { skipWithout } from "./release-cluster.js";
 
 /** The first release with an archive. */
 const ARCHIVE_LEVEL = 9;
@@ -50,7 +51,7 @@ async function archivedNode(t: Test) {
 }
 
 for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level >= ARCHIVE_LEVEL)) {
-  const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
+  const skip = skipWithout(commit);
 
   t.test(`an archive that ${commit} wrote can be restored and continued`, { skip }, async (t) => {
     const node = await archivedNode(t);
