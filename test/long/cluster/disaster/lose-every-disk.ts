@@ -1,22 +1,20 @@
-import { mkdir, rename, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import t, { type Test } from "tap";
-import type { Cluster } from "../../../src/admin/responses.js";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { parseArchive } from "../../../src/node/config/parsers.js";
-import { openTarget } from "../../../src/node/recovery/archive/target.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
-import { checkTarget } from "../../node/recovery/archive/target-contract.js";
-import { openClient } from "../../support/client.js";
-import { BUCKET, seaweed, withoutSeaweed } from "../../support/seaweedfs.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import type { Test } from "tap";
+import type { Cluster } from "../../../../src/admin/responses.js";
+import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import { FolioClient } from "../../../../src/client/folio-client.js";
+import { folio } from "../../../cli/harness/command-line.js";
+import { THINK_MS } from "../../../cluster/harness/load.js";
+import { agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../../../cluster/harness/real-cluster.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { openClient } from "../../../support/client.js";
 
 const LOST_MS_MAX = 2000;
 const CALLERS = 8;
+/** Each caller's pause between draws under full load. */
+const BUSY_THINK_MS = 5;
 
 interface Store {
   readonly env: Readonly<Record<string, string>> & { readonly BACKUP_TO: string };
@@ -29,12 +27,13 @@ function startLoad(cluster: LocalCluster) {
   const client = new FolioClient({ addresses: cluster.ids.map((id) => cluster.grpc(id)) });
   const documents: { readonly ref: string; readonly number: string; readonly at: number }[] = [];
   let isStopped = false;
+  let thinkMs = BUSY_THINK_MS;
   const callers = Array.from({ length: CALLERS }, async (_, caller) => {
     for (let count = 0; !isStopped; count++) {
       const ref = `document-${caller}-${count}`;
       const drawn = await client.next("INV", { documentRef: ref }).catch(() => undefined);
       if (drawn !== undefined) documents.push({ ref, number: drawn.fullNumber, at: performance.now() });
-      await pause(5);
+      await pause(thinkMs);
     }
   });
   return {
@@ -42,6 +41,12 @@ function startLoad(cluster: LocalCluster) {
     more: (count: number) => {
       const enough = documents.length + count;
       return until(() => documents.length >= enough);
+    },
+    /** Draws slowly during a wait that more draws wouldn't shorten. They would only take the processor from the nodes. */
+    slowlyDuring: async (wait: Promise<void>) => {
+      thinkMs = THINK_MS;
+      await wait;
+      thinkMs = BUSY_THINK_MS;
     },
     stop: async () => {
       isStopped = true;
@@ -51,16 +56,18 @@ function startLoad(cluster: LocalCluster) {
   };
 }
 
-async function loseEveryDisk(t: Test, store: Store): Promise<void> {
+/** Kills leaders and interrupts the archive under load, then deletes all nodes' data and restores the cluster. */
+export async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   // The log is so short that an outage outlasts it.
   const env = { ...store.env, LOG_ENTRIES_MAX: "200" };
   const { cluster, dataDir, ports } = await realClusterIn(t, { env, nodesMax: 3 });
-  const archiveAt = async (id: number) => (await getJson<Cluster>(`${cluster.rest(id)}/api/v1/cluster`)).archive;
+  const lagSeconds = async () =>
+    (await getJson<Cluster>(`${cluster.rest(await agreedLeader(cluster))}/api/v1/cluster`)).archive?.lag_seconds;
   const killLeader = async () => {
     const leader = await agreedLeader(cluster);
     await cluster.kill(leader);
     await load.more(200);
-    await cluster.restart(leader);
+    await load.slowlyDuring(cluster.restart(leader));
   };
   const load = startLoad(cluster);
   t.teardown(() => load.stop());
@@ -70,10 +77,10 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   const recover = await store.fail();
   await killLeader();
   await load.more(3000);
-  await until(async () => ((await archiveAt(await agreedLeader(cluster)))?.lag_seconds ?? 0) > 3);
+  await load.slowlyDuring(until(async () => ((await lagSeconds()) ?? 0) > 3));
   t.pass("draws continue during the outage, and the archive's lag is reported");
   await recover();
-  await until(async () => ((await archiveAt(await agreedLeader(cluster)))?.lag_seconds ?? 9) < 1);
+  await until(async () => ((await lagSeconds()) ?? 9) < 1);
   await killLeader();
   await load.more(1500);
 
@@ -114,38 +121,3 @@ async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   await until(async () => (await shown()).cluster_id === id);
   t.pass("the restored cluster writes to the archive");
 }
-
-t.test(
-  "when all disks are lost, restoring from a folder archive loses at most two seconds of data and repeats no number",
-  async (t) => {
-    const root = temporaryFolder(t);
-    const [folder, away] = [join(root, "archive"), join(root, "unmounted")];
-    await mkdir(folder);
-    await loseEveryDisk(t, {
-      env: { BACKUP_TO: folder },
-      fail: () => rename(folder, away).then(() => () => rename(away, folder)),
-    });
-  },
-);
-
-t.test(
-  "a cluster can be restored from an S3 archive after all its disks are lost",
-  { skip: withoutSeaweed() },
-  async (t) => {
-    const { server, env } = await seaweed(t);
-    await t.test("S3 works as an archive target", async (t) => {
-      await checkTarget(t, await openTarget(parseArchive("BACKUP_TO", `s3://${BUCKET}/contract`, env)));
-      t.match(await folio(["restore", "s3://no-such-bucket", "--dry-run"], env), { code: 1, stderr: /can't be read/ });
-      const wrongKey = { ...env, AWS_SECRET_ACCESS_KEY: "wrong" };
-      t.match(await folio(["restore", `s3://${BUCKET}`, "--dry-run"], wrongKey), { code: 1, stderr: /signature/ });
-    });
-    await loseEveryDisk(t, {
-      env: { ...env, BACKUP_TO: `s3://${BUCKET}/folio` },
-      // A store that hangs is harder than one that refuses connections.
-      fail: async () => {
-        server.signal("SIGSTOP");
-        return () => server.signal("SIGCONT");
-      },
-    });
-  },
-);
