@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { hasCommit, programOfVersion, RELEASED_LEVELS, readAt } from "../cluster/harness/earlier-version.js";
+import { hasCommit, programOfVersion, RELEASES, readAt } from "../cluster/harness/earlier-version.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { differences, objections, unlisted } from "../released/behaviour/differences.js";
 import { EVERYDAY, SUCCEEDS } from "../released/behaviour/everyday.js";
@@ -15,7 +15,7 @@ import type { Scenario } from "../released/behaviour/scenario.js";
 import { seededScenario } from "../released/behaviour/seeded.js";
 import { ROOT } from "../runner/files.js";
 
-const release = RELEASED_LEVELS.at(-1);
+const release = RELEASES.at(-1);
 if (release === undefined) throw new Error("releases.json is empty");
 const { commit, level } = release;
 const intended = INTENDED[commit] ?? [];

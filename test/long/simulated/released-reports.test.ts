@@ -1,10 +1,10 @@
 import t from "tap";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
-import { hasCommit, RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { hasCommit, RELEASED_LEVELS, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { loadRelease } from "../../released/logs/release.js";
 import { Replayer, readRecording, THIS_VERSION, type Version } from "../../released/logs/replay.js";
 
-const { commit = "", level = 0 } = RELEASED_LEVELS.at(-1) ?? {};
+const { commit = "", level = 0 } = RELEASES.at(-1) ?? {};
 const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
 
 /** The recorded logs start on 2020-12-31. */

@@ -5,7 +5,7 @@ import type { Cluster } from "../../../src/admin/responses.js";
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { commandOfVersion, RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { getJson, HOST, statusOf } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode } from "../../cluster/harness/restore.js";
 import { until } from "../../cluster/harness/wait.js";
@@ -50,7 +50,7 @@ async function archivedNode(t: Test) {
   };
 }
 
-for (const { commit, level } of RELEASED_LEVELS.filter(({ level }) => level >= ARCHIVE_LEVEL)) {
+for (const { commit, level } of RELEASES.filter(({ level }) => level >= ARCHIVE_LEVEL)) {
   const skip = skipWithout(commit);
 
   t.test(`an archive that ${commit} wrote can be restored and continued`, { skip }, async (t) => {

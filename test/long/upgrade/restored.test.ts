@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { commandOfVersion, RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { getJson, statusOf } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode, SAFETY_DISTANCE } from "../../cluster/harness/restore.js";
 import { until } from "../../cluster/harness/wait.js";
@@ -35,7 +35,7 @@ async function endSkipping(t: Test, cluster: LocalCluster): Promise<void> {
   t.has(await post(cluster, "next", { prefix: "NEWER" }), { counter: 1 }, "new sequences no longer skip");
 }
 
-for (const release of RELEASED_LEVELS.filter(({ level }) => level >= TENANTS.level)) {
+for (const release of RELEASES.filter(({ level }) => level >= TENANTS.level)) {
   const { commit, level } = release;
   t.test(
     `a cluster that ${commit} restored is upgraded node by node, and keeps its skips and its archive`,

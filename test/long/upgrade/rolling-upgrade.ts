@@ -7,7 +7,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import { publicSettingName, SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { commandOfVersion, RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { faultsOf } from "../../cluster/harness/load.js";
 import { getJson } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../../cluster/harness/wait.js";
@@ -17,11 +17,11 @@ import { createBills, readBills } from "./stored/bills.js";
 import { storedAt } from "./stored/levels.js";
 import type { Stored } from "./stored/stored.js";
 
-type Release = (typeof RELEASED_LEVELS)[number];
+type Release = (typeof RELEASES)[number];
 type Restart = ReleaseCluster["restart"];
 
 /** A version needn't have a new level, so this isn't always the last release. */
-const NEWEST_OF_LOWER_LEVEL = RELEASED_LEVELS.findLast(({ level }) => level < NEWEST_LEVEL);
+const NEWEST_OF_LOWER_LEVEL = RELEASES.findLast(({ level }) => level < NEWEST_LEVEL);
 
 /** Node 1 reports settings that the older members don't know. */
 async function sendDefinitionBack(t: Test, cluster: LocalCluster): Promise<void> {
