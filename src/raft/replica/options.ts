@@ -140,8 +140,8 @@ export const LIMITS = {
   snapshotPinMs: 60_000,
   /** The initial backoff after a failed transfer. */
   snapshotRetryMs: 500,
-  /** How often consecutive failures double the backoff. */
-  snapshotRetryDoublingsMax: 4,
+  /** How often consecutive failures double the backoff. It stays short, because a majority may be waiting for this node. */
+  snapshotRetryDoublingsMax: 2,
   /**
    * How long a lone founder listens before it creates a cluster: longer than a peer's longest reconnect backoff. A lone
    * voter with other nodes in PEERS or JOIN listens this long before it serves.

@@ -230,6 +230,28 @@ t.test("lost snapshot chunks only delay the transfer", async (t) => {
   t.equal(load.violation(), undefined);
 });
 
+t.test("a node that the majority needs retries its snapshot soon, however often it has failed", async (t) => {
+  const cluster = await readyCluster(3, SMALL);
+  const away = aFollower(cluster);
+  const others = cluster.nodes.filter((node) => node !== away);
+  const load = new Load(cluster);
+  await away.crash();
+  load.run(others, 300);
+  load.untilAnswered();
+  cluster.network.loses = () => true;
+  await away.start();
+  cluster.time.until(() => away.snapshots.length === 8, 60_000);
+  t.equal(fetched(away), 0);
+
+  cluster.network.loses = () => false;
+  const { leader } = cluster;
+  await others.find((node) => node !== leader)?.crash();
+  const answer = leader.propose("a draw that needs this node");
+  cluster.time.advance(3000);
+  t.equal(fetched(away), 1);
+  t.not(answer.result, undefined, "the cluster commits again");
+});
+
 t.test(
   "the leader retains a bounded number of log entries for a node that is catching up slowly after a snapshot",
   async (t) => {
