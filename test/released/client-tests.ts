@@ -2,7 +2,7 @@ import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import t, { type Test } from "tap";
-import { hasCommit, RELEASED_LEVELS, readAt } from "../cluster/harness/earlier-version.js";
+import { hasCommit, RELEASES, readAt } from "../cluster/harness/earlier-version.js";
 import { compiledOf, ROOT } from "../runner/files.js";
 
 // Runs the client tests of released versions against today's client and API. A change that breaks callers usually edits the
@@ -34,7 +34,8 @@ const ADDED_CALLS = [
 ];
 
 function adapted(source: string, commit: string): string {
-  const released = RELEASED_LEVELS.find((release) => release.commit === commit)?.level ?? 0;
+  const released = RELEASES.find((release) => release.commit === commit)?.level;
+  if (released === undefined) throw new Error(`releases.json doesn't list ${commit}`);
   const later = ADDED_CALLS.flatMap(({ level, calls }) => (level > released ? calls : []));
   const withoutLater = `$&.filter((name) => !${JSON.stringify(later)}.includes(name))`;
   return source
