@@ -22,7 +22,7 @@ jobs:
           # Tests run earlier versions, built from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # For SeaweedFS, actionlint and the other Node versions.
+      # For SeaweedFS, Helm, actionlint and the other Node versions.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
