@@ -43,7 +43,17 @@ const OUTDATED: readonly string[] = [
   "over REST, the error names a wrong port or scheme",
 ];
 
-const RELEASES = ["2bdd0ff4", "5ee0bec9", "9f6c8af1", "825b8bbd", "50aa01eb", "682ae825", "bbc889a5", "65fb1376"];
+const RELEASES = [
+  "f2b3fb2b",
+  "2bdd0ff4",
+  "5ee0bec9",
+  "9f6c8af1",
+  "825b8bbd",
+  "50aa01eb",
+  "682ae825",
+  "bbc889a5",
+  "65fb1376",
+];
 
 // Callers rely on what a release promised, so a behaviour that was edited or removed since then also runs in its released form.
 for (const commit of RELEASES.filter(hasCommit)) {
