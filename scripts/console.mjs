@@ -34,8 +34,9 @@ const noServerCode = {
 const onDemand = {
   name: "on demand",
   setup(bundler) {
-    bundler.onResolve({ filter: /^\.\/(findings|lists|plot|report-text|samples|zip)\.js$/ }, ({ path, kind }) =>
-      kind === "dynamic-import" ? { path, external: true } : undefined,
+    bundler.onResolve(
+      { filter: /^\.\/(findings|lists|plot|product-lists|report-text|samples|shop-views|zip)\.js$/ },
+      ({ path, kind }) => (kind === "dynamic-import" ? { path, external: true } : undefined),
     );
   },
 };
@@ -58,7 +59,6 @@ const pureRules = {
 const options = {
   plugins: [noServerCode, onDemand, pureRules],
   entryPoints: {
-    console: join(root, "src/console/main.tsx"),
     findings: join(root, "src/console/cluster/findings.ts"),
     lists: join(root, "src/console/import/lists.ts"),
     plot: join(root, "src/console/components/plot.ts"),
@@ -89,11 +89,44 @@ const options = {
   metafile: true,
 };
 
+/**
+ * Builds console.js, and the shop's pages as a bundle that it loads on demand. Both must use the same Preact and the
+ * same context, so the shop's bundle imports all other code from console.js, which exports it under its real names.
+ * esbuild's own splitting would spread the first page over two files, which may come from nodes of different versions.
+ */
+async function buildPages() {
+  const borrowed = new Set();
+  const fromConsole = {
+    name: "from the console",
+    setup(bundler) {
+      bundler.onResolve({ filter: /^(\.|preact)/ }, ({ path, resolveDir }) => {
+        const module = path.startsWith(".") ? join(resolveDir, path) : path;
+        if (module.startsWith(join(root, "src/shop", sep))) return undefined;
+        borrowed.add(module);
+        return { path: "./console.js", external: true };
+      });
+    },
+  };
+  const shop = await build({
+    ...options,
+    entryPoints: [join(root, "src/shop/console/shop-views.tsx")],
+    plugins: [noServerCode, onDemand, fromConsole],
+    inject: [],
+  });
+  const { entryPoints: _entryPoints, outdir: _outdir, ...shared } = options;
+  const exports = [...borrowed].sort().map((module) => `export * from ${JSON.stringify(module)};`);
+  const stdin = { contents: ['import "./src/console/main.tsx";', ...exports].join("\n"), resolveDir: root };
+  return [shop, await build({ ...shared, stdin, outfile: join(outdir, "console.js") })];
+}
+
 if (process.argv.length > 2) await build({ ...options, entryPoints: process.argv.slice(2), write: false });
 else {
   rmSync(outdir, { recursive: true, force: true });
-  const { metafile } = await build(options);
+  const results = [await build(options), ...(await buildPages())];
   cpSync(join(root, "src/console/index.html"), join(outdir, "index.html"));
   cpSync(join(root, "src/shop/console/store/store.html"), join(outdir, "store.html"));
-  writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));
+  writeFileSync(
+    join(outdir, "LICENSES.txt"),
+    collectLicences(results.flatMap(({ metafile }) => Object.keys(metafile.inputs))),
+  );
 }

@@ -130,16 +130,6 @@ export function App({ connection }: { readonly connection: Connection }) {
   // `listed` is the chosen tenant, or else the first one. If there is any, the header shows the tenant switcher.
   const { value: listed, reload: reloadTenant } = useTenant(connection, access.tenant, cluster?.caller.principal);
   const isSuspended = listed?.tenant === access.tenant && listed.suspended;
-  const shared: Shared = {
-    ...access,
-    connection,
-    cluster,
-    clusterEvents,
-    isSuspended,
-    reloadTenant,
-    withKey,
-    showToast,
-  };
   const [current = "sequences", item] = address.path;
   useEffect(() => {
     const title = PAGES.find(({ name }) => name === current)?.title;
@@ -153,6 +143,17 @@ export function App({ connection }: { readonly connection: Connection }) {
       (isServed === undefined || (cluster !== undefined && isServed(cluster))) &&
       (isOffered === undefined || (isKnown && isOffered(access))),
   );
+  const shared: Shared = {
+    ...access,
+    connection,
+    cluster,
+    clusterEvents,
+    pages: served,
+    isSuspended,
+    reloadTenant,
+    withKey,
+    showToast,
+  };
   // Keep the current link in view. On a phone the navigation is wider than the screen, and grows once the served pages
   // are known.
   useEffect(() => {

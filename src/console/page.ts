@@ -1,5 +1,5 @@
 import type { ComponentChild } from "preact";
-import type { Cluster } from "../api-calls/responses.js";
+import type { Cluster, FoundNumbers } from "../api-calls/responses.js";
 import type { Access } from "./access.js";
 import type { Address } from "./router.js";
 
@@ -13,6 +13,8 @@ export interface Page {
   /** Whether to show the page for this API key and tenant. Defaults to always. */
   readonly isOffered?: (access: Access) => boolean;
   readonly view: (address: Address) => ComponentChild;
+  /** What the page adds to a number that a search found, such as a link to its document. */
+  readonly numberNote?: (found: FoundNumbers["numbers"][number]) => ComponentChild;
 }
 
 /** Saves a file by clicking a temporary download link, the only way that all browsers support. */

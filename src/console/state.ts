@@ -5,6 +5,7 @@ import { readToday, type Today } from "../api-calls/today.js";
 import type { Access } from "./access.js";
 import type { Connection, Download } from "./api/connection.js";
 import { count } from "./format.js";
+import type { Page } from "./page.js";
 
 export interface ClusterEvent {
   readonly key: number;
@@ -19,6 +20,8 @@ export interface Shared extends Access {
   readonly cluster: Cluster | undefined;
   /** What happened to the nodes since the console was opened, newest first. */
   readonly clusterEvents: readonly ClusterEvent[];
+  /** The pages in the navigation. */
+  readonly pages: readonly Page[];
   /** The chosen tenant is suspended. */
   readonly isSuspended: boolean;
   readonly reloadTenant: () => void;

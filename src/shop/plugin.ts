@@ -46,6 +46,7 @@ async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>)
           shopRoutes({
             orders,
             stock,
+            currency: config.orders.currency,
             rejectsUnknownFields: config.rejectsUnknownFields,
             directory: await userDirectoryOf(config.orders),
           }),

@@ -48,6 +48,7 @@ const response = Type.Object({
   }),
   serves_orders: Type.Boolean({ description: "Whether this node serves the users and orders APIs" }),
   users_elsewhere: Type.Boolean({ description: "Whether users are stored in a separate service" }),
+  orders_currency: Type.Optional(Type.String({ description: "ORDERS_CURRENCY, if it is set" })),
   serves_demos: Type.Boolean({ description: "Whether DEMO_ENABLED is set" }),
   caller: Type.Object(
     { principal: Type.String(), is_administrator: Type.Boolean() },

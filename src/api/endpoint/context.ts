@@ -53,7 +53,7 @@ export interface NodeServices {
   /** Lists what is wrong with the node's keys, identity provider and certificates. */
   readonly accessProblems?: (() => readonly AccessProblem[]) | undefined;
   /** Flags for GET /cluster, by which the console chooses its pages. */
-  readonly features: Readonly<Record<string, boolean>>;
+  readonly features: Readonly<Record<string, boolean | string>>;
 }
 
 export function createDependencies(backend: Backend, signer: CheckpointSigner): EndpointDependencies {

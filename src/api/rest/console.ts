@@ -7,7 +7,16 @@ import { memberOrigins, type Scheme } from "./hooks/cors.js";
 /** The build output of src/console. */
 const FILES = [
   { path: "", file: "index.html", type: "text/html; charset=utf-8" },
-  ...["console.js", "findings.js", "lists.js", "plot.js", "report-text.js", "samples.js", "zip.js"].map((file) => ({
+  ...[
+    "console.js",
+    "findings.js",
+    "lists.js",
+    "plot.js",
+    "report-text.js",
+    "samples.js",
+    "shop-views.js",
+    "zip.js",
+  ].map((file) => ({
     path: file,
     file,
     type: "text/javascript; charset=utf-8",

@@ -37,8 +37,8 @@ export interface DemoOptions {
 export interface PluginRoutes {
   /** For OpenAPI. */
   readonly tags: readonly { readonly name: string; readonly description: string }[];
-  /** Flags for GET /cluster, by which the console chooses its pages. */
-  readonly features: Readonly<Record<string, boolean>>;
+  /** Fields for GET /cluster, by which the console chooses and sets up its pages. */
+  readonly features: Readonly<Record<string, boolean | string>>;
   /** @param scope its hooks and handlers don't affect other routes */
   register(scope: RestApp, reporting: Pick<RestOptions, "logger" | "crash">): void;
 }

@@ -172,8 +172,14 @@ function withLabels(message: string): string {
   });
 }
 
+interface ListFileProps {
+  readonly onFiles: (files: readonly File[]) => void;
+  /** The list can't be spread over several files. */
+  readonly isSingle?: boolean;
+}
+
 /** A file input that also accepts dropped files. */
-function ListFile({ onFiles }: { readonly onFiles: (files: readonly File[]) => void }) {
+export function ListFile({ onFiles, isSingle = false }: ListFileProps) {
   const [isOver, setOver] = useState(false);
   const take = (files: FileList | null | undefined): void => {
     if (files && files.length > 0) onFiles([...files]);
@@ -190,10 +196,10 @@ function ListFile({ onFiles }: { readonly onFiles: (files: readonly File[]) => v
   };
   return (
     <label class={`drop ${isOver ? "over" : ""}`} onDragOver={over} onDragLeave={() => setOver(false)} onDrop={drop}>
-      Drop a list here, or choose its files (CSV, Excel)
+      Drop a list here, or choose its {isSingle ? "file" : "files"} (CSV, Excel)
       <input
         type="file"
-        multiple
+        multiple={!isSingle}
         accept=".csv,.txt,.tsv,.xlsx,.ndjson,.json"
         onChange={(event) => take(event.currentTarget.files)}
       />

@@ -283,6 +283,7 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
             {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
             {found.closed && ` Its period is closed${found.closed === "hard" ? " permanently" : ""}.`}
           </p>
+          {shared.pages.map((page) => page.numberNote?.(found))}
           {/* Nodes of 0.10.0 send no explanations. */}
           <Records
             records={[...changesOf(found), ...(found.explanations ?? [])].sort((a, b) => a.time.localeCompare(b.time))}

@@ -221,7 +221,7 @@ function renamedColumns(names: readonly string[], header: readonly string[], ind
 }
 
 /** Finds a column by its name or position (3, or C). @throws NoNumbers that lists the columns */
-export function findColumn({ names }: Table, name: string): number {
+export function findColumn({ names }: Pick<Table, "names">, name: string): number {
   const exact = names.indexOf(name);
   const index =
     exact === -1 ? names.findIndex((candidate) => candidate !== "" && plainName(candidate) === plainName(name)) : exact;

@@ -18,6 +18,8 @@ import { reportIgnoredFields, type UnknownFieldOptions } from "./wire/unknown-fi
 export interface ShopDependencies extends UnknownFieldOptions {
   readonly orders: OrdersPort;
   readonly stock: StockPort;
+  /** The currency of the prices in stock, if one is configured. */
+  readonly currency?: string;
   /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
 }
@@ -29,7 +31,11 @@ export function shopRoutes(parts: ShopDependencies): PluginRoutes {
       { name: "users", description: "The customers who place orders" },
       { name: "orders", description: "Orders, with their invoice numbers and stock changes" },
     ],
-    features: { serves_orders: true, users_elsewhere: parts.directory !== undefined },
+    features: {
+      serves_orders: true,
+      users_elsewhere: parts.directory !== undefined,
+      ...(parts.currency && { orders_currency: parts.currency }),
+    },
     register: (scope, { logger, crash }) => register(scope, { ...parts, logger, crash }),
   };
 }

@@ -1,9 +1,8 @@
+import { LoadState } from "../../console/components/feedback.js";
 import type { Page } from "../../console/page.js";
-import { CartPage } from "./pages/cart.js";
-import { OrderPage } from "./pages/order.js";
-import { OrdersPage } from "./pages/orders.js";
-import { StockPage } from "./pages/stock.js";
-import { UsersPage } from "./pages/users.js";
+import type { Address } from "../../console/router.js";
+import { useLoaded } from "../../console/state.js";
+import { OrderLinks } from "./parts/order-links.js";
 import "./orders.css";
 
 /** Whether the node has the shop's routes turned on (ORDERS_ENABLED). */
@@ -11,20 +10,26 @@ const isServed: Page["isServed"] = (cluster) => cluster.serves_orders;
 /** Shop data belongs to no tenant, so these pages are hidden while a tenant is selected, and from tenants' keys. */
 const isOffered: Page["isOffered"] = ({ tenant, isTenantKey }) => tenant === "" && !isTenantKey;
 
-const orders: Page["view"] = ({ path: [, id], query }) => {
-  if (id === undefined) return <OrdersPage query={query} />;
-  return id === "new" ? <CartPage /> : <OrderPage key={id} id={id} />;
-};
+function OnDemand(address: Address) {
+  const views = useLoaded(() => import("./shop-views.js"), "shop");
+  return views.value === undefined ? <LoadState of={views} /> : <views.value.ShopView {...address} />;
+}
+
+const view: Page["view"] = (address) => <OnDemand {...address} />;
+
+/** Any caller can send this client id, so it only saves a lookup for numbers that are certainly not an order's. */
+const numberNote: Page["numberNote"] = (found) =>
+  found.client_id === "orders" && <OrderLinks number={found.full_number} />;
 
 export const SHOP_PAGES: readonly Page[] = [
-  { name: "orders", title: "Orders", isServed, isOffered, view: orders },
-  { name: "stock", title: "Stock", isServed, isOffered, view: ({ query }) => <StockPage query={query} /> },
+  { name: "orders", title: "Orders", isServed, isOffered, view, numberNote },
+  { name: "stock", title: "Stock", isServed, isOffered, view },
   {
     name: "users",
     title: "Customers",
     // Customers can't be listed here if an external user service stores them.
     isServed: (cluster) => isServed(cluster) && !cluster.users_elsewhere,
     isOffered,
-    view: ({ query }) => <UsersPage query={query} />,
+    view,
   },
 ];

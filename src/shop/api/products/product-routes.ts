@@ -20,6 +20,7 @@ import { RESPONSES } from "../orders/responses.js";
 import { accepted } from "../wire/errors.js";
 import { described, noQuery, stockAuthorOf } from "../wire/field-schemas.js";
 import { numberedPage, pageQuery, windowOf } from "../wire/paging.js";
+import { searchProducts } from "./search.js";
 
 /** The request schema of one product field. A "detail" is an optional field, such as the supplier. */
 function schemaOf({ kind, lengthMax = 200, purpose, isDetail }: ProductField): TSchema {
@@ -49,6 +50,9 @@ const newProduct = withUnknownFields(
 
 const listQuery = {
   ...pageQuery,
+  search: Type.Optional(
+    described(Type.String({ maxLength: 200 }), "at most 200 characters: words from the product's id or name"),
+  ),
   cursor: Type.Optional(
     described(
       Type.String({ pattern: "^after-[\\w-]{1,1200}$" }),
@@ -106,13 +110,14 @@ export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
       query: Type.Object(listQuery),
       responses: RESPONSES.products,
       handler: async ({ query }) => {
-        const { cursor, ...page } = query;
+        const { cursor, search, ...page } = query;
         // Called only for its error: `windowOf` rejects a request with both a cursor and a page number.
         if (cursor !== undefined && page.page !== undefined) windowOf(query);
         const { offset, limit } = windowOf(page);
         // A cursor is "after-" (six characters), and the last product's id in base64url.
         const behind = cursor === undefined ? undefined : Buffer.from(cursor.slice(6), "base64url").toString();
-        const { products, total } = await stock.products({ offset, limit: limit + 1, behind });
+        const window = { offset, limit: limit + 1, behind };
+        const { products, total } = await (search ? searchProducts(stock, search, window) : stock.products(window));
         const last = products[limit - 1];
         const next =
           products.length > limit && last !== undefined

@@ -1,6 +1,7 @@
 import { uncreditedLines } from "../credits.js";
 import { CANCELLED, hasShipped, ORDER_STATUSES } from "../orders.js";
 import { type IdPage, type OrderFilter, PageCollector, type UserFilter, type Window } from "../pages.js";
+import { searchText } from "../search-text.js";
 import type { Order, User } from "../state.js";
 
 const ALL_STATUSES: readonly string[] = ORDER_STATUSES;
@@ -165,7 +166,7 @@ export class UserList {
   /** Adds or updates a user. */
   put({ id, name, email, active, deleted }: User): void {
     // The line break keeps a search from matching across name and address.
-    this.#users[id] = { text: plain(`${name}\n${email}`), active, deleted };
+    this.#users[id] = { text: searchText(`${name}\n${email}`), active, deleted };
   }
 
   /** Adds a user from a scan, unless `put` has stored a newer state meanwhile. */
@@ -178,7 +179,7 @@ export class UserList {
     window: Window,
     pause: () => Promise<void>,
   ): Promise<IdPage> {
-    const wanted = plain(search);
+    const wanted = searchText(search);
     const found = new PageCollector(window);
     for (let id = this.#users.length - 1; id > 0; id--) {
       if (id % USERS_PER_TURN === 0) await pause();
@@ -190,15 +191,6 @@ export class UserList {
     return found.page;
   }
 }
-
-/** Removes case and accents, so that Soren finds Søren. */
-function plain(text: string): string {
-  const letters = text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
-  return letters.replaceAll("ß", "ss").replace(/[łøđæœı]/g, (letter) => PLAIN_LETTERS[letter] ?? letter);
-}
-
-/** Letters that Unicode doesn't decompose into a base letter and an accent. */
-const PLAIN_LETTERS: Readonly<Record<string, string>> = { ł: "l", ø: "o", đ: "d", æ: "ae", œ: "oe", ı: "i" };
 
 const FIRST_CAPACITY = 1024;
 
