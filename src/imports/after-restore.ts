@@ -1,6 +1,6 @@
 import type { Api } from "../api-calls/calls.js";
 import { errorCause } from "../api-calls/errors.js";
-import { AN_EXPLANATION } from "./findings.js";
+import { AN_EXPLANATION } from "./reconciling/findings.js";
 import type { Tally } from "./tally.js";
 
 // Advice for `folio import` and `folio reconcile` when a restore has also lost other changes, such as an added range.

@@ -1,4 +1,5 @@
 import type { CounterRange } from "../api-calls/responses.js";
+import { propertiesOf } from "../lib/properties.js";
 import { formatCivilDate, parseCivilDate } from "../sequence/definition/civil-date.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import { lettersOf, templateOf } from "../sequence/definition/definition-template.js";
@@ -138,7 +139,7 @@ function exportedNumbers(
 
 function parseRanges(text: string): readonly CounterRange[] {
   const isRange = (one: unknown): one is CounterRange => {
-    const { first_counter: first, last_counter: last } = Object(one) as Partial<CounterRange>;
+    const { first_counter: first, last_counter: last } = propertiesOf(one);
     return Number.isSafeInteger(first) && Number.isSafeInteger(last);
   };
   try {

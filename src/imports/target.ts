@@ -8,8 +8,8 @@ import { readToday } from "../api-calls/today.js";
 import { describeDifference, isPlaceholder, plainId } from "../sequence/tenant-typos.js";
 import { tenantOf } from "../sequence/tenants.js";
 import { deletedWarning } from "./deleted.js";
-import { readDocumentUse } from "./issued-numbers.js";
 import type { ListedSequence } from "./read-files.js";
+import { readDocumentUse } from "./reconciling/issued-numbers.js";
 
 /** The sequence to import into. */
 export interface Target extends ListedSequence {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { connect } from "../../src/cli/base/connection.js";
 import { continuationAdvice } from "../../src/imports/deleted.js";
-import { readDocumentUse } from "../../src/imports/issued-numbers.js";
+import { readDocumentUse } from "../../src/imports/reconciling/issued-numbers.js";
 import { NOBODY, type NumberingWorld, reset, voided } from "../sequence/world.js";
 import { person } from "./harness/terminal-user.js";
 

@@ -5,12 +5,10 @@ import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { findLostRange, voidAdvice } from "../../imports/after-restore.js";
 import { continuationAdvice } from "../../imports/deleted.js";
-import type { Finding } from "../../imports/findings.js";
-import type { SeriesList } from "../../imports/group-by-series.js";
-import { readDocumentUse } from "../../imports/issued-numbers.js";
-import { type LostId, roundedIds } from "../../imports/lost-ids.js";
-import { findProblem, type ImportPlan, type ImportRun } from "../../imports/plan.js";
-import { planList } from "../../imports/plan-list.js";
+import type { SeriesList } from "../../imports/importing/group-by-series.js";
+import { type LostId, roundedIds } from "../../imports/importing/lost-ids.js";
+import { findProblem, type ImportPlan, type ImportRun } from "../../imports/importing/plan.js";
+import { planList } from "../../imports/importing/plan-list.js";
 import {
   correctionLines,
   correctionWarnings,
@@ -23,9 +21,11 @@ import {
   planLines,
   skippedLines,
   sourceLines,
-} from "../../imports/preview.js";
+} from "../../imports/importing/preview.js";
+import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
 import { fileNames, type JoinedList, type ReadOptions } from "../../imports/read-files.js";
-import { type Counts, dryRunImport, type Sender } from "../../imports/send.js";
+import type { Finding } from "../../imports/reconciling/findings.js";
+import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { type Tally, withLeftOut } from "../../imports/tally.js";
 import { creationLines, readSingleTarget, readTarget, type Target } from "../../imports/target.js";

@@ -2,12 +2,9 @@ import { parseDefinition, readFormats } from "../../api-calls/format-history.js"
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { findLostRange, voidAdvice } from "../../imports/after-restore.js";
-import { compareList, describeFinding, tabulated } from "../../imports/compare.js";
 import { restartWarnings } from "../../imports/deleted.js";
-import type { Finding } from "../../imports/findings.js";
-import type { Answer, Question } from "../../imports/number-lists/question.js";
-import { findProblem, seriesName } from "../../imports/plan.js";
-import { planList } from "../../imports/plan-list.js";
+import { findProblem, seriesName } from "../../imports/importing/plan.js";
+import { planList } from "../../imports/importing/plan-list.js";
 import {
   correctionLines,
   correctionWarnings,
@@ -17,7 +14,9 @@ import {
   planLines,
   skippedLines,
   sourceLines,
-} from "../../imports/preview.js";
+} from "../../imports/importing/preview.js";
+import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
+import type { Answer, Question } from "../../imports/number-lists/question.js";
 import {
   type JoinedList,
   type ListedSequence,
@@ -25,7 +24,8 @@ import {
   readListFiles,
   withDocumentColumns,
 } from "../../imports/read-files.js";
-import { type Counts, dryRunImport, type Sender } from "../../imports/send.js";
+import { compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
+import type { Finding } from "../../imports/reconciling/findings.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { withLeftOut } from "../../imports/tally.js";
 import { checkNewSequence, readSingleTarget } from "../../imports/target.js";

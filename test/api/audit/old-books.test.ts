@@ -4,9 +4,9 @@ import { type Book, BOOK as prefix, writeBook } from "../../../bench/endurance/b
 import { readFormats } from "../../../src/api-calls/format-history.js";
 import { collect, items } from "../../../src/api-calls/pages.js";
 import { readUnsettled, SHOWN } from "../../../src/api-calls/unconfirmed.js";
-import { addIssuedNumbers } from "../../../src/imports/issued-numbers.js";
-import { Reconciliation } from "../../../src/imports/reconcile.js";
-import { openTrail } from "../../../src/imports/trail.js";
+import { addIssuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
+import { Reconciliation } from "../../../src/imports/reconciling/reconcile.js";
+import { openTrail } from "../../../src/imports/reconciling/trail.js";
 import { sealText } from "../../../src/sequence/checkpoint-text.js";
 import { RestDriver } from "../../sequence/model/rest.js";
 import { batch, confirm, DAY_MS, draw, NOWHERE, NumberingWorld, release, voided } from "../../sequence/world.js";

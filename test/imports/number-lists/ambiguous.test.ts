@@ -1,7 +1,7 @@
 import t from "tap";
+import { planImport } from "../../../src/imports/importing/plan.js";
+import { sourceLines } from "../../../src/imports/importing/preview.js";
 import { ListQuestion, withAnswer } from "../../../src/imports/number-lists/question.js";
-import { planImport } from "../../../src/imports/plan.js";
-import { sourceLines } from "../../../src/imports/preview.js";
 import { type ReadOptions, readListFiles } from "../../../src/imports/read-files.js";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
 

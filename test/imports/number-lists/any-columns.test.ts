@@ -1,8 +1,8 @@
 import { deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { planImport } from "../../../src/imports/importing/plan.js";
 import { type Answer, ListQuestion, withAnswer } from "../../../src/imports/number-lists/question.js";
-import { planImport } from "../../../src/imports/plan.js";
 import { type ReadOptions, readListFiles } from "../../../src/imports/read-files.js";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
 

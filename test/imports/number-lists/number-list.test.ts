@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import t from "tap";
-import { groupBySeries } from "../../../src/imports/group-by-series.js";
+import { groupBySeries } from "../../../src/imports/importing/group-by-series.js";
 import type { ListOptions } from "../../../src/imports/number-lists/number-list.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { stopClock } from "../../support/clock.js";

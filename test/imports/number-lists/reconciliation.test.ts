@@ -1,8 +1,8 @@
 import t from "tap";
-import type { Issue } from "../../../src/imports/findings.js";
 import { createPlacer } from "../../../src/imports/match-numbers.js";
 import { readNumberList } from "../../../src/imports/number-lists/number-list.js";
-import { Reconciliation } from "../../../src/imports/reconcile.js";
+import type { Issue } from "../../../src/imports/reconciling/findings.js";
+import { Reconciliation } from "../../../src/imports/reconciling/reconcile.js";
 import { civilFromDays } from "../../../src/sequence/definition/civil-date.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { placeReader } from "../../../src/sequence/draws/locate-number.js";

@@ -1,8 +1,8 @@
 import type { Api } from "../../../src/api-calls/calls.js";
 import { readFormats } from "../../../src/api-calls/format-history.js";
-import type { Finding } from "../../../src/imports/findings.js";
-import { addIssuedNumbers } from "../../../src/imports/issued-numbers.js";
-import { Reconciliation } from "../../../src/imports/reconcile.js";
+import type { Finding } from "../../../src/imports/reconciling/findings.js";
+import { addIssuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
+import { Reconciliation } from "../../../src/imports/reconciling/reconcile.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { beyond, readReaches } from "../../../src/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";

@@ -399,7 +399,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
-    patches: [{ file: "src/imports/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
+    patches: [{ file: "src/imports/reconciling/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
   },
   // Only the lives of restore-lives.ts find these.
   mutant(

@@ -1,6 +1,6 @@
-import type { ScopeValues } from "../sequence/definition/template/template.js";
-import type { Respelling } from "./id-spellings.js";
-import type { Line } from "./spreadsheet/rows.js";
+import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import type { Respelling } from "../id-spellings.js";
+import type { Line } from "../spreadsheet/rows.js";
 
 // The input and output types of a reconciliation, which compares another system's list with the numbers that Folio
 // issued.

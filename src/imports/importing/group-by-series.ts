@@ -1,9 +1,9 @@
-import { type GrantedRanges, grantedParts, NO_RANGES, ungrantedParts } from "../sequence/definition/ranges.js";
-import { foldedDocument } from "../sequence/state/normalize.js";
-import type { NumberRange } from "../sequence/state/series.js";
-import type { PlacedNumber } from "./match-numbers.js";
-import { isEnding } from "./number-lists/folio-export.js";
-import type { Line } from "./spreadsheet/rows.js";
+import { type GrantedRanges, grantedParts, NO_RANGES, ungrantedParts } from "../../sequence/definition/ranges.js";
+import { foldedDocument } from "../../sequence/state/normalize.js";
+import type { NumberRange } from "../../sequence/state/series.js";
+import type { PlacedNumber } from "../match-numbers.js";
+import { isEnding } from "../number-lists/folio-export.js";
+import type { Line } from "../spreadsheet/rows.js";
 
 /** A list's numbers in one series. */
 export interface SeriesList {

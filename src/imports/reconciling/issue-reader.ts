@@ -1,7 +1,7 @@
-import type { Definition } from "../sequence/definition/definition.js";
-import { type NumberPlace, placeReader } from "../sequence/draws/locate-number.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { type NumberPlace, placeReader } from "../../sequence/draws/locate-number.js";
+import { rendererAt } from "../match-numbers.js";
 import type { Issue } from "./findings.js";
-import { rendererAt } from "./match-numbers.js";
 
 /** Reads and writes issued numbers in whichever of the sequence's formats they have. */
 export class IssueReader {

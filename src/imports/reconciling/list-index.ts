@@ -1,15 +1,15 @@
-import type { Definition } from "../sequence/definition/definition.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { createPlacer, hasNumber, misfitKind } from "../match-numbers.js";
+import { numberTest } from "../number-lists/cell-text.js";
+import type { DateReading } from "../number-lists/date-column.js";
+import { isEnding } from "../number-lists/folio-export.js";
+import type { ListedNumber, NumberList } from "../number-lists/number-list.js";
+import { ListError } from "../spreadsheet/errors.js";
+import { type Line, ROWS_MAX } from "../spreadsheet/rows.js";
+import { type Lacking, type Reason, Tally } from "../tally.js";
 import type { Coverage } from "./coverage.js";
 import type { Dating, Ended, Finding } from "./findings.js";
 import { type Agreement, addDocument, type Documented, type EachRow } from "./listed-documents.js";
-import { createPlacer, hasNumber, misfitKind } from "./match-numbers.js";
-import { numberTest } from "./number-lists/cell-text.js";
-import type { DateReading } from "./number-lists/date-column.js";
-import { isEnding } from "./number-lists/folio-export.js";
-import type { ListedNumber, NumberList } from "./number-lists/number-list.js";
-import { ListError } from "./spreadsheet/errors.js";
-import { type Line, ROWS_MAX } from "./spreadsheet/rows.js";
-import { type Lacking, type Reason, Tally } from "./tally.js";
 
 export interface IndexOptions {
   /** Leaves out numbers that the sequence would never write. */

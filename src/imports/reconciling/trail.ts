@@ -1,6 +1,6 @@
-import type { Api } from "../api-calls/calls.js";
-import { items, PAGE } from "../api-calls/pages.js";
-import type { AuditEntry } from "../api-calls/responses.js";
+import type { Api } from "../../api-calls/calls.js";
+import { items, PAGE } from "../../api-calls/pages.js";
+import type { AuditEntry } from "../../api-calls/responses.js";
 
 const KINDS = ["drawn", "takenOver", "reserved", "confirmed", "dateCorrected"] as const;
 /** At about 600 bytes each. */

@@ -1,5 +1,6 @@
 // Finds the columns of a list that hold Folio's document ids.
 
+import type { SpareColumn, TableSource } from "../number-lists/number-list.js";
 import { scoreColumns, type TableScores } from "./column-scores.js";
 import {
   addDocument,
@@ -9,7 +10,6 @@ import {
   isIssuedForDocument,
   type Origin,
 } from "./listed-documents.js";
-import type { SpareColumn, TableSource } from "./number-lists/number-list.js";
 
 /** A column that replaces a sheet's main one for its imported numbers, or for its drawn ones. */
 export interface SecondColumn {

@@ -1,25 +1,25 @@
-import type { Api } from "../api-calls/calls.js";
-import { CommandFailure } from "../api-calls/errors.js";
-import { exitCode } from "../api-calls/exit-code.js";
-import { type Days, daysOfPeriod } from "../sequence/definition/closed-periods.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { findLostRange } from "./after-restore.js";
-import { describeOmissions } from "./coverage.js";
-import { dateAdvice } from "./date-advice.js";
-import { FINDING_TEXTS, type Finding } from "./findings.js";
-import type { Respelling } from "./id-spellings.js";
-import { addIssuedNumbers } from "./issued-numbers.js";
-import { documentNotes, secondNumberAdvice } from "./preview.js";
+import type { Api } from "../../api-calls/calls.js";
+import { CommandFailure } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
+import { type Days, daysOfPeriod } from "../../sequence/definition/closed-periods.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { findLostRange } from "../after-restore.js";
+import type { Respelling } from "../id-spellings.js";
+import { documentNotes, secondNumberAdvice } from "../importing/preview.js";
 import {
   hasDocumentIds,
   type JoinedList,
   type ListedSequence,
   lackingReasons,
   type ReadOptions,
-} from "./read-files.js";
+} from "../read-files.js";
+import { withLeftOut } from "../tally.js";
+import { readUnfinished, unfinishedLines } from "../unfinished.js";
+import { describeOmissions } from "./coverage.js";
+import { dateAdvice } from "./date-advice.js";
+import { FINDING_TEXTS, type Finding } from "./findings.js";
+import { addIssuedNumbers } from "./issued-numbers.js";
 import { Reconciliation } from "./reconcile.js";
-import { withLeftOut } from "./tally.js";
-import { readUnfinished, unfinishedLines } from "./unfinished.js";
 
 /** The field names match the command-line options. */
 export interface CompareOptions extends ReadOptions {

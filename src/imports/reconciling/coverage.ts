@@ -1,7 +1,7 @@
-import { type Days, dayText } from "../sequence/definition/closed-periods.js";
-import type { NumberPlace } from "../sequence/draws/locate-number.js";
-import { seriesName } from "./plan.js";
-import { abridge } from "./spreadsheet/rows.js";
+import { type Days, dayText } from "../../sequence/definition/closed-periods.js";
+import type { NumberPlace } from "../../sequence/draws/locate-number.js";
+import { seriesName } from "../importing/plan.js";
+import { abridge } from "../spreadsheet/rows.js";
 
 type Series = Pick<NumberPlace, "period" | "scopeKey">;
 

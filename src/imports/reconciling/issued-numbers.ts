@@ -1,17 +1,17 @@
-import { readGaps, trailOf } from "../api-calls/audit-reader.js";
-import type { Api } from "../api-calls/calls.js";
-import { FORBIDDEN, unless } from "../api-calls/errors.js";
-import { localDayReader } from "../api-calls/local-day.js";
-import { first, items, pages } from "../api-calls/pages.js";
-import type { AuditEntry, Gap } from "../api-calls/responses.js";
-import { compareMessageIds } from "../sequence/report/records.js";
+import { readGaps, trailOf } from "../../api-calls/audit-reader.js";
+import type { Api } from "../../api-calls/calls.js";
+import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { localDayReader } from "../../api-calls/local-day.js";
+import { first, items, pages } from "../../api-calls/pages.js";
+import type { AuditEntry, Gap } from "../../api-calls/responses.js";
+import { compareMessageIds } from "../../sequence/report/records.js";
+import type { ImportPlan } from "../importing/plan.js";
+import type { DocumentUse, JoinedList, ListedSequence } from "../read-files.js";
+import { readUnfinished } from "../unfinished.js";
 import type { Ended, Finding, Issue } from "./findings.js";
 import { slotId } from "./later-events.js";
-import type { ImportPlan } from "./plan.js";
-import type { DocumentUse, JoinedList, ListedSequence } from "./read-files.js";
 import { Reconciliation } from "./reconcile.js";
 import { openTrail, type Trail } from "./trail.js";
-import { readUnfinished } from "./unfinished.js";
 
 /**
  * Finds out whether the sequence's callers send document ids. If they do, the list reader asks the user about columns

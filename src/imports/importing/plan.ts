@@ -1,14 +1,14 @@
-import type { Definition } from "../sequence/definition/definition.js";
-import { isSameScope } from "../sequence/definition/template/template.js";
-import { foldedDocument } from "../sequence/state/normalize.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { isSameScope } from "../../sequence/definition/template/template.js";
+import { foldedDocument } from "../../sequence/state/normalize.js";
+import { type Misfit, type PlacedNumber, type Placing, placeNumbers } from "../match-numbers.js";
+import { plainName } from "../number-lists/column-names.js";
+import { isEnding } from "../number-lists/folio-export.js";
+import type { NumberList } from "../number-lists/number-list.js";
+import { abridge, type Line } from "../spreadsheet/rows.js";
+import { type Lacking, Tally } from "../tally.js";
 import { groupBySeries, type SeriesList } from "./group-by-series.js";
-import { type Misfit, type PlacedNumber, type Placing, placeNumbers } from "./match-numbers.js";
 import { type Calendar, isOutsidePeriod, withSubstituteDates } from "./nearest-day.js";
-import { plainName } from "./number-lists/column-names.js";
-import { isEnding } from "./number-lists/folio-export.js";
-import type { NumberList } from "./number-lists/number-list.js";
-import { abridge, type Line } from "./spreadsheet/rows.js";
-import { type Lacking, Tally } from "./tally.js";
 
 /** What importing a list would do, and what is wrong with it. */
 export interface ImportPlan {

@@ -1,19 +1,19 @@
-import type { Definition } from "../sequence/definition/definition.js";
-import { countUngranted } from "../sequence/definition/ranges.js";
-import { SUSPICIOUS_IDS, suspiciousId } from "../sequence/suspicious-ids.js";
-import type { Finding } from "./findings.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { countUngranted } from "../../sequence/definition/ranges.js";
+import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/suspicious-ids.js";
+import { isUnusualUuid } from "../id-spellings.js";
+import type { PlacedNumber } from "../match-numbers.js";
+import type { ListRole, NumberList, TableSource } from "../number-lists/number-list.js";
+import { documentColumns, type JoinedList } from "../read-files.js";
+import type { Finding } from "../reconciling/findings.js";
+import type { Reconciliation } from "../reconciling/reconcile.js";
+import { encodingHint } from "../spreadsheet/encoding.js";
+import { abridge } from "../spreadsheet/rows.js";
 import type { Repeated, SeriesList } from "./group-by-series.js";
-import { isUnusualUuid } from "./id-spellings.js";
 import { type LostId, roundedIds } from "./lost-ids.js";
-import type { PlacedNumber } from "./match-numbers.js";
 import { isOutsidePeriod } from "./nearest-day.js";
-import type { ListRole, NumberList, TableSource } from "./number-lists/number-list.js";
 import { type ImportPlan, seriesName } from "./plan.js";
-import { documentColumns, type JoinedList } from "./read-files.js";
-import type { Reconciliation } from "./reconcile.js";
 import type { Counts } from "./send.js";
-import { encodingHint } from "./spreadsheet/encoding.js";
-import { abridge } from "./spreadsheet/rows.js";
 
 /** The preview shows at most this many lines for each kind of remark. */
 const SHOWN_MAX = 10;

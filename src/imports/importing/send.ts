@@ -1,14 +1,14 @@
-import type { Api } from "../api-calls/calls.js";
-import { CommandFailure, errorCode, FORBIDDEN, unless } from "../api-calls/errors.js";
-import { exitCode } from "../api-calls/exit-code.js";
-import type { Body, Request } from "../api-calls/responses.js";
-import type { Finding } from "./findings.js";
-import { findCorrections } from "./issued-numbers.js";
+import type { Api } from "../../api-calls/calls.js";
+import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
+import type { Body, Request } from "../../api-calls/responses.js";
+import type { JoinedList } from "../read-files.js";
+import type { Finding } from "../reconciling/findings.js";
+import { findCorrections } from "../reconciling/issued-numbers.js";
+import type { Target } from "../target.js";
+import { readUnfinished, type UnfinishedImport } from "../unfinished.js";
 import { findLostIds } from "./lost-ids.js";
 import type { ImportPlan, ImportRun } from "./plan.js";
-import type { JoinedList } from "./read-files.js";
-import type { Target } from "./target.js";
-import { readUnfinished, type UnfinishedImport } from "./unfinished.js";
 
 /** The limit of POST /import. */
 const RUNS_PER_CALL = 1000;

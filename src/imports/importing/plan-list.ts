@@ -1,8 +1,8 @@
-import type { Api } from "../api-calls/calls.js";
-import { FORBIDDEN, unless } from "../api-calls/errors.js";
+import type { Api } from "../../api-calls/calls.js";
+import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { hasDocumentIds, type JoinedList, lackingReasons, type ReadOptions } from "../read-files.js";
+import type { Target } from "../target.js";
 import { planImport } from "./plan.js";
-import { hasDocumentIds, type JoinedList, lackingReasons, type ReadOptions } from "./read-files.js";
-import type { Target } from "./target.js";
 
 /** Plans an import, and asks the cluster for what the plan depends on. @throws ListError */
 export async function planList(client: Api, target: Target, list: JoinedList, options: ReadOptions) {

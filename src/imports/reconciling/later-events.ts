@@ -1,4 +1,4 @@
-import { compareMessageIds } from "../sequence/report/records.js";
+import { compareMessageIds } from "../../sequence/report/records.js";
 import type { Dating, Ended, Issue } from "./findings.js";
 
 /** What happened to numbers after they were issued: releases, voids, reuses and corrected dates. */

@@ -1,12 +1,12 @@
-import type { Api } from "../api-calls/calls.js";
-import { FORBIDDEN, unless } from "../api-calls/errors.js";
-import { items } from "../api-calls/pages.js";
-import type { AuditEntry } from "../api-calls/responses.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { rendererAt } from "./match-numbers.js";
-import { withoutNull } from "./number-lists/cell-text.js";
+import type { Api } from "../../api-calls/calls.js";
+import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { items } from "../../api-calls/pages.js";
+import type { AuditEntry } from "../../api-calls/responses.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { rendererAt } from "../match-numbers.js";
+import { withoutNull } from "../number-lists/cell-text.js";
+import { isRoundingOf } from "../spreadsheet/long-digits.js";
 import type { ImportPlan } from "./plan.js";
-import { isRoundingOf } from "./spreadsheet/long-digits.js";
 
 /** A listed id that an earlier import of its number left out or rounded. An import can't add or correct it later. */
 export interface LostId {

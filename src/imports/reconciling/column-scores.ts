@@ -1,5 +1,7 @@
 // Measures how well each column of a list matches Folio's document ids.
 
+import { isNumberLabel, namesOtherFigure, roleOfName } from "../number-lists/column-names.js";
+import type { SpareColumn, TableSource } from "../number-lists/number-list.js";
 import {
   agreement,
   comparedForm,
@@ -9,8 +11,6 @@ import {
   type Origin,
   UNIQUE_LENGTH,
 } from "./listed-documents.js";
-import { isNumberLabel, namesOtherFigure, roleOfName } from "./number-lists/column-names.js";
-import type { SpareColumn, TableSource } from "./number-lists/number-list.js";
 
 /**
  * To save time, once a column has gone this many numbers without a match, only every SAMPLE_STEP-th cell is compared,

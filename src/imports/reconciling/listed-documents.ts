@@ -1,9 +1,9 @@
 // Compares the document ids in a list with those in Folio.
 
-import { foldedDocument } from "../sequence/state/normalize.js";
-import { type Respelling, respelling } from "./id-spellings.js";
-import { normalizeText } from "./match-numbers.js";
-import type { ListedNumber } from "./number-lists/number-list.js";
+import { foldedDocument } from "../../sequence/state/normalize.js";
+import { type Respelling, respelling } from "../id-spellings.js";
+import { normalizeText } from "../match-numbers.js";
+import type { ListedNumber } from "../number-lists/number-list.js";
 
 /** The document ids of one number, in the list and in Folio. */
 export interface Documented {

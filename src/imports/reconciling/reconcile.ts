@@ -1,5 +1,7 @@
-import type { Days } from "../sequence/definition/closed-periods.js";
-import type { Definition } from "../sequence/definition/definition.js";
+import type { Days } from "../../sequence/definition/closed-periods.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import type { NumberList, SpareColumn, TableSource } from "../number-lists/number-list.js";
+import type { Reason, Tally } from "../tally.js";
 import { AbsentNumbers, listedFindings, toFinding } from "./collect-findings.js";
 import { Coverage, type Omission } from "./coverage.js";
 import { type DocumentColumns, recogniseDocuments, type SecondColumn } from "./document-columns.js";
@@ -8,8 +10,6 @@ import { deriveStep, IssueReader } from "./issue-reader.js";
 import { endedAt, isLater, LaterEvents } from "./later-events.js";
 import { type IndexOptions, type Listed, ListIndex } from "./list-index.js";
 import { type Agreement, agreement, comparedForm, isIssuedForDocument, longIdsOf } from "./listed-documents.js";
-import type { NumberList, SpareColumn, TableSource } from "./number-lists/number-list.js";
-import type { Reason, Tally } from "./tally.js";
 
 export interface ReconciliationOptions extends IndexOptions {
   /** Always compare the documents. Otherwise they are only compared if their column seems to hold Folio's. */

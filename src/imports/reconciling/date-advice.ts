@@ -1,20 +1,20 @@
-import { type Api, isUnsupported } from "../api-calls/calls.js";
-import { type Closing, closingOf } from "../api-calls/closings.js";
-import { FORBIDDEN, unless } from "../api-calls/errors.js";
-import type { Body } from "../api-calls/responses.js";
-import { readToday } from "../api-calls/today.js";
-import { shellWord } from "../lib/shell-word.js";
-import { daysFromCivil, parseCivilDate } from "../sequence/definition/civil-date.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { staysInPeriod } from "../sequence/definition/period.js";
-import { EMPTY_SCOPE, type ScopeValues } from "../sequence/definition/template/template.js";
-import { farDateRefusal, validityRefusal } from "../sequence/draws/select-series.js";
-import { scopeKeyOf } from "../sequence/state/series-identity.js";
+import { type Api, isUnsupported } from "../../api-calls/calls.js";
+import { type Closing, closingOf } from "../../api-calls/closings.js";
+import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import type { Body } from "../../api-calls/responses.js";
+import { readToday } from "../../api-calls/today.js";
+import { shellWord } from "../../lib/shell-word.js";
+import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
+import type { Definition } from "../../sequence/definition/definition.js";
+import { staysInPeriod } from "../../sequence/definition/period.js";
+import { EMPTY_SCOPE, type ScopeValues } from "../../sequence/definition/template/template.js";
+import { farDateRefusal, validityRefusal } from "../../sequence/draws/select-series.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import type { ListedSequence } from "../read-files.js";
+import { abridge } from "../spreadsheet/rows.js";
 import { AN_EXPLANATION, type Finding } from "./findings.js";
 import { findConfirmed } from "./issued-numbers.js";
-import type { ListedSequence } from "./read-files.js";
 import type { Reconciliation } from "./reconcile.js";
-import { abridge } from "./spreadsheet/rows.js";
 
 /** Each section of the advice shows at most this many numbers. */
 const SHOWN_MAX = 10;
