@@ -1,18 +1,27 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { BackupTarget } from "../../cli/base/backup-target.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { asCommandFailure } from "../../cli/base/file-errors.js";
 import { counter } from "../../cli/base/option-values.js";
-import { withFileName } from "../../cli/import/list-options.js";
+import { warn, withFileName } from "../../cli/import/list-options.js";
 import { addOutputOption, type OutputFormat, writeLine, writeListing } from "../../cli/output/output.js";
 import type { Column } from "../../cli/output/tables.js";
 import { readListFile } from "../../imports/spreadsheet/read-file.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { workbookOf } from "../../lib/xlsx-writer.js";
-import { changeOf, type ProductResponse } from "../domain/inventory/product-fields.js";
-import { type ListedProduct, readProductList } from "../lists/product-list.js";
+import { changeOf, PRODUCT_FIELDS, type ProductResponse } from "../domain/inventory/product-fields.js";
+import { columnOption, fieldWord } from "../lists/product-columns.js";
+import {
+  countResults,
+  describeRejected,
+  missingValueWarnings,
+  type ProductResult,
+  planImport,
+  sendProducts,
+} from "../lists/product-import.js";
+import { type ListedProduct, type ListOptions, type ProductList, readProductList } from "../lists/product-list.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
 import {
   callList,
@@ -71,16 +80,13 @@ const SAMPLE_PRODUCTS: readonly ListedProduct[] = SAMPLES.trim()
   });
 
 /** Reads products from a file. @throws CommandFailure that names the line, the product and the field */
-async function readStockFile(
-  path: string,
-  options: Parameters<typeof readProductList>[1],
-): Promise<readonly ListedProduct[]> {
+async function readStockFile(path: string, options: ListOptions): Promise<ProductList> {
   return withFileName(path, async () => {
     const file = await readListFile(path);
     const products = parseLegacyProducts(file);
-    const onHint = (hint: string) => process.stderr.write(`${hint}\n`);
-    if (products === undefined) return readProductList(file, { ...options, onHint });
-    return products.length === 0 ? [] : readProductList(Buffer.from(JSON.stringify(products)));
+    if (products === undefined) return readProductList(file, options);
+    if (products.length === 0) return { rows: [], notes: [] };
+    return readProductList(Buffer.from(JSON.stringify(products)), { named: options.named ?? {} });
   });
 }
 
@@ -160,7 +166,6 @@ async function allot(
   writeLine(`${quantity} of ${productId} are set aside for ${storeId}`);
 }
 
-const PRODUCTS_PER_CALL = 100;
 const SHOWN_MAX = 10;
 
 export function stockCommand(): Command {
@@ -176,10 +181,18 @@ export function stockCommand(): Command {
 interface ImportOptions extends ConnectionOptions {
   readonly samples?: true;
   readonly update?: true;
+  readonly dryRun?: true;
   readonly reason?: string;
   readonly encoding?: string;
   readonly separator?: string;
 }
+
+/** The option that names each field's column. */
+const COLUMN_OPTIONS = PRODUCT_FIELDS.map(({ name }) => {
+  const none = name === "product_id" ? "" : '; "" for none';
+  const description = `the column with the ${fieldWord(name)}, by name or position (such as 3 or C)${none}`;
+  return { name, option: new Option(`${columnOption(name)} <column>`, description) };
+});
 
 function importCommand(): Command {
   const command = new Command("import")
@@ -187,48 +200,56 @@ function importCommand(): Command {
     .argument("[file]", "CSV, xlsx or JSON with a product_id or sku column, or the output of `folio stock export`")
     .option("--samples", "import 100 sample products instead of a file")
     .option("--update", "also update existing products")
+    .option("--dry-run", "show how the file is read and what would happen, without changing anything")
     .option("--reason <text>", "the reason to record in the stock history")
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; use `tab` for tab-separated files");
+  for (const { option } of COLUMN_OPTIONS) command.addOption(option);
   return withStockServer(command, [
+    "FOLIO_API_KEY=admin-demo folio stock import products.csv --price-column 'Sale price' --dry-run",
     "FOLIO_API_KEY=admin-demo folio stock import inventory.xlsx --update",
     "FOLIO_API_KEY=admin-demo folio stock import --samples",
   ]).action(importProducts);
 }
 
-interface Imported {
-  readonly product_id: string;
-  readonly result: "created" | "changed" | "kept" | "refused";
-  readonly message?: string;
-}
-
 async function importProducts(path: string | undefined, options: ImportOptions): Promise<void> {
-  const { samples, update = false, reason } = options;
+  const { samples, update = false, dryRun: isPreview = false, reason } = options;
   if ((path === undefined) !== (samples === true)) {
     throw new CommandFailure(exitCode.usage, "specify either a file or --samples");
   }
-  const products: readonly ListedProduct[] = path === undefined ? SAMPLE_PRODUCTS : await readStockFile(path, options);
+  const named = Object.fromEntries(
+    COLUMN_OPTIONS.map(({ name, option }) => [name, Reflect.get(options, option.attributeName())]),
+  );
+  const list =
+    path === undefined
+      ? { rows: SAMPLE_PRODUCTS.map((product) => ({ product })), notes: [] }
+      : await readStockFile(path, { ...options, named });
+  // Notes go to standard error, because scripts read the counts from the first line of the output.
+  warn(list.notes);
   // Don't fall back to the preset key `demo`, which may not create products.
   const client = connectToStock({ apiKey: "", ...options });
-  const results: Imported[] = [];
-  for (let first = 0; first < products.length; first += PRODUCTS_PER_CALL) {
-    const body = { products: products.slice(first, first + PRODUCTS_PER_CALL), update, reason };
-    const { data } = await callList<Imported>(client, {
+  const mode = { update, isPreview };
+  const { products, expected, notes } = await planImport(list.rows, eachListed(client, "/products"), mode);
+  const put = async (part: readonly ListedProduct[]) => {
+    const body = { products: part, update, reason };
+    const { data } = await callList<ProductResult>(client, {
       method: "PUT",
       path: "/products",
       body,
       repeatability: "once",
     });
-    results.push(...data);
-  }
-  printImportSummary(products, results, update);
+    return data;
+  };
+  const results = isPreview ? expected : await sendProducts(products, put);
+  warn([...notes, ...missingValueWarnings(products, results)]);
+  writeLine(countResults(results, mode));
+  printLeftOut(products, results, update);
+  const rejected = describeRejected(results, isPreview);
+  if (rejected !== undefined) throw new CommandFailure(exitCode.conflict, rejected);
 }
 
-function printImportSummary(products: readonly ListedProduct[], results: readonly Imported[], update: boolean): void {
-  const having = (wanted: Imported["result"]) => results.filter(({ result }) => result === wanted);
-  const [created, kept, rejected] = [having("created"), having("kept"), having("refused")];
-  const changed = update ? `, ${having("changed").length} changed` : "";
-  writeLine(`${created.length} of ${products.length} products created${changed}`);
+function printLeftOut(products: readonly ListedProduct[], results: readonly ProductResult[], update: boolean): void {
+  const kept = results.filter(({ result }) => result === "kept");
   if (kept.length > 0 && !update) {
     writeLine(
       `skipped existing products (use --update to change them): ${abridge(kept.map((item) => item.product_id))}`,
@@ -239,9 +260,6 @@ function printImportSummary(products: readonly ListedProduct[], results: readonl
     const ids = abridge(ofStores.map((product) => product.product_id));
     writeLine(`store allotments were not imported, so this stock is now shared: ${ids}. See folio stock allot`);
   }
-  if (rejected.length === 0) return;
-  const why = abridge(rejected.map(({ product_id: id, message }) => `${id} (${message})`));
-  throw new CommandFailure(exitCode.conflict, `${rejected.length} were rejected: ${why}`);
 }
 
 function abridge(texts: readonly string[]): string {

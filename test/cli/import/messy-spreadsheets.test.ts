@@ -196,12 +196,15 @@ t.test("importing messy spreadsheets", async (t) => {
       const bytes = (text: string) => Buffer.from(text, "latin1");
       await run("import", "W", file(bytes("Invoice;Order\nW-1;Men\x92s caf\xe9 5\x80")), ...WRITE);
       t.same(await imported("W"), ["W-1 Men’s café 5€"]);
-      t.match(await readProductList(bytes("sku;name\nM;Men\x92s caf\xe9 5\x80")), [{ name: "Men’s café 5€" }]);
+      t.match((await readProductList(bytes("sku;name\nM;Men\x92s caf\xe9 5\x80"))).rows, [
+        { product: { name: "Men’s café 5€" } },
+      ]);
       const cyrillic = bytes("\xcd\xee\xec\xe5\xf0;x\n\xd1-1;5");
       await t.rejects(readProductList(cyrillic), /no column is named product_id.*--encoding/);
       const hints: string[] = [];
       for (const name of ["Tea", "\xd7\xe0\xe9"]) {
-        await readProductList(bytes(`sku;name\nT;${name}`), { onHint: (hint) => hints.push(hint) });
+        const { notes } = await readProductList(bytes(`sku;name\nT;${name}`));
+        hints.push(...notes.filter((note) => !note.startsWith("Columns:")));
       }
       t.same(hints, ["Read as windows-1252. If characters look wrong, pass --encoding."]);
       t.match((await run("import", "W", file(cyrillic))).stderr, /Íîìåð.*--encoding/);

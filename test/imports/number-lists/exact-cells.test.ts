@@ -93,7 +93,8 @@ const LISTS = [
   {
     what: "a list of products",
     names: ["sku", "name"] as const,
-    read: async (file: string | Buffer) => (await readProductList(Buffer.from(file))).map(({ name }) => name),
+    read: async (file: string | Buffer) =>
+      (await readProductList(Buffer.from(file))).rows.map(({ product }) => product.name),
   },
 ];
 
@@ -157,9 +158,8 @@ t.test("a workbook's long number gets a warning if a spreadsheet may have rounde
     "INV2025-0003 1234567890123460",
   ]);
   t.match(list.notes, [/^Warning: .* column document_ref to 15 digits: lines 3\. /]);
-  const hints: string[] = [];
-  await readProductList(workbook({ sheet: [["sku"], ...ids.map((id) => [id])] }), { onHint: (one) => hints.push(one) });
-  t.match(hints, [/column sku to 15 digits: lines 3\. /]);
+  const { notes } = await readProductList(workbook({ sheet: [["sku"], ...ids.map((id) => [id])] }));
+  t.match(notes, [/^Columns: /, /column sku to 15 digits: lines 3\. /]);
 });
 
 t.test("a long number in E notation isn't padded with zeros in place of its lost digits", async (t) => {

@@ -15,18 +15,25 @@ interface FieldRule {
   /** The field's column names in imported lists, in lower case without punctuation, likeliest first. */
   readonly columns: readonly RegExp[];
   /**
+   * Further column names, which only apply to new products. Add names here: in `columns`, they would make a user's
+   * regular import overwrite values that it has always left alone.
+   */
+  readonly columnsForNew?: readonly RegExp[];
+  /**
    * The rule (levels.ts) that introduced the field. Until the cluster reaches that level, commands with the field are
    * rejected, because older nodes would drop it.
    */
   readonly needs?: Rule;
 }
 
+export const TEXT_LENGTH_MAX = 200;
+
 /** The fields that every product has. */
 const BASICS = {
   productId: {
     name: "product_id",
     kind: "text",
-    lengthMax: 200,
+    lengthMax: TEXT_LENGTH_MAX,
     purpose: "the product's id",
     label: "Product ID",
     columns: [
@@ -34,11 +41,12 @@ const BASICS = {
       /^(?:variantsku|articleno|articlenumber|artikelnummer|artikelnr|artnr|produktnummer|referencia|reference|codigo|code)$/,
       /^(?:id|product|article|artikel|item|producto|produit)$/,
     ],
+    columnsForNew: [/^reference#$/],
   },
   name: {
     name: "name",
     kind: "text",
-    lengthMax: 200,
+    lengthMax: TEXT_LENGTH_MAX,
     purpose: "the name shown on invoices",
     label: "Name",
     columns: [
@@ -55,6 +63,7 @@ const BASICS = {
       /^(?:available|quantity|qty|stock|instock|onhand|pieces)$/,
       /^(?:bestand|lagerbestand|menge|anzahl|stuck|cantidad|existencias|quantite|giacenza|voorraad)$/,
     ],
+    columnsForNew: [/^(?:variantinventoryqty|inventoryquantity|stockquantity)$/],
   },
   price: {
     name: "price",
@@ -62,6 +71,11 @@ const BASICS = {
     purpose: "the unit price",
     label: "Price",
     columns: [/^(?:price|unitprice|salesprice)$/, /^(?:preis|vk|verkaufspreis|precio|prix|prezzo|prijs)$/],
+    columnsForNew: [
+      /^(?:regularprice|variantprice|regularerpreis)$/,
+      /^pricetaxincl(?:uded)?$/,
+      /^pricetaxexcl(?:uded)?$/,
+    ],
   },
 } as const;
 
@@ -70,7 +84,7 @@ const DETAILS = {
   location: {
     name: "location",
     kind: "text",
-    lengthMax: 200,
+    lengthMax: TEXT_LENGTH_MAX,
     purpose: "where the product is stored",
     label: "Location",
     columns: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
@@ -79,7 +93,7 @@ const DETAILS = {
   supplier: {
     name: "supplier",
     kind: "text",
-    lengthMax: 200,
+    lengthMax: TEXT_LENGTH_MAX,
     purpose: "the product's supplier",
     label: "Supplier",
     columns: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
@@ -91,6 +105,7 @@ const DETAILS = {
     purpose: "the stock level that triggers a reorder event (0 for none)",
     label: "Reorder level",
     columns: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
+    columnsForNew: [/^lowstock(?:amount|level)$/],
     needs: "productDetails",
   },
 } as const satisfies Record<keyof ProductDetails, FieldRule>;

@@ -1,0 +1,138 @@
+import { deepEqual } from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import fc from "fast-check";
+import t, { type Test } from "tap";
+import type { ProductResponse } from "../../../src/shop/domain/inventory/product-fields.js";
+import { readProductList } from "../../../src/shop/lists/product-list.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { startStockServer } from "../api/inventory/stock-edge.js";
+import { PRESTASHOP, SHOPIFY, WOOCOMMERCE } from "../product-exports.js";
+
+async function start(t: Test) {
+  const path = join(temporaryFolder(t), "products.csv");
+  const { app } = await startStockServer(t);
+  const env = {
+    FOLIO_STOCK_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`,
+    FOLIO_API_KEY: "admin-demo",
+  };
+  return {
+    load: async (list: string, ...words: string[]) => {
+      await writeFile(path, list);
+      return folio(["stock", "import", path, ...words], env);
+    },
+    stock: async (): Promise<string[]> => {
+      const { data } = (await app.inject({ url: "/api/v1/products", headers: { "x-api-key": "demo" } })).json();
+      return data.map((one: ProductResponse) => `${one.product_id}: ${one.available} ${one.name} at ${one.price}`);
+    },
+  };
+}
+
+t.test("a WooCommerce export is imported with its stock and prices, and the rest is accounted for", async (t) => {
+  const { load, stock } = await start(t);
+  const { stdout, stderr } = await load(WOOCOMMERCE);
+  t.equal(stdout, "4 of 4 products created\n");
+  t.same(await stock(), [
+    "apron: 0 Apron at 0",
+    "apron-red: 0 Apron - Red at 18",
+    "book: 30 Tea book at 10.7",
+    "lamp: 12 Desk lamp at 59.5",
+  ]);
+  t.match(stderr, 'id from "SKU", name from "Name", quantity from "Stock", price from "Regular price"');
+  t.match(stderr, /Ignored columns: ID, .*In stock\?, .*Sale price/);
+  t.match(stderr, "Skipped without an id: 1 row (line 6).");
+  t.match(stderr, '"Stock" is not a valid quantity, and is left out, in 1 row (line 5).');
+  t.match(stderr, "1 new product has no price, so it is set to 0: apron\n");
+  t.match(stderr, "2 new products have no quantity");
+});
+
+t.test(
+  "every variant of a Shopify export that has a SKU is imported, and a second import changes nothing",
+  async (t) => {
+    const { load, stock } = await start(t);
+    t.match(await load(SHOPIFY), { code: 0, stderr: "Skipped without an id: 2 rows (lines 4, 5)." });
+    t.same(await stock(), [
+      "0041: 3 Linen shirt - S / Blue at 45",
+      "0042: 5 Linen shirt - M / Blue at 47",
+      "CAP-L: 0 Cap - L at 15",
+      "SOAP: 40 Soap at 4.5",
+    ]);
+    const again = await load(SHOPIFY, "--update");
+    t.equal(again.stdout, "0 of 4 products created, 0 changed\n");
+    t.notMatch(again.stderr, "Existing products keep");
+  },
+);
+
+t.test("a PrestaShop export is imported with its prices, whether or not it has prices per unit", async (t) => {
+  for (const list of [PRESTASHOP, PRESTASHOP.replace(";;;Loose", ";kg;34.000000;Loose")]) {
+    const { load, stock } = await start(t);
+    t.match(await load(list), { code: 0, stderr: "These prices exclude tax" });
+    t.same(await stock(), ["1: 25 Green tea at 8.5", "2: 4 Kettle at 1200"]);
+  }
+});
+
+t.test("neither an empty column nor a yes-or-no column is chosen", async (t) => {
+  const { load, stock } = await start(t);
+  await load("SKU,Name,In stock?,Stock,Price,Preis\nA,Lamp,1,,,2\n");
+  await load("SKU,Name,In stock,Stock\nB,Mug,7,\n");
+  t.same(await stock(), ["A: 0 Lamp at 2", "B: 7 Mug at 0"]);
+  t.match(await load("SKU,ID,Name\n,A,Other\n,C,Cup\n", "--update"), { stdout: "1 of 2 products created, 0 changed" });
+});
+
+t.test("a shop's own columns change existing products only when named, and ids with an apostrophe match", async (t) => {
+  const { load, stock } = await start(t);
+  await load("product_id,name,available,price\n'0041,Linen shirt,9,50\n");
+  t.match(await load(SHOPIFY, "--update"), { stdout: /^3 of 4 /, stderr: /keep their price.*--price-column/ });
+  t.equal((await stock())[0], "'0041: 9 Linen shirt at 50");
+  await load(SHOPIFY, "--update", "--price-column", "Variant Price", "--name-column", "Title");
+  t.equal((await stock())[0], "'0041: 9 Linen shirt - S / Blue at 45");
+  t.match(await load("sku,stock\n0041,2\n'0042,2\n", "--update"), { stdout: "0 of 2 products created, 2 changed" });
+});
+
+t.test("a column can be named, given by its position, or left out", async (t) => {
+  const { load, stock } = await start(t);
+  const list = "Our range\nEAN,Label,Stock,Qty,Price\n400,Lamp,1,2,3\n";
+  const named = ["--id-column", "ean", "--name-column", "B"];
+  t.match(await load(list), { code: 2, stderr: "--id-column" });
+  t.match(await load(list, ...named), { code: 2, stderr: /both Stock and Qty .*--quantity-column/ });
+  t.match(await load(list, ...named, "--quantity-column", "Count"), { code: 2, stderr: "the columns are EAN, Label" });
+  t.match(await load(list, ...named, "--quantity-column", "Label"), { code: 2, stderr: "line 3: product 400" });
+  t.match(await load(list, ...named, "--quantity-column", "4", "--price-column", ""), {
+    stderr: "Ignored columns: Stock, Price.\nSkipped above the header: 1 row (line 1).",
+  });
+  t.same(await stock(), ["400: 2 Lamp at 0"]);
+});
+
+t.test("a dry run writes nothing, and predicts the import's result", async (t) => {
+  const { load, stock } = await start(t);
+  await load("sku,name\nSAME,a\nEDITED,a\nSTALE,a\n");
+  const before = await stock();
+  const list = "sku,name,version\nSAME,a,7\nEDITED,b,1\nSTALE,b,7\nNEW,b,\nNAMELESS,,\n";
+  const rejected = { code: 4, stderr: /no price.*: NEW\n.*2 (were|would be) rejected: STALE .* NAMELESS/s };
+  t.match(await load(list, "--update", "--dry-run"), {
+    ...rejected,
+    stdout: "1 of 5 products would be created, 1 changed",
+  });
+  t.same(await stock(), before);
+  t.match(await load(list, "--update"), { ...rejected, stdout: "1 of 5 products created, 1 changed" });
+  t.match(await load(`sku,name\nA,${"x".repeat(201)}`, "--dry-run"), { code: 2, stderr: /line 2: .*at most 200/ });
+});
+
+t.test("the notes name every column once, and every row is either read or counted", async (t) => {
+  const others = ["Title", "Stock", "In stock?", "Unit price", "Regular price", "Handle", "Option1 Value", "Colour"];
+  const filledCells = fc.array(fc.boolean(), { minLength: others.length + 1, maxLength: others.length + 1 });
+  const property = fc.asyncProperty(fc.shuffledSubarray(others), fc.array(filledCells), async (chosen, filled) => {
+    const names = ["SKU", ...chosen];
+    const cells = [[true], ...filled].map((row, line) => names.map((_, index) => (row[index] ? String(line) : "")));
+    const { rows, notes } = await readProductList(Buffer.from([names, ...cells].join("\n")));
+    const text = notes.join("\n");
+    deepEqual(
+      names.filter((name) => text.split(name).length !== 2),
+      [],
+    );
+    const skipped = Number(/without an id: (\d+)/.exec(text)?.[1] ?? 0);
+    deepEqual(rows.length + skipped, cells.filter((row) => row.some(Boolean)).length);
+  });
+  await t.resolves(fc.assert(property, { seed: 1 }));
+});
