@@ -264,6 +264,12 @@ t.test("a node that lacks a signing key during an outage says so, and recovers b
   await refresh();
   t.match(await authorise(await token()), { ok: true });
   t.same(problems, []);
+  const unknown = await token({ key: stranger.privateKey, header: { alg: "ES256", kid: "unknown" } });
+  t.match(
+    await authorise(unknown),
+    { refusal: { code: "UNAUTHENTICATED" } },
+    "after the outage, an unknown key is invalid",
+  );
   state.isDown = true;
   await refresh();
   const renewed = await token({ key: next.privateKey, header: { alg: "ES256", kid: "k1" } });

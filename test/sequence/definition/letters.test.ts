@@ -138,6 +138,13 @@ t.test("a format can't share texts with another alphabet that a restore could br
   t.ok(world.configured("D", { template: HEX }).changed);
 });
 
+t.test("a tenant's existing sequence can't share texts with the shared one's alphabet", async (t) => {
+  const world = worldWith(HEX, { perTenant: true });
+  world.configured("acme:D", { template: "OWN/{SEQ:4}" });
+  const refusal = world.refused(configure("acme:D", { template: "D-{SEQ:4}" }));
+  t.match(refusal, { code: "CONFLICT", detail: /version 1 of D / }, "a restore could replace it with a new copy");
+});
+
 t.test("overlaps with other sequences follow each position's alphabet", async (t) => {
   t.ok(mayOverlap(format("WB-AB{SEQ:3}"), format("WB-{SEQ:AA001..ZZ999}")));
   t.notOk(mayOverlap(format("WB-AI{SEQ:3}"), format("WB-{SEQ:AA001..ZZ999:-I}")));
