@@ -1,6 +1,8 @@
 #!/usr/bin/env node
 // Records what a release commits us to: its APIs, and the rules of its level. See docs/releasing.md.
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { root } from "./paths.mjs";
 import { readVersions, writeReleases } from "./releases.mjs";
 import { run } from "./step.mjs";
@@ -37,7 +39,20 @@ async function freeze() {
   process.stdout.write(`Version ${version} and level ${level} are frozen. Commit test/released.\n`);
 }
 
+/** The last day of security fixes for each Node version: https://github.com/nodejs/release#release-schedule */
+const fixedUntil = { 24: "2028-04-30" };
+
+/** This depends on today's date, so it holds back a release instead of failing a test. */
+function checkImageNode() {
+  const [, major] = /^FROM node:(\d+)-/m.exec(readFileSync(join(root, "Dockerfile"), "utf8")) ?? [];
+  const lastDay = fixedUntil[major];
+  if (lastDay === undefined) fail(`add the last day of Node ${major}'s security fixes to scripts/freeze.mjs.`);
+  if (Date.parse(lastDay) > Date.now()) return;
+  fail(`security fixes for the image's Node ${major} ended on ${lastDay}. Upgrade it in the Dockerfile.`);
+}
+
 async function check() {
+  checkImageNode();
   const notFrozen = (reason) => `version ${version} is not frozen: ${reason}. See docs/releasing.md.`;
   if (!isListed) fail(notFrozen(`releases.json doesn't list it with level ${level}`));
   await checkVersion();

@@ -8,6 +8,7 @@ import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
 import { WAIT_MS } from "../cluster/harness/wait.js";
+import { yearsAgo } from "../support/clock.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { testAnyLanguage } from "./any-language.js";
 import type { Certificate } from "./faulty-proxy.js";
@@ -25,7 +26,13 @@ import { overRest, typescriptDriver } from "./typescript.js";
 const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
 
 const source = new URL("../../../clients/behaviours.yaml", import.meta.url);
-const behaviours = parse(readFileSync(source, "utf8"), expandEach) as Behaviour[];
+const behaviours = parseBehaviours(readFileSync(source, "utf8"));
+
+/** The years 2025 and 2026 stand for the last two years, also in a released file, which can't be edited. */
+function parseBehaviours(text: string): Behaviour[] {
+  const current = text.replaceAll(/\b202[56]\b/g, (year) => String(yearsAgo(2027 - Number(year))));
+  return parse(current, expandEach);
+}
 
 /** Replaces each list item that has `each: [first, last]` with one for every counter. */
 function expandEach(_key: unknown, value: unknown): unknown {
@@ -57,7 +64,7 @@ const RELEASES = [
 
 // Callers rely on what a release promised, so a behaviour that was edited or removed since then also runs in its released form.
 for (const commit of RELEASES.filter(hasCommit)) {
-  for (const released of parse(readAt(commit, "clients/behaviours.yaml"), expandEach) as Behaviour[]) {
+  for (const released of parseBehaviours(readAt(commit, "clients/behaviours.yaml"))) {
     const isCovered = behaviours.some(({ steps }) => isDeepStrictEqual(steps, released.steps));
     if (isCovered || OUTDATED.includes(released.name)) continue;
     const not_in = behaviours.find(({ name }) => name === released.name)?.not_in ?? released.not_in ?? "";

@@ -440,15 +440,6 @@ t.test("the image runs `folio node` unprivileged, stops on SIGTERM and stores da
   t.end();
 });
 
-/** The last day of security fixes for each Node version: https://github.com/nodejs/release#release-schedule */
-const FIXED_UNTIL: Readonly<Record<string, string>> = { 24: "2028-04-30" };
-
-t.test("the image's Node version still gets security fixes (upgrade it when this fails)", (t) => {
-  const [, major = ""] = /^node:(\d+)-/.exec(instructions("FROM")[0] ?? "") ?? [];
-  t.ok(Date.parse(FIXED_UNTIL[major] ?? "") > Date.now(), `Node ${major} still gets security fixes`);
-  t.end();
-});
-
 t.test("the pages on settings describe exactly the variables that exist", (t) => {
   const pages = read("docs/configuration.md") + read("docs/shop/settings.md");
   const rows = pages.matchAll(/^\| ((?:`[A-Z_]+`(?:, )?)+) \| .+ \| .+ \|$/gm);

@@ -1,6 +1,7 @@
 """Runs docs/examples/django_invoice.py, which recipes.test.ts has installed as the app `shop`. libpq reads PGHOST and so on."""
 
 import os
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -17,9 +18,12 @@ from shop.models import Invoice, finalise, folio
 with connection.schema_editor() as editor:
     editor.create_model(Invoice)
 
+# A year that the other recipes don't use. A fixed one would become too old to draw for.
+YEAR = time.gmtime().tm_year - 4
+
 
 def draft():
-    return Invoice.objects.create(amount=1, dated="2023-05-04").id
+    return Invoice.objects.create(amount=1, dated=f"{YEAR}-05-04").id
 
 
 class Recipe(unittest.TestCase):
@@ -32,9 +36,9 @@ class Recipe(unittest.TestCase):
         self.assertIsNone(Invoice.objects.get(id=first).number)
 
         with ThreadPoolExecutor() as clicks:
-            self.assertEqual(set(clicks.map(finalise, [draft()] * 3)), {"INV2023-0002"})
-        self.assertEqual(finalise(first), "INV2023-0001")
-        self.assertEqual(finalise(draft()), "INV2023-0003")
+            self.assertEqual(set(clicks.map(finalise, [draft()] * 3)), {f"INV{YEAR}-0002"})
+        self.assertEqual(finalise(first), f"INV{YEAR}-0001")
+        self.assertEqual(finalise(draft()), f"INV{YEAR}-0003")
         self.assertEqual(Invoice.objects.filter(number=None).count(), 0)
 
 

@@ -23,6 +23,7 @@ for (const [kind, level] of [
       "package.json": '{ "version": "0.2.0" }',
       "src/raft/state-machine/feature-levels.ts": `export const NEWEST_LEVEL = ${level};\n`,
       [RELEASES]: JSON.stringify([EARLIER]),
+      Dockerfile: readFileSync(join(ROOT, "Dockerfile"), "utf8"),
       ".ci/check.mjs": "",
       "dist/test/main.js": "",
       "dist/test/released/logs/record.js": "",
@@ -32,7 +33,8 @@ for (const [kind, level] of [
     git("init");
     git("add", "src", "package.json");
     git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--no-gpg-sign", "--message=test");
-    const check = () => node("scripts/freeze.mjs", "--check");
+    const check = (day = "2027-01-01") =>
+      node(`--import=data:text/javascript,Date.now=()=>${Date.parse(day)}`, "scripts/freeze.mjs", "--check");
     t.match(check(), { status: 1, stderr: /version 0\.2\.0 is not frozen: releases\.json doesn't list it/ });
 
     for (const run of ["first", "second"]) {
@@ -44,6 +46,7 @@ for (const [kind, level] of [
       );
     }
     t.match(check(), { status: 0, stdout: `Version 0.2.0 and level ${level} are frozen` });
+    t.match(check("2100-01-01"), { status: 1, stderr: /security fixes for the image's Node \d+ ended/ });
     write("dist/test/main.js", 'process.exit(process.env.FOLIO_RELEASE === "check" ? 1 : 0)');
     t.match(check(), { status: 1, stderr: /is not frozen: it differs from test\/released/ });
   });

@@ -12,3 +12,8 @@ export function stopClock(t: Test, now: number): void {
     globalThis.Date = RealDate;
   });
 }
+
+/** A past year for real nodes. They reject dates that are over ten years old, so a fixed year would expire. */
+export function yearsAgo(count: number): number {
+  return new Date().getUTCFullYear() - count;
+}

@@ -7,6 +7,7 @@ import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { exampleOf, programOf } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
+import { yearsAgo } from "../../support/clock.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;
@@ -51,7 +52,10 @@ t.test(
     const copied = async (): Promise<number> => Number((await db.query("SELECT count(*) FROM numbers")).rows[0]?.count);
 
     await folio.updateConfig("YEAR", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", step: 3 });
-    const batch = await folio.nextBatch("YEAR", 2500, { documentDate: "2026-05-04", documentRef: "import-1" });
+    const batch = await folio.nextBatch("YEAR", 2500, {
+      documentDate: `${yearsAgo(1)}-05-04`,
+      documentRef: "import-1",
+    });
     for (const [call, full_number] of [
       ["release", batch.fullNumbers[1]],
       ["void", batch.fullNumbers[2]],
@@ -105,7 +109,7 @@ t.test(
     const states = await db.query(
       "SELECT period, document_ref, state, count(*)::integer FROM numbers WHERE prefix = 'YEAR' GROUP BY 1, 2, 3 ORDER BY 3",
     );
-    const inBatch = { period: "2026", document_ref: "import-1" };
+    const inBatch = { period: String(yearsAgo(1)), document_ref: "import-1" };
     t.same(states.rows, [
       { ...inBatch, state: "drawn", count: 2498 },
       { ...inBatch, state: "released", count: 1 },

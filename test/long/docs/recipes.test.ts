@@ -12,6 +12,7 @@ import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import type { Draft, InvoiceService } from "../../docs/invoice-service.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
+import { yearsAgo } from "../../support/clock.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
 const PAGE = "docs/recipes.md";
@@ -106,17 +107,17 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     const env = { FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: ADMIN_KEY };
     return outputOf({ program: "sh", parameters: ["-c", `${folio} ${commandOf(name)}`], cwd: root, env });
   };
-  const draft = async (dated = "2026-05-04", id: string = randomUUID()) => {
+  const draft = async (dated = `${yearsAgo(1)}-05-04`, id: string = randomUUID()) => {
     await service.saveDraft("acme", { id, dated, amount: "12.50" });
     return id;
   };
 
   await t.test("an invoice gets its number in the transaction that posts it", async (t) => {
     const id = await draft();
-    t.equal(await issue(id), "INV2026-0001");
-    t.equal(await issue(id), "INV2026-0001", "a retry returns the same number");
+    t.equal(await issue(id), `INV${yearsAgo(1)}-0001`);
+    t.equal(await issue(id), `INV${yearsAgo(1)}-0001`, "a retry returns the same number");
     t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [
-      { number: "INV2026-0001" },
+      { number: `INV${yearsAgo(1)}-0001` },
     ]);
     t.equal(await issue(randomUUID()), undefined);
     t.equal(await service.issue("globex", id), undefined, "another company can't read it");
@@ -128,8 +129,8 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await t.rejects(issue(id), { message: /constraint "broken"/ });
     t.strictSame((await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows, [{ number: null }]);
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
-    t.equal(await issue(await draft()), "INV2026-0003", "another invoice gets the next number");
-    t.equal(await issue(id), "INV2026-0002", "the retry gets the number that was drawn before the rollback");
+    t.equal(await issue(await draft()), `INV${yearsAgo(1)}-0003`, "another invoice gets the next number");
+    t.equal(await issue(id), `INV${yearsAgo(1)}-0002`, "the retry gets the number that was drawn before the rollback");
   });
 
   await t.test("an abandoned invoice's number is released with a reason", async (t) => {
@@ -143,19 +144,22 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
   });
 
   await t.test("a nightly batch can be rerun, even concurrently", async (t) => {
-    const night = "2025-12-31";
+    const night = `${yearsAgo(2)}-12-31`;
     for (let count = 0; count < 40; count++) await draft(night);
-    const later = await draft("2026-01-01");
+    const later = await draft(`${yearsAgo(1)}-01-01`);
     await Promise.all([issueAll(night), issueAll(night)]);
     t.equal(await issueAll(night), 0, "a rerun finds nothing to issue");
     const { rows } = await db.query("SELECT number FROM invoices WHERE dated = $1 ORDER BY number", [night]);
-    const expected = Array.from({ length: 40 }, (_, place) => `INV2025-${String(place + 1).padStart(4, "0")}`);
+    const expected = Array.from(
+      { length: 40 },
+      (_, place) => `INV${yearsAgo(2)}-${String(place + 1).padStart(4, "0")}`,
+    );
     t.strictSame(
       rows.map(({ number }) => number),
       expected,
       "the numbers belong to the previous year and have no gap",
     );
-    t.equal(await issue(later), "INV2026-0005");
+    t.equal(await issue(later), `INV${yearsAgo(1)}-0005`);
   });
 
   await t.test("a double click creates one invoice with one number", async (t) => {
@@ -234,13 +238,23 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
   await t.test("with Drizzle, a rollback and a double click don't waste a number", async (t) => {
     const recipe = (await programOf(t, exampleOf("drizzle-invoice.mts"), addresses)) as Drizzle;
     t.teardown(() => Promise.all([recipe.folio.close(), recipe.db.$client.end()]));
-    const [first, second, third] = [await draft("2024-05-04"), await draft("2024-05-04"), await draft("2024-05-04")];
+    const [first, second, third] = [
+      await draft(`${yearsAgo(3)}-05-04`),
+      await draft(`${yearsAgo(3)}-05-04`),
+      await draft(`${yearsAgo(3)}-05-04`),
+    ];
     await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
     await t.rejects(recipe.finalise(first), { cause: { constraint: "broken" } });
     await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
-    t.same(await Promise.all([second, second].map(recipe.finalise)), ["INV2024-0002", "INV2024-0002"]);
-    t.same([await recipe.finalise(first), await recipe.finalise(third)], ["INV2024-0001", "INV2024-0003"]);
-    t.equal((await db.query("SELECT FROM invoices WHERE number LIKE 'INV2024-%'")).rowCount, 3);
+    t.same(await Promise.all([second, second].map(recipe.finalise)), [
+      `INV${yearsAgo(3)}-0002`,
+      `INV${yearsAgo(3)}-0002`,
+    ]);
+    t.same(
+      [await recipe.finalise(first), await recipe.finalise(third)],
+      [`INV${yearsAgo(3)}-0001`, `INV${yearsAgo(3)}-0003`],
+    );
+    t.equal((await db.query(`SELECT FROM invoices WHERE number LIKE 'INV${yearsAgo(3)}-%'`)).rowCount, 3);
   });
 
   await t.test(
