@@ -5,7 +5,7 @@ import { bundlesNeededBy } from "./runner/bundles.js";
 import { compiledOf, ROOT, testsAt } from "./runner/files.js";
 import { runFiles } from "./runner/pool.js";
 import { describeFile, describeRun } from "./runner/report.js";
-import { readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
+import { isHeavy, readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
 import type { FileResult } from "./runner/worker-process.js";
 
 interface Options {
@@ -31,9 +31,9 @@ function count(text: string): number {
 const append = (path: string, earlier: readonly string[] = []) => [...earlier, path];
 
 const command = new Command("npm test --")
-  .argument("[paths...]", "test files or folders (default: everything except test/long)")
+  .argument("[paths...]", "test files or folders (default: all except the heavy files)")
   .option("--quick", "leave out the files in test/runner/slow-files.json")
-  .option("--long", "run test/long by default")
+  .option("--long", "without a path, run the heavy files instead")
   .option("--except <path>", "leave out a file or folder; can be repeated", append)
   .option("--jobs <count>", "how many files run at the same time", count, JOBS)
   .option("--timeout <seconds>", "the time limit for each file", count, 1200)
@@ -43,6 +43,7 @@ const command = new Command("npm test --")
   .addOption(new Option("--build", "first build the bundles that the chosen tests need").hideHelp())
   .parse();
 const options = command.opts<Options>();
+const slow = readSlowFiles();
 
 function filesAt(paths: readonly string[]): string[] {
   for (const path of paths) if (testsAt(path).length === 0) command.error(`error: no tests found at ${path}`);
@@ -50,13 +51,12 @@ function filesAt(paths: readonly string[]): string[] {
 }
 
 function chosenFiles(): string[] {
-  const isDefault = (file: string) => file.startsWith("test/long/") === (options.long ?? false);
+  const isDefault = (file: string) => isHeavy(file, slow) === (options.long ?? false);
   const named = command.args.length === 0 ? testsAt("test").filter(isDefault) : filesAt(command.args);
   const leftOut = new Set(filesAt(options.except ?? []));
   return named.filter((file) => !leftOut.has(file));
 }
 
-const slow = readSlowFiles();
 const chosen = chosenFiles();
 const files = options.quick ? chosen.filter((file) => !(file in slow)) : slowestFirst(chosen, slow);
 if (files.length === 0) command.error("error: the options leave out all of these files");
@@ -94,7 +94,8 @@ await runFiles(files.map(compiledOf), {
 
 const notes: string[] = [];
 if (options.quick) notes.push(`--quick left out ${chosen.length - files.length} slow files.`);
-if (command.args.length === 0 && !options.long) notes.push("`npm run test:long` runs the slow tests in test/long.");
+if (command.args.length === 0 && !options.long)
+  notes.push("`npm run test:long` runs the heavy files, which were left out.");
 process.stdout.write(describeRun(results, process.uptime(), notes));
 if (options.record) recordSlowFiles(results);
 process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;

@@ -173,10 +173,16 @@ t.test("test files can be selected by source path, compiled path or folder, and 
     "test/runner/bundles.test.ts",
     "test/runner/exact-lengths.test.ts",
     "test/runner/runner.test.ts",
+    "test/runner/slow-files.test.ts",
   ]);
   for (const path of ["test/runner/runner.test.ts", "dist/test/runner/runner.test.js"]) {
     t.same(testsAt(path), ["test/runner/runner.test.ts"], path);
   }
   t.same(await npmTest(["test/typo"]), { code: 1, output: "error: no tests found at test/typo\n" });
-  t.same(slowestFirst(["a", "b", "c", "d"], { b: 2, d: 9 }), ["d", "b", "a", "c"]);
+  t.same(slowestFirst(["a", "b", "c", "d"], { b: { seconds: 2, cpuSeconds: 2 }, d: { seconds: 9, cpuSeconds: 1 } }), [
+    "d",
+    "b",
+    "a",
+    "c",
+  ]);
 });

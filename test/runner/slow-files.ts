@@ -3,29 +3,49 @@ import { join } from "node:path";
 import { ROOT, sourceOf, testsAt } from "./files.js";
 import type { FileResult } from "./worker-process.js";
 
-/** Seconds by source file. Files that are not listed, including new ones, count as quick. */
-export type SlowFiles = Readonly<Record<string, number>>;
+/** Times by source file. Files that are not listed, including new ones, count as quick. */
+export type SlowFiles = Readonly<Record<string, { readonly seconds: number; readonly cpuSeconds: number }>>;
 
 const PATH = join(ROOT, "test/runner/slow-files.json");
 const QUICK_SECONDS_MAX = 2;
 const QUICK_CPU_SECONDS_MAX = 0.5;
+const LIGHT_SECONDS_MAX = 10;
+const LIGHT_CPU_SECONDS_MAX = 1;
+
+/** These show that Folio does its job, so `npm test` runs them however long they take. */
+export const ESSENTIAL = [
+  "test/cluster/failover.test.ts",
+  "test/simulation/seeds.test.ts",
+  "test/sequence/model/model.test.ts",
+  "test/shop/ledger.test.ts",
+  "test/console/stops.test.ts",
+];
 
 export function readSlowFiles(): SlowFiles {
   return JSON.parse(readFileSync(PATH, "utf8")) as SlowFiles;
 }
 
+/** Whether `npm test` leaves a file to `npm run test:long`, unless a path names it. */
+export function isHeavy(file: string, slow: SlowFiles): boolean {
+  if (ESSENTIAL.includes(file)) return false;
+  const { seconds = 0, cpuSeconds = 0 } = slow[file] ?? {};
+  return file.startsWith("test/long/") || seconds > LIGHT_SECONDS_MAX || cpuSeconds > LIGHT_CPU_SECONDS_MAX;
+}
+
 /** Starts slow files first, so that the run doesn't end with one slow file while the other workers are idle. */
 export function slowestFirst(files: readonly string[], slow: SlowFiles): string[] {
-  return files.toSorted((one, other) => (slow[other] ?? 0) - (slow[one] ?? 0));
+  return files.toSorted((one, other) => (slow[other]?.seconds ?? 0) - (slow[one]?.seconds ?? 0));
 }
 
 /** Updates the files that passed, and drops those that no longer exist. */
 export function recordSlowFiles(results: readonly FileResult[]): void {
   const slow = { ...readSlowFiles() };
   for (const { file, seconds, cpuSeconds } of results.filter(({ ok }) => ok)) {
-    if (seconds > QUICK_SECONDS_MAX || cpuSeconds > QUICK_CPU_SECONDS_MAX) slow[sourceOf(file)] = Math.ceil(seconds);
-    else delete slow[sourceOf(file)];
+    if (seconds <= QUICK_SECONDS_MAX && cpuSeconds <= QUICK_CPU_SECONDS_MAX) delete slow[sourceOf(file)];
+    else slow[sourceOf(file)] = { seconds: Math.ceil(seconds), cpuSeconds: Number(cpuSeconds.toFixed(1)) };
   }
-  const kept = Object.entries(slow).filter(([file]) => testsAt(file).length > 0);
-  writeFileSync(PATH, `${JSON.stringify(Object.fromEntries(kept.sort()), undefined, 2)}\n`);
+  const lines = Object.entries(slow)
+    .filter(([file]) => testsAt(file).length > 0)
+    .map(([file, { seconds, cpuSeconds }]) => `  "${file}": { "seconds": ${seconds}, "cpuSeconds": ${cpuSeconds} }`);
+  writeFileSync(PATH, `{\n${lines.sort().join(",\n")}\n}\n`);
 }

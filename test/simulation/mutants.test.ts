@@ -23,6 +23,6 @@ t.test("every planted bug listed in the README is tested", async (t) => {
   const readme = readFileSync(join(COMPILED, "../test/simulation/README.md"), "utf8");
   const shown = [...readme.matchAll(/--mutant (\w+)/g)].map(([, bug = ""]) => bug);
   t.not(shown.length, 0, "the test found the bugs in the README");
-  // QUICK lists the mutants that CI runs.
+  // QUICK lists the mutants that `.ci/run --all` runs.
   for (const bug of shown) t.ok(QUICK.includes(bug), bug);
 });

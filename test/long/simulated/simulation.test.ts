@@ -15,11 +15,8 @@ import { type RunOutcome, runPlan, runSeed } from "../../simulation/run.js";
 import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "../../simulation/seed-runs.js";
 import { shrink } from "../../simulation/shrink.js";
 
-// Tests the Raft simulator itself, and runs a few seeds. A seed in a title is the run that once exposed that mistake in
+// Tests the Raft simulator itself. A seed in a title is the run that once exposed that mistake in
 // the simulator. A link's "weather" is its simulated delay, loss and bandwidth.
-
-/** How many seeds this file runs. .ci/run and `npm run simulate` run more. */
-const SEEDS = 5;
 
 const outcomes = new Map<number, RunOutcome>();
 
@@ -29,20 +26,6 @@ async function outcomeOf(seed: number): Promise<RunOutcome> {
   outcomes.set(seed, outcome);
   return outcome;
 }
-
-t.test("many simulated runs violate no invariant", async (t) => {
-  let commands = 0;
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const { violation, figures, plan } = await outcomeOf(seed);
-    commands += figures.effects;
-    if (violation === undefined) continue;
-    t.fail(`seed ${seed} (${plan.nodeCount} nodes): ${violation.checker}: ${violation.message}`);
-    t.comment(`again: npm run simulate -- --seed ${seed} --trace`);
-    return;
-  }
-  t.comment(`${commands} commands`);
-  t.ok(commands > SEEDS * 20, "the runs executed enough commands");
-});
 
 t.test("some runs have a node's default timing", async (t) => {
   const { electionTimeoutMs, heartbeatMs } = loadConfig({});

@@ -1,7 +1,7 @@
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { folio } from "../cli/harness/command-line.js";
+import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 t.test("the console says why draws are refused, and lists what will stop soon", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });
