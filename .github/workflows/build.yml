@@ -1,5 +1,5 @@
-# Every change must pass .ci/run. A tag such as v1.2.3 also publishes that version: the package to npm (with the secret
-# NPM_TOKEN) and the image to the registry of this repository's host.
+# Every change must pass .ci/run. A tag such as v1.2.3 must pass `.ci/run --all`, and then publishes that version:
+# the package to npm (with the secret NPM_TOKEN) and the image to the registry of this repository's host.
 name: build
 
 on:
@@ -7,23 +7,25 @@ on:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
 
 permissions:
   contents: read
 
 jobs:
-  # Together, the groups run every stage of .ci/run, except Compose (the next job) and Kubernetes.
+  # Together, the groups run every stage of a plain .ci/run, except Compose and Kubernetes, which have their own jobs.
   test:
     strategy:
       fail-fast: false
       matrix:
         stages:
           - checks commands seeds simulated
-          - clients generators earlier-images other-nodes
+          - clients generators earlier-images
           - package workers
           - tests
     runs-on: ubuntu-latest
-    container: node:20-bookworm
+    container: node:24-bookworm
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
@@ -40,6 +42,27 @@ jobs:
         if: failure()
         with:
           name: logs-test-${{ strategy.job-index }}
+          path: test-logs
+          if-no-files-found: ignore
+
+  all:
+    if: github.event_name == 'schedule' || github.ref_type == 'tag'
+    runs-on: ubuntu-latest
+    container: node:24-bookworm
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/run --all
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-all
           path: test-logs
           if-no-files-found: ignore
 
@@ -61,6 +84,8 @@ jobs:
       - run: docker compose --profile proxy --profile monitoring pull proxy prometheus
       - run: npm run test:containers
       - run: npm test -- --grep Compose test/deploy/earlier-images.ts
+      - run: npm test -- --grep Compose test/deploy/other-images.ts
+        if: github.event_name == 'schedule' || github.ref_type == 'tag'
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
@@ -68,10 +93,42 @@ jobs:
           path: test-logs
           if-no-files-found: ignore
 
+  kubernetes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    env:
+      FOLIO_TEST_ALL: "1"
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Install Helm and SeaweedFS
+        run: |
+          micromamba create --yes --prefix "$RUNNER_TEMP/tools" --channel conda-forge kubernetes-helm=4 seaweedfs
+          echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
+      - uses: helm/kind-action@v1
+        with:
+          cluster_name: folio
+      - run: docker build --tag folio:local .
+      - run: kind load docker-image folio:local --name folio
+      - run: KUBECONFIG="$HOME/.kube/config" npm run test:kubernetes
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-kubernetes
+          path: test-logs
+          if-no-files-found: ignore
+
   other-node:
     strategy:
       matrix:
-        node: [24, 26]
+        node: [20, 26]
     runs-on: ubuntu-latest
     container: node:${{ matrix.node }}-bookworm
     timeout-minutes: 30
@@ -121,7 +178,7 @@ jobs:
   # More seeds than .ci/run has time for.
   simulate:
     runs-on: ubuntu-latest
-    container: node:20-bookworm
+    container: node:24-bookworm
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
@@ -134,7 +191,7 @@ jobs:
   # From git, too, and with each release of Node that is supported.
   installed:
     runs-on: ubuntu-latest
-    container: node:20-bookworm
+    container: node:24-bookworm
     timeout-minutes: 30
     env:
       FOLIO_TEST_PACKAGE: long
@@ -144,7 +201,7 @@ jobs:
       - run: npm run test:package
 
   package:
-    needs: [test, compose, other-node, simulate, installed]
+    needs: [test, all, compose, kubernetes, other-node, simulate, installed]
     if: startsWith(github.ref, 'refs/tags/v')
     runs-on: ubuntu-latest
     permissions:

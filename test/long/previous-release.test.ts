@@ -1,25 +1,18 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { hasCommit, programOfVersion, RELEASES, readAt } from "../cluster/harness/earlier-version.js";
+import { programOfVersion, readAt } from "../cluster/harness/earlier-version.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
-import { differences, objections, unlisted } from "../released/behaviour/differences.js";
+import { commit, compare, intended, level, skip } from "../released/behaviour/baseline.js";
+import { objections } from "../released/behaviour/differences.js";
 import { EVERYDAY, SUCCEEDS } from "../released/behaviour/everyday.js";
 import { UNREACHABLE } from "../released/behaviour/everyday-grpc.js";
 import { protocolOf } from "../released/behaviour/grpc-caller.js";
-import { INTENDED } from "../released/behaviour/intended.js";
 import { isSuccess, type Observation } from "../released/behaviour/observation.js";
-import { buildPlanted, PLANTED } from "../released/behaviour/planted.js";
 import { play } from "../released/behaviour/play.js";
 import type { Scenario } from "../released/behaviour/scenario.js";
 import { seededScenario } from "../released/behaviour/seeded.js";
 import { ROOT } from "../runner/files.js";
-
-const release = RELEASES.at(-1);
-if (release === undefined) throw new Error("releases.json is empty");
-const { commit, level } = release;
-const intended = INTENDED[commit] ?? [];
-const skip = !hasCommit(commit) && `this checkout has no history: git fetch --unshallow brings ${commit}`;
 
 /** The seeded calls that must each be accepted and rejected at least once. */
 const SEEDED_KINDS = [
@@ -29,10 +22,6 @@ const SEEDED_KINDS = [
   ...["sequences", "status", "preview", "summary", "gaps", "unconfirmed"].map((name) => `GET /api/v1/${name}/`),
   ...["DELETE /api/v1/sequences/", "GET /api/v1/periods/.*/report", "GET /api/v1/numbers"],
 ];
-
-function compare({ calls }: Scenario, before: readonly Observation[], after: readonly Observation[]): string[] {
-  return calls.flatMap(({ title }, at) => differences(title, before[at] ?? {}, after[at] ?? {}));
-}
 
 /** Lists the kinds of call that never succeeded or never failed, which means that the scenario covers too little. */
 function missingOutcomes(
@@ -97,19 +86,4 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
     before.some(({ metrics = {} }) => Object.keys(metrics).length > 50),
     "the metrics were read",
   );
-
-  await t.test("the comparison catches each planted change", async (t) => {
-    // To prove that the comparison works, run it on a build with deliberate changes of behaviour (`PLANTED`).
-    const changed = await play(t, buildPlanted(t), protocol, EVERYDAY);
-    const reported = unlisted(compare(EVERYDAY, before, changed), intended);
-    for (const planted of PLANTED) {
-      const first = reported.find((difference) => planted.reported.test(difference));
-      t.ok(first, `${planted.name} is reported: ${first}`);
-    }
-    t.same(
-      reported.filter((difference) => PLANTED.filter((planted) => planted.reported.test(difference)).length !== 1),
-      [],
-      "each reported difference belongs to exactly one planted change",
-    );
-  });
 });

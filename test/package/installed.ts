@@ -169,6 +169,7 @@ t.test("the package works in a user's project", async (t) => {
   });
 
   const installed = own.folder;
+  if (process.env["FOLIO_TEST_PACKAGE"] === "short") return;
   const versions = isLong ? [22, 24, 26] : [24, 26];
   for (const version of versions) {
     await t.test(`the package works on Node ${version}`, async (t) => {

@@ -10,10 +10,10 @@ const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
 const run = (...args: string[]) => spawnSync("bash", [".ci/run", ...args], { cwd: ROOT, encoding: "utf8" });
 const listed = (...stages: string[]): string[] => run("--list", ...stages).stdout.match(/^\S+/gm) ?? [];
 
-t.test(".ci/run --list names exactly the stages that the script runs", { skip }, async (t) => {
+t.test(".ci/run --list --all names exactly the stages that the script runs", { skip }, async (t) => {
   const scheduled: string[] = read(".ci/run").match(/(?<=(?:^|\{) *stage )\S+/gm) ?? [];
   t.ok(scheduled.includes("tests"));
-  t.strictSame(listed().sort(), scheduled.sort());
+  t.strictSame(listed("--all").sort(), scheduled.sort());
 });
 
 t.test("a single CI stage brings along what it needs, and nothing else", { skip }, async (t) => {
@@ -32,4 +32,18 @@ t.test("the workflow's groups cover every CI stage that can run in a container",
   const covered = listed(...groups.join(" ").split(" "));
   const others = listed().filter((stage) => !covered.includes(stage));
   t.strictSame(others, ["kubernetes", "compose"]);
+});
+
+t.test("a plain run of CI tests what users run, and leaves only repeats to --all", { skip }, async (t) => {
+  const plain = listed();
+  const further = listed("--all").filter((stage) => !plain.includes(stage));
+  t.strictSame(further, ["mutants", "other-nodes", "other-images", "other-releases", "more-seeds", "more-workers"]);
+});
+
+t.test("the workflow runs .ci/run --all every week, and before it publishes", async (t) => {
+  const { on, jobs } = parse(read(".github/workflows/build.yml"));
+  t.match(on.schedule, [{ cron: /^\d+ \d+ \* \* \d$/ }]);
+  t.match(jobs.all.if, /'schedule' \|\| github\.ref_type == 'tag'/);
+  t.ok(jobs.all.steps.some(({ run }: { readonly run?: string }) => run === "bash .ci/run --all"));
+  t.ok(jobs.package.needs.includes("all"));
 });

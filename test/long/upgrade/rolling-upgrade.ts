@@ -11,6 +11,7 @@ import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-versio
 import { faultsOf } from "../../cluster/harness/load.js";
 import { getJson } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../../cluster/harness/wait.js";
+import type { Choice } from "../../released/choice.js";
 import { clusterOfRelease, type ReleaseCluster, skipWithout } from "./release-cluster.js";
 import { asAdministrator, LOAD_PREFIX, levelAt, post } from "./requests.js";
 import { createBills, readBills } from "./stored/bills.js";
@@ -111,9 +112,9 @@ export async function upgradeUnderLoad(
   }
 }
 
-/** Adds a test for each of these releases. */
-export function testUpgrades(t: Test, releases: readonly Release[]): void {
-  for (const release of releases) {
+/** Adds a test for each chosen release. */
+export function testUpgrades(t: Test, choose: Choice): void {
+  for (const release of choose(RELEASES)) {
     const { commit, level } = release;
     const title = `a cluster running ${commit} is upgraded node by node under load, and keeps all its data`;
     t.test(title, { skip: skipWithout(commit) }, async (t) => {

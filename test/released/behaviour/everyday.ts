@@ -44,6 +44,7 @@ const FILES = {
   "exports.zip": zipSync({ "a.ndjson": EXPORT, "b.ndjson": EXPORT }),
   "edited.zip": zipSync({ "a.ndjson": EXPORT, "b.ndjson": EDITED_EXPORT }),
   "empty.zip": zipSync({}),
+  "waybills.csv": "Number\nWB-CA001\nWB-CA003\n",
   "granted.csv": "Invoice\nFG1\nFG2\nFG12\n",
 };
 
@@ -430,6 +431,21 @@ folio find 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10 -o json
 GET audit?document_ref=0B9C6F1E-7A52-4D3B-9E41-5C8F2A7D6B10
 `;
 
+const LETTERS = `
+folio config set WB --template WB-{SEQ:AA001..ZZ999} --start 998 -o json
+folio next WB --yes -o *
+folio batch WB 3 --yes -o json
+folio find WB-AB001 -o json
+POST void {"prefix":"WB","full_number":"WB-AB001","reason":"torn"}
+folio gaps WB -o *
+folio reset WB 2000 --reason reprint --yes -o *
+folio import WB waybills.csv --no-word-check -o json
+! folio reconcile WB waybills.csv --no-word-check --as-of yesterday -o json
+! folio config set WB --maximum 999999
+GET audit?prefix=WB&with_numbers=true
+GET validate?short_pages=true
+`;
+
 const MULTI_SITE = `
 GET sequence/next?siteId=SIN&partitionId=p1&invoiceType=on-cycle
 POST sequence/release {"sequenceNumber":1,"siteId":"SIN","partitionId":"p1","reason":"unused"}
@@ -488,6 +504,7 @@ const LINES = [
   PERIODS,
   READS,
   TENANTS,
+  LETTERS,
   MULTI_SITE,
   SETTINGS,
   RPC_LINES,
