@@ -111,6 +111,7 @@ export function App({ connection }: { readonly connection: Connection }) {
   const address = useAddress();
   const { question, withKey } = useKeys(connection);
   const { toast, showToast } = useToast();
+  const [pageRound, setPageRound] = useState(0);
   const {
     value: cluster,
     error,
@@ -151,6 +152,7 @@ export function App({ connection }: { readonly connection: Connection }) {
     pages: served,
     isSuspended,
     reloadTenant,
+    reloadPage: () => setPageRound((before) => before + 1),
     withKey,
     showToast,
   };
@@ -184,7 +186,7 @@ export function App({ connection }: { readonly connection: Connection }) {
           </div>
         </div>
       </header>
-      <main tabIndex={-1}>{isKnown && <CurrentPage key={access.tenant} address={address} />}</main>
+      <main tabIndex={-1}>{isKnown && <CurrentPage key={`${access.tenant} ${pageRound}`} address={address} />}</main>
       <div class={`toast ${toast?.kind ?? ""}`} role="status" hidden={toast === undefined}>
         {toast?.text}
       </div>

@@ -6,6 +6,7 @@ import type { Access } from "./access.js";
 import type { Connection, Download } from "./api/connection.js";
 import { count } from "./format.js";
 import type { Page } from "./page.js";
+import { isOutcomeUnknown } from "./writes/write-state.js";
 
 export interface ClusterEvent {
   readonly key: number;
@@ -25,6 +26,8 @@ export interface Shared extends Access {
   /** The chosen tenant is suspended. */
   readonly isSuspended: boolean;
   readonly reloadTenant: () => void;
+  /** Discards everything that the page shows, and loads it again. */
+  readonly reloadPage: () => void;
   /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
   readonly withKey: <Value>(action: () => Promise<Value>) => Promise<Value>;
   readonly showToast: (text: string, kind?: "good" | "bad") => void;
@@ -38,10 +41,18 @@ export function useShared(): Shared {
   return shared;
 }
 
-/** Returns a function that runs an action without a dialog, and shows its failure as a toast. */
+/**
+ * Returns a function that runs an action without a form, and shows its failure as a toast. After an unknown outcome it
+ * reloads the page, so that the button is only offered again if it still applies.
+ */
 export function useAttempt(): (action: () => Promise<void>) => Promise<void> {
-  const { withKey, showToast } = useShared();
-  return (action) => withKey(action).catch((failure: Error) => showToast(failure.message, "bad"));
+  const { withKey, showToast, reloadPage } = useShared();
+  return (action) =>
+    withKey(action).catch((failure: Error) => {
+      if (!isOutcomeUnknown(failure)) return showToast(failure.message, "bad");
+      showToast(`This may have gone through, so the page was reloaded: ${failure.message}`, "bad");
+      reloadPage();
+    });
 }
 
 /** Returns a function that downloads a file, and a text that says how far it has got while it runs. */

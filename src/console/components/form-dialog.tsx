@@ -1,13 +1,15 @@
 import type { ComponentChildren } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import { useShared } from "../state.js";
+import { submitLabel, useWrite, WriteFailure } from "../writes/use-write.js";
+import type { Attempt, WriteOptions } from "../writes/write-state.js";
 import { Dialog, DialogActions, type DialogActionsProps } from "./dialog.js";
-import { Failure, Working } from "./feedback.js";
+import { Working } from "./feedback.js";
 
-export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy"> {
+export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy">, WriteOptions {
   readonly title: string;
   /** Submits the fields. If it rejects, the dialog stays open and shows the error. */
-  readonly save: (fields: Readonly<Record<string, string>>, form: HTMLFormElement) => Promise<void>;
+  readonly save: (fields: Readonly<Record<string, string>>, attempt: Attempt, form: HTMLFormElement) => Promise<void>;
   /** How far `save` has got, such as "3 of 20 done". */
   readonly progress?: string | undefined;
   /** Shown above the form. Unlike `children`, it may open dialogs that have their own forms. */
@@ -25,40 +27,42 @@ export function FormDialog({
   intro,
   progress,
   save,
+  isRepeatable,
+  reload,
   onClose,
   children,
 }: FormDialogProps) {
-  const { withKey } = useShared();
-  const [error, setError] = useState<Error>();
-  const [isBusy, setBusy] = useState(false);
+  const { reloadPage } = useShared();
+  const write = useWrite({ isRepeatable, reload });
+  const isStale = write.recovery === "stale";
+  const dismiss = (): void => {
+    onClose();
+    if (write.recovery !== undefined) reloadPage();
+  };
   const form = useRef<HTMLFormElement>(null);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
+    if (isStale) return dismiss();
     const submitted = event.currentTarget as HTMLFormElement;
     const given = [...new FormData(submitted)];
     const fields = Object.fromEntries(given.map(([name, value]) => [name, String(value).trim()]));
-    setBusy(true);
-    try {
-      await withKey(() => save(fields, submitted));
-      onClose();
-    } catch (failure) {
-      setError(failure as Error);
-      setBusy(false);
-    }
+    if (await write.run((attempt) => save(fields, attempt, submitted))) onClose();
   };
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} onClose={dismiss}>
       {intro}
       <form ref={form} onSubmit={(event) => void submit(event)}>
-        {children}
-        {isBusy && <Working>{progress ?? "Working"}</Working>}
-        <Failure error={error} form={form.current} />
+        <fieldset class="inputs" disabled={write.isLocked}>
+          {children}
+        </fieldset>
+        {write.isBusy && <Working>{progress ?? "Working"}</Working>}
+        <WriteFailure write={write} form={form.current} />
         <DialogActions
-          action={action}
-          dismissal={dismissal}
-          isDangerous={isDangerous}
-          isBusy={isBusy}
-          onClose={onClose}
+          action={isStale ? "Show the current state" : submitLabel(write, action)}
+          dismissal={write.recovery === undefined ? dismissal : "Close"}
+          isDangerous={isDangerous && !isStale}
+          isBusy={write.isBusy}
+          onClose={dismiss}
         />
       </form>
     </Dialog>

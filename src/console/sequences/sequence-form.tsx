@@ -101,7 +101,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
 
   // `isOnce` is the checkbox that limits the first number to the current period (see FirstNumber).
   const isNew = definition === undefined;
-  const save = async (_: unknown, form: HTMLFormElement): Promise<void> => {
+  const save = async (_fields: unknown, _attempt: unknown, form: HTMLFormElement): Promise<void> => {
     await send(fields, isNew && isOnce && canStartOnce(fields)).catch((failure: unknown) => {
       const isRejected = failure instanceof CallFailure && [400, 409].includes(failure.status);
       throw isRejected ? new Error(explain(failure.message, fields, form)) : failure;

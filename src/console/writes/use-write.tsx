@@ -1,0 +1,39 @@
+import { Failure } from "../components/feedback.js";
+import { capitalised } from "../format.js";
+import { useShared } from "../state.js";
+import { isOutcomeUnknown, type Recovery, useWriteState, type Write, type WriteOptions } from "./write-state.js";
+
+/** Runs a form's writes, and asks the user to sign in if one needs an API key. */
+export function useWrite(options: WriteOptions = {}): Write {
+  const { withKey, showToast } = useShared();
+  const warn = () => showToast("Your last change may have gone through. Check before you make it again.", "bad");
+  const write = useWriteState(options, warn);
+  return { ...write, run: (send) => write.run((attempt) => withKey(() => send(attempt))) };
+}
+
+/** The label of a form's submit button. */
+export function submitLabel({ recovery }: Write, usual: string): string {
+  return recovery === "retry" ? "Send again" : usual;
+}
+
+const ADVICE: Readonly<Record<Recovery, string>> = {
+  retry: "It is safe to send the same request again: it takes effect only once.",
+  reloaded: "The form now shows the current state. Check it before you continue.",
+  stale: "Check the current state before you try again.",
+};
+
+interface WriteFailureProps {
+  readonly write: Write;
+  readonly form?: HTMLFormElement | null;
+}
+
+/** Shows why a write failed, or that its outcome is unknown and how to go on. */
+export function WriteFailure({ write: { error, recovery }, form = null }: WriteFailureProps) {
+  if (error === undefined || recovery === undefined) return <Failure error={error} form={form} />;
+  return (
+    <p class="failure unknown-outcome" role="alert">
+      <strong>This may have gone through.</strong> {ADVICE[recovery]}
+      <small>{capitalised(isOutcomeUnknown(error) ? error.message : `the retry failed: ${error.message}`)}</small>
+    </p>
+  );
+}
