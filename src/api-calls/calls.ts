@@ -1,7 +1,6 @@
 import type { Repeatability } from "../client/failover.js";
-import { type QueryValue, type RestAnswer, withReplayed } from "../client/rest/core.js";
-import { segment } from "../client/rest/path-segment.js";
-import { DECLARED_ROUTES } from "../generated/routes.js";
+import { type RestAnswer, withReplayed } from "../client/rest/core.js";
+import { toHttp } from "../client/rest/routes.js";
 import { errorCause } from "./errors.js";
 import type { Body, EndpointName, Exact, Field, FileName, Request, RouteName } from "./responses.js";
 
@@ -19,38 +18,6 @@ export interface Api<Options = CallOptions> {
     request: Exact<Name, Given>,
     options?: Options,
   ): Promise<Body<Name>>;
-}
-
-/**
- * The method and path of each endpoint. If the compiler reports a missing one, `npm run build` regenerates
- * DECLARED_ROUTES.
- */
-export const ROUTES: Readonly<Record<RouteName, string>> = {
-  ...DECLARED_ROUTES,
-  drawNumber: "POST /next",
-  drawNumbers: "POST /batch",
-  listEvents: "GET /events",
-  exportRecords: "GET /export/:prefix",
-  downloadBackup: "GET /cluster/backup",
-};
-
-/** The endpoints that send heartbeats while they work, and aren't ended by a default deadline. */
-const LONG_READS: readonly RouteName[] = ["reportPeriod", "summariseNumbers"];
-
-/** Puts each field into the path, the query or the body. The path is relative to /api/v1. */
-function toHttp(name: RouteName, request: object) {
-  const [method, route = "", ...inQuery] = ROUTES[name].split(/[ ?&]/) as ["GET" | "POST" | "DELETE", ...string[]];
-  const path = route.replace(/:(\w+)/g, (_, field: string) => segment(Reflect.get(request, field), field));
-  const others = Object.entries(request).filter(([field]) => !route.split("/").includes(`:${field}`));
-  const isInBody = ([field]: [string, unknown]) => method === "POST" && !inQuery.includes(field);
-  const query: Record<string, QueryValue> = Object.fromEntries(others.filter((field) => !isInBody(field)));
-  return {
-    method,
-    path,
-    query,
-    ...(LONG_READS.includes(name) && { isLongRead: true }),
-    ...(method === "POST" && { body: Object.fromEntries(others.filter(isInBody)) }),
-  };
 }
 
 type HttpCall = ReturnType<typeof toHttp>;

@@ -1,7 +1,6 @@
 import { isOneEditAway } from "../lib/similar-names.js";
-import { FolioError, VALIDATION_ERROR } from "./error.js";
+import { FolioError } from "./error.js";
 import { shapes } from "./generated/shapes.js";
-import { entriesOf, isArray, isSafeInteger, keysOf } from "./globals.js";
 
 // Runtime checks of callers' arguments. Plain JavaScript has no type checks, and protobuf turns any value into a
 // string: a forgotten `await` would give every invoice the document "[object Promise]", and therefore the same
@@ -15,10 +14,10 @@ export type Shape = Readonly<Record<string, string>>;
 
 const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value: unknown) => boolean]>> = {
   // Integer primary keys are common document ids, and their text is unambiguous.
-  text: ["a string", (value) => typeof value === "string" || typeof value === "bigint" || isSafeInteger(value)],
+  text: ["a string", (value) => typeof value === "string" || typeof value === "bigint" || Number.isSafeInteger(value)],
   flag: ["true or false", (value) => typeof value === "boolean"],
   number: ["a number", (value) => typeof value === "number" && !Number.isNaN(value)],
-  list: ["an array", isArray],
+  list: ["an array", Array.isArray],
   signal: ["an AbortSignal", (value) => typeof Object(value).throwIfAborted === "function"],
 };
 
@@ -48,7 +47,7 @@ export function checkObject<Fields>(fields: Fields, shape: Shape, name = "option
   if (tagOf(fields) !== "Object" || typeof Object(fields).then === "function")
     throw wrongType(name, "an object", fields);
   const values = fields as Readonly<Record<string, unknown>>;
-  for (const field of keysOf(values)) {
+  for (const field of Object.keys(values)) {
     if (!Object.hasOwn(shape, field) && values[field] !== undefined) checkUnknown(field, values, shape, path);
   }
   const checked: Record<string, unknown> = {};
@@ -64,7 +63,7 @@ export function checkText(text: string, name = "prefix"): string {
 }
 
 export function checkList<Item>(items: readonly Item[], shape: Shape, name: string): readonly Item[] {
-  if (!isArray(items)) throw wrongType(name, "an array", items);
+  if (!Array.isArray(items)) throw wrongType(name, "an array", items);
   return Array.from(items, (item, index) => checkObject(item, shape, `${name}/${index}`, `${name}/${index}/`));
 }
 
@@ -75,7 +74,7 @@ export function checkList<Item>(items: readonly Item[], shape: Shape, name: stri
  */
 export function checkClientOptions(options: object, names: readonly string[], usesTls: boolean, advice: string): void {
   const known = [...names, "apiKey", "deadlineMs", "retry"];
-  for (const [name, value] of entriesOf(options)) {
+  for (const [name, value] of Object.entries(options)) {
     if (known.includes(name) || value === undefined) continue;
     if (/^(ssl|tls)$/i.test(name) && value && !usesTls) {
       const message = `${name} is not a known option, so calls would not be encrypted: ${advice}`;
@@ -114,7 +113,7 @@ export function invalid(name: string, problem: string): FolioError {
 }
 
 export function rejection(field: string, message: string): FolioError {
-  return new FolioError(VALIDATION_ERROR, message, { field });
+  return new FolioError("VALIDATION_ERROR", message, { field });
 }
 
 export function snakeCase(name: string): string {
@@ -134,7 +133,7 @@ function wrongType(name: string, expected: string, value: unknown): FolioError {
 function checkUnknown(field: string, values: Readonly<Record<string, unknown>>, shape: Shape, path: string): void {
   const isOptionOfAnotherCall = Object.values(shapes).some((other) => Object.hasOwn(other, field));
   if (isOptionOfAnotherCall) return;
-  const missing = keysOf(shape).filter((name) => shape[name] !== "ignored" && values[name] === undefined);
+  const missing = Object.keys(shape).filter((name) => shape[name] !== "ignored" && values[name] === undefined);
   const meant = findMeant(field, missing);
   if (meant !== undefined)
     throw rejection(path + field, `${path}${field} is not a known option. Did you mean ${meant}?`);

@@ -1,5 +1,3 @@
-import { monotonicMs } from "./globals.js";
-
 /** How long a node that failed is skipped while others are available. */
 const SKIP_MS = 1000;
 
@@ -59,7 +57,7 @@ export class LoadBalancer<Node> {
    * @param postponedMs lets the caller treat a node as skipped for this long
    */
   next(calls: "draws" | "others", postponedMs?: (index: number) => number): Turn<Node> {
-    const now = monotonicMs();
+    const now = performance.now();
     let chosen = this.#positions[calls];
     let earliest = Number.POSITIVE_INFINITY;
     for (let offset = 0; offset < this.#nodes.length; offset += 1) {
@@ -72,7 +70,7 @@ export class LoadBalancer<Node> {
   }
 
   failed(turn: Turn<Node>): void {
-    this.#skippedUntil[turn.index] = monotonicMs() + SKIP_MS;
+    this.#skippedUntil[turn.index] = performance.now() + SKIP_MS;
     this.#doesNotLead(turn);
   }
 

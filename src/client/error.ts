@@ -1,12 +1,6 @@
-// These codes are constants so that a minifier can shorten each use. The fetch client's bundle has a size limit.
-export const OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN";
-export const NOT_EXECUTED = "NOT_EXECUTED";
-export const VALIDATION_ERROR = "VALIDATION_ERROR";
-export const INTERNAL_ERROR = "INTERNAL_ERROR";
-
 /** The codes of Folio's public errors, the same over REST and gRPC. */
 export const folioErrorCodes = [
-  VALIDATION_ERROR,
+  "VALIDATION_ERROR",
   "UNAUTHENTICATED",
   "FORBIDDEN",
   "NOT_FOUND",
@@ -20,9 +14,9 @@ export const folioErrorCodes = [
   "IDEMPOTENCY_MISMATCH",
   "RATE_LIMIT_EXCEEDED",
   "HEADERS_TOO_LARGE",
-  INTERNAL_ERROR,
-  NOT_EXECUTED,
-  OUTCOME_UNKNOWN,
+  "INTERNAL_ERROR",
+  "NOT_EXECUTED",
+  "OUTCOME_UNKNOWN",
 ] as const;
 
 export type FolioErrorCode = (typeof folioErrorCodes)[number];
@@ -98,7 +92,7 @@ export class FolioError extends Error {
  * This attempt drew nothing, and retrying with the same key won't either.
  */
 export function isLateTurn(error: FolioError): boolean {
-  return error.code === OUTCOME_UNKNOWN && error.field === "idempotency_key";
+  return error.code === "OUTCOME_UNKNOWN" && error.field === "idempotency_key";
 }
 
 /**
@@ -115,7 +109,7 @@ export function withDocument(error: unknown): unknown {
 }
 
 function withAdvice(error: unknown, guard: string, details: FolioErrorDetails): unknown {
-  if (!(error instanceof FolioError) || error.code !== OUTCOME_UNKNOWN) return error;
+  if (!(error instanceof FolioError) || error.code !== "OUTCOME_UNKNOWN") return error;
   const { requestId, field } = error;
   const advice = isLateTurn(error) ? "" : `; to find out, repeat it with ${guard}`;
   return new FolioError(error.code, error.message + advice, { requestId, field, ...details, cause: error });

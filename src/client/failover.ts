@@ -1,7 +1,6 @@
 import { checkValue, invalid } from "./arguments.js";
 import type { LoadBalancer, Turn } from "./balancer.js";
-import { FolioError, INTERNAL_ERROR, isLateTurn, NOT_EXECUTED, OUTCOME_UNKNOWN } from "./error.js";
-import { monotonicMs } from "./globals.js";
+import { FolioError, isLateTurn } from "./error.js";
 
 /**
  * Whether a call can be retried after an unknown outcome.
@@ -105,12 +104,12 @@ export async function withFailover<Node, Result>(
   const { repeatability, draw, waitedMs = 0 } = rules;
   const { deadlineMs } = limits;
   requireDeadline(deadlineMs);
-  const endsAt = monotonicMs() + deadlineMs - waitedMs;
+  const endsAt = performance.now() + deadlineMs - waitedMs;
   const lastBeginsAt = endsAt - lastAttemptMs(deadlineMs);
   let unknown: FolioError | undefined;
   let unreached = 0;
   for (let count = 1; ; count += 1) {
-    const timeoutMs = Math.max(1, Math.min(endsAt - monotonicMs(), attemptMsOf(deadlineMs, rules)));
+    const timeoutMs = Math.max(1, Math.min(endsAt - performance.now(), attemptMsOf(deadlineMs, rules)));
     const turn = rules.pickNode?.(count > 1) ?? balancer.take({ isDraw: draw !== undefined, isRetry: count > 1 });
     const outcome = await attemptOnce(balancer, turn, () => attempt(turn.node, timeoutMs));
     if (outcome.ok) return outcome.result;
@@ -122,7 +121,7 @@ export async function withFailover<Node, Result>(
       balancer.closed ||
       unreached >= unreachedMax(balancer, limits) ||
       count >= limits.attemptsMax ||
-      monotonicMs() + delayMs >= lastBeginsAt;
+      performance.now() + delayMs >= lastBeginsAt;
     if (isOver || !mayRepeat(error, repeatability)) {
       throw unreached === count ? unreachedError(error, balancer) : finalError(error, unknown, repeatability);
     }
@@ -173,16 +172,16 @@ function unreachedError(last: FolioError, { explain, closed }: LoadBalancer<unkn
  * Whether this attempt may have been executed. A "late turn", an outdated lane key, has the same code but drew nothing.
  */
 function isInDoubt(error: FolioError): boolean {
-  return error.code === OUTCOME_UNKNOWN && !isLateTurn(error);
+  return error.code === "OUTCOME_UNKNOWN" && !isLateTurn(error);
 }
 
 /** Whether the error is the node's fault rather than the request's, so that the next calls should avoid that node. */
 export function isNodeFault(error: FolioError): boolean {
-  return error.code === NOT_EXECUTED || isInDoubt(error) || error.code === INTERNAL_ERROR;
+  return error.code === "NOT_EXECUTED" || isInDoubt(error) || error.code === "INTERNAL_ERROR";
 }
 
 function mayRepeat(error: FolioError, repeatability: Repeatability): boolean {
-  if (error.code === NOT_EXECUTED) return true;
+  if (error.code === "NOT_EXECUTED") return true;
   return isInDoubt(error) && repeatability !== "once";
 }
 
@@ -206,8 +205,8 @@ function pauseBefore(attempts: number, nodes: number, limits: RetryLimits, error
  */
 function finalError(last: FolioError, unknown: FolioError | undefined, repeatability: Repeatability): FolioError {
   if (repeatability === "read") {
-    if (last.code !== OUTCOME_UNKNOWN) return last;
-    return new FolioError(NOT_EXECUTED, last.message, { requestId: last.requestId, cause: last });
+    if (last.code !== "OUTCOME_UNKNOWN") return last;
+    return new FolioError("NOT_EXECUTED", last.message, { requestId: last.requestId, cause: last });
   }
   if (unknown === undefined || unknown === last || rejectsAllAttempts(last)) return last;
   const message = `${unknown.message}; the last attempt ended as ${last.code}: ${last.message}`;

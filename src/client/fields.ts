@@ -1,9 +1,8 @@
 import type { GrantedRanges } from "../generated/sequentialid/sequential_id.js";
 import { checkList, invalid, snakeCase } from "./arguments.js";
-import { FolioError, INTERNAL_ERROR } from "./error.js";
+import { FolioError } from "./error.js";
 import type { GivenGrantedRange } from "./generated/options.js";
 import { shapes } from "./generated/shapes.js";
-import { entriesOf, fromEntries, isArray, isSafeInteger } from "./globals.js";
 
 // Converts between bigint on the wire and the callers' safe integers. A value that doesn't fit is an error, in either
 // direction.
@@ -22,11 +21,11 @@ export function toNumbers<Message extends object>(message: Message): WithNumbers
   for (const name in message) {
     const value = message[name];
     const isInt64 = typeof value === "bigint";
-    if (isInt64 && !isSafeInteger(Number(value))) {
+    if (isInt64 && !Number.isSafeInteger(Number(value))) {
       const field = snakeCase(name);
-      throw new FolioError(INTERNAL_ERROR, `response ${field} is not a safe integer: ${value}`, { field });
+      throw new FolioError("INTERNAL_ERROR", `response ${field} is not a safe integer: ${value}`, { field });
     }
-    const isList = isArray(value) && typeof value[0] === "object";
+    const isList = Array.isArray(value) && typeof value[0] === "object";
     copy[name] = isInt64 ? Number(value) : isList ? value.map(toNumbers) : value;
   }
   return copy as WithNumbers<Message>;
@@ -34,7 +33,7 @@ export function toNumbers<Message extends object>(message: Message): WithNumbers
 
 export function optionalInt64(value: number | undefined, field: string): bigint | undefined {
   if (value === undefined) return undefined;
-  if (isSafeInteger(value)) return BigInt(value);
+  if (Number.isSafeInteger(value)) return BigInt(value);
   throw invalid(field, "must be an integer of at most 2^53-1");
 }
 
@@ -61,7 +60,7 @@ export function integers<Name extends string, Wire>(
   source: { readonly [Key in NoInfer<Name>]?: number | undefined },
   ...names: readonly Name[]
 ): Record<Name, Wire> {
-  return fromEntries(names.map((name) => [name, convert(source[name], name)])) as Record<Name, Wire>;
+  return Object.fromEntries(names.map((name) => [name, convert(source[name], name)])) as Record<Name, Wire>;
 }
 
 /** Fills in the fields that a node didn't send. */
@@ -69,14 +68,14 @@ export function withPresets<Fields extends object, Presets extends { [Name in ke
   fields: Fields,
   presets: Presets,
 ) {
-  const filled = entriesOf(presets).map(([name, preset]) => [name, fields[name as keyof Fields] ?? preset]);
-  return fromEntries(filled) as { [Name in keyof Presets & keyof Fields]-?: NonNullable<Fields[Name]> };
+  const filled = Object.entries(presets).map(([name, preset]) => [name, fields[name as keyof Fields] ?? preset]);
+  return Object.fromEntries(filled) as { [Name in keyof Presets & keyof Fields]-?: NonNullable<Fields[Name]> };
 }
 
 /** Asserts that a response has a required part. */
 export function present<Part>(part: Part | undefined, field: string): Part {
   if (part !== undefined) return part;
-  throw new FolioError(INTERNAL_ERROR, `the response has no ${field}`, { field });
+  throw new FolioError("INTERNAL_ERROR", `the response has no ${field}`, { field });
 }
 
 /**
@@ -84,7 +83,7 @@ export function present<Part>(part: Part | undefined, field: string): Part {
  * @throws FolioError VALIDATION_ERROR
  */
 export function requireUnicode(request: object): void {
-  for (const [name, value] of entriesOf(request)) {
+  for (const [name, value] of Object.entries(request)) {
     if (typeof value === "object" && value !== null) requireUnicode(value);
     if (typeof value !== "string" || !/\p{Surrogate}/u.test(value)) continue;
     throw invalid(name, "must not contain unpaired Unicode surrogates");

@@ -13,7 +13,6 @@ import {
 } from "./generated/records.js";
 import { eventsRequest, exportRecordsRequest } from "./generated/requests.js";
 import { shapes } from "./generated/shapes.js";
-import { rejectWith } from "./globals.js";
 import { type EventsOptions, exportedRecords, followEvents } from "./streams.js";
 import type { Transport } from "./transport.js";
 
@@ -84,7 +83,9 @@ export async function importInCalls(
       const fields = { numbers: part(numbers).map(numberOf), dryRun: isDryRun, behind, lastNumbers: part(ends) };
       const request = { prefix, reason, ...fields, clientId, correlationId, generatedBy };
       const sent = transport.run("importNumbers", request, { repeatability: isDryRun ? "read" : "keyed", options });
-      const imported = importedNumbersOf(await sent.catch((error) => rejectWith(inWholeList(from, isDryRun, error))));
+      const imported = importedNumbersOf(
+        await sent.catch((error) => Promise.reject(inWholeList(from, isDryRun, error))),
+      );
       all.takenOver += imported.takenOver;
       all.repeated += imported.repeated;
       all.drawnMeanwhile.push(...imported.drawnMeanwhile);

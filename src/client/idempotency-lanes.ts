@@ -1,5 +1,4 @@
-import { FolioError, INTERNAL_ERROR, isLateTurn, OUTCOME_UNKNOWN, withDocument, withKey } from "./error.js";
-import { monotonicMs } from "./globals.js";
+import { FolioError, isLateTurn, withDocument, withKey } from "./error.js";
 import type { DrawGuard } from "./transport.js";
 
 /**
@@ -58,7 +57,7 @@ export class Lanes {
     send: Send<Request, Response>,
     isRenewed = false,
   ): Promise<Response> {
-    const endsAt = monotonicMs() + deadlineMs;
+    const endsAt = performance.now() + deadlineMs;
     const lane = this.#take();
     const idempotencyKey = `~${lane.name}~${lane.turn}~${randomHex(6)}`;
     try {
@@ -74,11 +73,11 @@ export class Lanes {
         // lanes under a new random name.
         this.#client = undefined;
         this.#free = [];
-        return this.#draw(request, Math.max(1, endsAt - monotonicMs()), send, true);
+        return this.#draw(request, Math.max(1, endsAt - performance.now()), send, true);
       }
       // If the draw may have happened, retire the lane. Its next draw would overwrite the stored key, which the
       // caller needs to recover the number.
-      if (error.code !== OUTCOME_UNKNOWN && error.code !== INTERNAL_ERROR) this.#free.push(lane);
+      if (error.code !== "OUTCOME_UNKNOWN" && error.code !== "INTERNAL_ERROR") this.#free.push(lane);
       throw withKey(error, idempotencyKey);
     }
   }

@@ -1,7 +1,6 @@
 import { invalid } from "./arguments.js";
-import { FolioError, NOT_EXECUTED } from "./error.js";
+import { FolioError } from "./error.js";
 import { requireDeadline } from "./failover.js";
-import { monotonicMs } from "./globals.js";
 
 /** An access token, or a function that returns a valid one. The function runs once for each call, so it should cache. */
 export type Token = string | (() => string | Promise<string>);
@@ -17,7 +16,7 @@ export async function withToken<Result>(
 ): Promise<Result> {
   if (typeof token !== "function") return send(token === undefined ? token : toBearer(token), deadlineMs);
   requireDeadline(deadlineMs);
-  const endsAt = monotonicMs() + deadlineMs;
+  const endsAt = performance.now() + deadlineMs;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const fresh = await new Promise((resolve, reject) => {
     timer = setTimeout(reject, Math.min(deadlineMs, 2 ** 31 - 1));
@@ -25,10 +24,10 @@ export async function withToken<Result>(
   })
     .catch((cause: unknown) => {
       // Don't copy the cause's message into this one: it may quote a secret.
-      throw new FolioError(NOT_EXECUTED, "the token function failed or timed out", { field: "token", cause });
+      throw new FolioError("NOT_EXECUTED", "the token function failed or timed out", { field: "token", cause });
     })
     .finally(() => clearTimeout(timer));
-  return send(toBearer(fresh), Math.max(1, endsAt - monotonicMs()));
+  return send(toBearer(fresh), Math.max(1, endsAt - performance.now()));
 }
 
 /**

@@ -1,8 +1,9 @@
 import { spawnSync } from "node:child_process";
 import t, { type Test } from "tap";
-import { type Api, callWith, isUnsupported, ROUTES } from "../../src/api-calls/calls.js";
+import { type Api, callWith, isUnsupported } from "../../src/api-calls/calls.js";
 import { collect, items, pages } from "../../src/api-calls/pages.js";
 import { FolioError } from "../../src/client/error.js";
+import { ROUTES } from "../../src/client/rest/routes.js";
 import { inlinedOpenApi } from "../api/harness/openapi.js";
 import { call, startTestServer } from "../api/harness/rest.js";
 

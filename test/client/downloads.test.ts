@@ -46,7 +46,11 @@ t.test("a node marks a download's end only on request, and the client saves the 
     const get = async (accept: string) =>
       Buffer.from(await (await fetch(url, { headers: { ...ADMIN, accept } })).arrayBuffer());
     const [plain, marked] = [await get("*/*"), await get(MARKED)];
-    const saved = await sendForFile(url, { headers: ADMIN, timeoutMs: 60_000 }, (file) => file.arrayBuffer());
+    const saved = await sendForFile(
+      new URL(origin),
+      { path: `api/v1/${path}`, headers: ADMIN, timeoutMs: 60_000 },
+      (file) => file.arrayBuffer(),
+    );
     t.equal(marked.subarray(plain.length).toString(), END, path);
     t.equal(saved.byteLength, plain.length, path);
     // A workbook contains the time at which it was written.

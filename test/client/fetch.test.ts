@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
+import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import t, { type Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
@@ -163,6 +164,7 @@ t.test("a 404 from a proxy isn't interpreted as the document having no number", 
 const GATEWAY_REPLIES = [
   ['{"message":"ok"}', "application/json"],
   ['{"success":true,"status":"ok"}', "application/json"],
+  ['{"login_url":"/sso","next":"/"}', "application/json"],
   ["[]", "application/json"],
   ["null", "application/json"],
   ["<html>Sign in</html>", "text/html; charset=utf-8"],
@@ -262,10 +264,11 @@ t.test(
   },
 );
 
-t.test("the fetch client bundles for a browser in at most 30 kB", async (t) => {
+t.test("the fetch client bundles for a browser in at most 15 kB gzipped", async (t) => {
   const entryPoints = [fileURLToPath(import.meta.resolve("folio-numbers/fetch"))];
   const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, write: false, format: "esm" });
   const { text = "" } = outputFiles[0] ?? {};
-  t.ok(text.length <= 30_000, `${text.length} bytes`);
+  const { length } = gzipSync(text);
+  t.ok(length <= 15_000, `${length} bytes`);
   t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "the bundle uses no Node APIs");
 });

@@ -91,8 +91,8 @@ t.test("frames are read wherever their chunks end, and a response that is cut of
       for (let start = 0; start < bytes.length; start += size) yield bytes.subarray(start, start + size);
       return undefined;
     });
-    const request = whileWorking({ timeoutMs: WAIT_MS, fetch: async () => response });
-    return JSON.stringify((await sendJson(new URL("http://127.0.0.1:1/api/v1/summary/INV"), request)).body);
+    const request = whileWorking({ path: "api/v1/summary/INV", timeoutMs: WAIT_MS, fetch: async () => response });
+    return JSON.stringify((await sendJson(new URL("http://127.0.0.1:1"), request)).body);
   };
   const lengths = fc.integer({ min: 1, max: whole.length });
   const property = fc.asyncProperty(lengths, lengths, async (size, lost) => {
@@ -106,8 +106,8 @@ t.test("a download in frames fails with the same message wherever it is cut", as
   const whole = Buffer.concat([HEARTBEAT, data("a,b\n"), data("1,2\n")]);
   for (let length = 1; length <= whole.length; length++) {
     const response = new Response(whole.subarray(0, length), { headers: { "content-type": FRAMED } });
-    const request = whileWorking({ timeoutMs: WAIT_MS, fetch: async () => response });
-    const saved = sendForFile(new URL("http://127.0.0.1:1/api/v1/export/INV"), request, (file) => file.text());
+    const request = whileWorking({ path: "api/v1/export/INV", timeoutMs: WAIT_MS, fetch: async () => response });
+    const saved = sendForFile(new URL("http://127.0.0.1:1"), request, (file) => file.text());
     t.match((await failureOf(t, saved, "NOT_EXECUTED")).message, /the download from .* ended early/);
   }
 });
@@ -129,23 +129,23 @@ async function busyNode(t: Test) {
     return query(...parameters);
   };
   const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
-  return { app, finish, url: (path: string) => new URL(`/api/v1/${path}`, origin) };
+  return { app, finish, base: new URL(origin), url: (path: string) => new URL(`/api/v1/${path}`, origin) };
 }
 
 t.test("a node sends heartbeats during a report, a summary and an export, and then the usual response", async (t) => {
-  const { finish, url } = await busyNode(t);
+  const { finish, base, url } = await busyNode(t);
   const heartbeats = [0, 0, 0];
-  const request = (call: number) => {
+  const request = (call: number, path: string) => {
     const onHeartbeat = () => {
       heartbeats[call] = Number(heartbeats[call]) + 1;
       if (heartbeats.every((count) => count >= 2)) finish();
     };
-    return whileWorking({ timeoutMs: WAIT_MS }, { onHeartbeat });
+    return whileWorking({ path: `api/v1/${path}`, timeoutMs: WAIT_MS }, { onHeartbeat });
   };
   const [report, summary, exported] = await Promise.all([
-    sendJson(url("periods/INV/report?period=2026"), request(0)),
-    sendJson(url("summary/INV"), request(1)),
-    sendForFile(url("export/INV"), request(2), (file) => file.text()),
+    sendJson(base, request(0, "periods/INV/report?period=2026")),
+    sendJson(base, request(1, "summary/INV")),
+    sendForFile(base, request(2, "export/INV"), (file) => file.text()),
   ]);
   t.match(report.body, { total: 1, seal: String });
   t.strictSame(summary.body, await (await fetch(url("summary/INV"))).json());
@@ -153,9 +153,9 @@ t.test("a node sends heartbeats during a report, a summary and an export, and th
 });
 
 t.test("an error after the first heartbeat reaches the client with its code and status", async (t) => {
-  const { finish, url } = await busyNode(t);
+  const { finish, base } = await busyNode(t);
   const onHeartbeat = () => finish(new OperatingFailure("NOT_EXECUTED", "The node is stopping."));
-  const call = sendJson(url("summary/INV"), whileWorking({ timeoutMs: WAIT_MS }, { onHeartbeat }));
+  const call = sendJson(base, whileWorking({ path: "api/v1/summary/INV", timeoutMs: WAIT_MS }, { onHeartbeat }));
   t.match(await failureOf(t, call, "NOT_EXECUTED"), { status: 503, message: "The node is stopping." });
 });
 

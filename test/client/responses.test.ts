@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { sendJson } from "../../src/client/rest/core.js";
+import { isFromFolio } from "../../src/client/rest/own-responses.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { inlinedOpenApi } from "../api/harness/openapi.js";
 import { startTestServer } from "../api/harness/rest.js";
@@ -28,7 +28,10 @@ function requiredFields({ anyOf = [], oneOf = [], required = [] }: Schema): (rea
 
 async function describedShapes(t: Test): Promise<Shape[]> {
   const { apps, backend, replica } = await startServices(t);
-  const { app } = await startTestServer(t, { plugins: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
+  const { app } = await startTestServer(t, {
+    demo: { kill: () => undefined },
+    plugins: [shopRoutes({ orders: backend, stock: stockOf(replica) })],
+  });
   const shapes: Shape[] = [];
   for (const port of [app, (await startStockServer(t)).app, apps.users, apps.orders]) {
     const { paths } = await inlinedOpenApi<OpenApiDocument>(port);
@@ -43,32 +46,32 @@ async function describedShapes(t: Test): Promise<Shape[]> {
   return shapes;
 }
 
-async function isAccepted({ path, fields }: Shape): Promise<boolean> {
-  const fetch = async () => Response.json(Object.fromEntries(fields.map((field) => [field, null])));
-  return sendJson(new URL(path, "http://folio"), { timeoutMs: 1000, fetch }).then(
-    () => true,
-    () => false,
-  );
+function isAccepted({ path, fields }: Shape): boolean {
+  return isFromFolio(path.slice(1), Object.fromEntries(fields.map((field) => [field, null])));
 }
 
-/**
- * Liveness probes respond with only `status`, so they look like a gateway's reply. That is fine: no client calls
- * them.
- */
-const LIVENESS = /^\/(livez|health\/live)$/;
+/** Our clients call neither the probes nor these routes of older systems, which describe no required field. */
+const NOT_CALLED =
+  /^\/(livez|readyz?|health\/live|api\/v1\/sequence\/.*|v1\/admin\/rate-limit\/.*|v1\/inventory\/updates)$/;
 
 t.test("every response that the API describes is accepted with only its required fields", async (t) => {
-  const shapes = (await describedShapes(t)).filter(({ path }) => !LIVENESS.test(path));
-  const rejected: Shape[] = [];
-  for (const shape of shapes) {
-    // The client recognizes Folio's responses by their fields. If a response has no required field, we can't know which
-    // ones it has, so the client must accept an arbitrary field on that route.
-    const fields = shape.fields.length > 0 ? shape.fields : ["anything"];
-    if (!(await isAccepted({ ...shape, fields }))) rejected.push(shape);
+  const shapes = (await describedShapes(t)).filter(({ path }) => !NOT_CALLED.test(path));
+  const rejected = shapes.filter((shape) => !isAccepted(shape));
+  t.same(rejected, [], "OWN_FIELDS in src/client/rest/own-responses.ts covers the API");
+  t.ok(shapes.length > 90, `${shapes.length} responses`);
+  const fields = ["login_url", "next", "message", "status", "success"];
+  t.same(
+    shapes.filter(({ path }) => isAccepted({ path, fields })),
+    [],
+    "no route accepts a gateway's fields",
+  );
+});
+
+t.test("a sequence may have the name of a route", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  for (const command of ["next", "status", "gaps", "audit"]) {
+    t.match(await folio([command, "health", "--server", cluster.rest(1)]), { code: 0, stdout: /health/ }, command);
   }
-  t.same(rejected, [], "PROOFS in src/client/rest/core.ts covers the API");
-  t.ok(shapes.length > 100, `${shapes.length} responses`);
-  t.notOk(await isAccepted({ path: "/api/v1/numbers", fields: ["anything"] }), "an unknown shape is noticed");
 });
 
 t.test("`folio find` lists a document's numbers in several sequences", async (t) => {

@@ -1,5 +1,5 @@
 import type { LoadBalancer, Turn } from "../balancer.js";
-import { FolioError, NOT_EXECUTED } from "../error.js";
+import { FolioError } from "../error.js";
 import {
   atLeaderOf,
   attemptMsOf,
@@ -118,7 +118,7 @@ export class DrawWindow<Node> {
     const admitted = await (atOnce ?? this.#wait(sequence, draw, began));
     if (admitted === undefined) {
       this.#leave(draw.prefix, sequence);
-      throw new FolioError(NOT_EXECUTED, UNSENT, { requestId: draw.requestId });
+      throw new FolioError("NOT_EXECUTED", UNSENT, { requestId: draw.requestId });
     }
     let turn = admitted;
     const pickNode = (isRetry: boolean) => {

@@ -3,7 +3,6 @@ import { LoadBalancer } from "../balancer.js";
 import { namesDocument } from "../call-rules.js";
 import { FolioError, withDocument, withKey } from "../error.js";
 import { type Repeatability, type RetryLimits, retryLimits, withFailover } from "../failover.js";
-import { monotonicMs } from "../globals.js";
 import { randomUuid } from "../idempotency-lanes.js";
 import { toBearer } from "../token.js";
 import {
@@ -39,7 +38,7 @@ export interface FolioRestClientOptions {
 
 export interface RestCall {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
-  /** Relative to /api/v1, with a leading slash. Pass user input through `segment` (path-segment.ts). */
+  /** Relative to /api/v1, with a leading slash. `toHttp` builds it from an endpoint's name. */
   readonly path: string;
   /** Undefined values are left out. */
   readonly query?: Readonly<Record<string, QueryValue>>;
@@ -95,7 +94,7 @@ export class FolioRestClient {
     const key = call.repeatability === "keyed" && !byDocument ? (givenKey ?? randomUuid()) : undefined;
     const headers = { ...this.#headers(), "idempotency-key": key, ...call.headers };
     return withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
-      sendJson(new URL(`api/v1${call.path}`, origin), { ...call, headers, timeoutMs, fetch: this.#fetch }),
+      sendJson(origin, { ...call, path: `api/v1${call.path}`, headers, timeoutMs, fetch: this.#fetch }),
     ).catch((error: unknown) => Promise.reject(byDocument ? withDocument(error) : withKey(error, key ?? "")));
   }
 
@@ -109,10 +108,10 @@ export class FolioRestClient {
     // Skip sendForFile's checks for a backup, which has its own checksums.
     const ask = path === "/cluster/backup" ? send : sendForFile;
     const request = { query, headers };
-    return this.#readWhileWorking(path, request, deadlineMs, (url, attempt) =>
-      ask(url, attempt, (response) => ({
-        server: url.host,
-        chunks: readChunks(response, { server: url.host, requestId: headers["x-request-id"] }),
+    return this.#readWhileWorking(path, request, deadlineMs, (origin, attempt) =>
+      ask(origin, attempt, (response) => ({
+        server: origin.host,
+        chunks: readChunks(response, { server: origin.host, requestId: headers["x-request-id"] }),
       })),
     );
   }
@@ -122,16 +121,16 @@ export class FolioRestClient {
    * @param deadlineMs ends the call even while a node is working
    */
   longRead({ path, query = {} }: Pick<RestCall, "path" | "query">, deadlineMs?: number): Promise<RestAnswer> {
-    return this.#readWhileWorking(path, { path, query, headers: this.#headers() }, deadlineMs, sendJson);
+    return this.#readWhileWorking(path, { query, headers: this.#headers() }, deadlineMs, sendJson);
   }
 
   async #readWhileWorking<Result>(
     path: string,
-    request: Omit<RestRequest, "timeoutMs">,
+    request: Pick<RestRequest, "query" | "headers">,
     deadlineMs: number | undefined,
-    attempt: (url: URL, request: RestRequest) => Promise<Result>,
+    attempt: (origin: URL, request: RestRequest) => Promise<Result>,
   ): Promise<Result> {
-    const endsAt = monotonicMs() + (deadlineMs ?? Number.POSITIVE_INFINITY);
+    const endsAt = performance.now() + (deadlineMs ?? Number.POSITIVE_INFINITY);
     for (let round = 1; ; round++) {
       let hasWorked = false;
       const onHeartbeat = () => {
@@ -139,10 +138,10 @@ export class FolioRestClient {
       };
       try {
         return await withFailover(this.#balancer, this.#limits, { repeatability: "read" }, (origin, timeoutMs) => {
-          const patience = { deadlineMs: Math.max(1, endsAt - monotonicMs()), onHeartbeat };
+          const patience = { deadlineMs: Math.max(1, endsAt - performance.now()), onHeartbeat };
           return attempt(
-            new URL(`api/v1${path}`, origin),
-            whileWorking({ ...request, timeoutMs, fetch: this.#fetch }, patience),
+            origin,
+            whileWorking({ ...request, path: `api/v1${path}`, timeoutMs, fetch: this.#fetch }, patience),
           );
         });
       } catch (error) {

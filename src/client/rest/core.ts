@@ -1,15 +1,6 @@
 import { invalid, rejection } from "../arguments.js";
-import {
-  FolioError,
-  type FolioErrorCode,
-  type FolioErrorDetails,
-  isFolioErrorCode,
-  NOT_EXECUTED,
-  OUTCOME_UNKNOWN,
-  startHint,
-  VALIDATION_ERROR,
-} from "../error.js";
-import { entriesOf, isArray, keysOf } from "../globals.js";
+import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
+import { isFromFolio } from "./own-responses.js";
 
 // One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
 
@@ -29,8 +20,8 @@ export type QueryValue = string | number | boolean | undefined;
 
 /** Undefined values of the query and the headers are left out. */
 export interface RestRequest {
-  /** The path without a gateway's prefix, as the node sees it. Default: the URL's path. */
-  readonly path?: string;
+  /** Relative to the server's base URL, such as "api/v1/next". It also decides which responses count as Folio's. */
+  readonly path: string;
   readonly method?: string;
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: unknown;
@@ -71,11 +62,12 @@ export const TIMEOUT_MAX_MS = 86_400_000;
 
 /**
  * Sends a request once.
+ * @param base the URL of a node or a gateway, ending in a slash
  * @param read consumes a successful response
  * @throws FolioError only
  */
 export async function send<Result>(
-  target: URL,
+  base: URL,
   request: RestRequest,
   read: (response: Response) => Promise<Result> | Result,
 ): Promise<Result> {
@@ -83,14 +75,14 @@ export async function send<Result>(
   const fetch: Fetch = request.fetch ?? globalThis.fetch;
   const requestId = request.headers?.["x-request-id"] ?? "";
   const timeoutMs = Math.min(request.timeoutMs, TIMEOUT_MAX_MS);
-  const url = new URL(target);
-  for (const [name, value] of entriesOf(request.query ?? {})) {
+  const url = new URL(request.path, base);
+  for (const [name, value] of Object.entries(request.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
   }
   const headers = new Headers({ accept: "application/json" });
   if (request.signal === undefined) headers.set("prefer", `wait=${(waitMs(timeoutMs) / 1000).toFixed(3)}`);
   if (body !== undefined) headers.set("content-type", "application/json");
-  for (const [name, value] of entriesOf(request.headers ?? {})) {
+  for (const [name, value] of Object.entries(request.headers ?? {})) {
     if (value !== undefined) setHeader(headers, name, value);
   }
   const json = body === undefined ? null : JSON.stringify(body);
@@ -113,35 +105,12 @@ export async function send<Result>(
 }
 
 /** Sends a request once, and parses the response. @throws FolioError only */
-export function sendJson(url: URL, request: RestRequest): Promise<RestAnswer> {
-  return send(url, request, async (response) => {
+export function sendJson(base: URL, request: RestRequest): Promise<RestAnswer> {
+  return send(base, request, async (response) => {
     const body = parseJson(await response.text());
-    if (isFromFolio(request.path ?? url.pathname, body)) return { body, headers: response.headers };
-    throw foreignResponse(url, request);
+    if (isFromFolio(request.path, body)) return { body, headers: response.headers };
+    throw foreignResponse(base, request);
   });
-}
-
-/**
- * Tells Folio's responses from a 200 that a gateway produced itself. In each pair, `routes` matches the first segment
- * of a path, and every successful response on those routes has at least one field that matches `fields`.
- * test/client/responses.test.ts checks this against the API description. Never remove a field: it may be the only one
- * that an older node sends.
- */
-const PROOFS: readonly (readonly [routes: RegExp, fields: RegExp])[] = [
-  [/^(next|batch|numbers|reservations|confirm|release|void|dates)$/, /^(full_number|ranges|numbers|sequences)$/],
-  [/^(gaps|unconfirmed|validate|checkpoints|audit|tenants)$/, /^(next|message_id|tenant)$/],
-  [/^(config|sequences|status|import|periods)$/, /^(prefix|period|issued|sequences|message_id)$/],
-  [/^(reset|health)$/, /^(new_value|ready)$/],
-  [/^(orders|users|products|stock)$/, /^data$/],
-];
-/** On other routes, any field identifies Folio, except generic ones that gateways also send, such as `message`. */
-const NOT_GENERIC = /^(?!(\d+|message|msg|status.*|ok|success|code|errors?|result|body)$)/;
-
-/** Whether a successful response comes from Folio. Only the body counts, because gateways add and remove headers. */
-function isFromFolio(path: string, body: unknown): boolean {
-  const route = /(?:.*\/api\/v1|.*(?=\/health$))\/([\w-]+)/.exec(path)?.[1] ?? "";
-  const proof = PROOFS.find(([routes]) => routes.test(route))?.[1] ?? NOT_GENERIC;
-  return keysOf(Object(body)).some((field) => proof.test(field));
 }
 
 /** A node that is asked for this type sends the file followed by DOWNLOAD_END. Older nodes send the plain file. */
@@ -152,13 +121,13 @@ const DOWNLOAD_END = "\0folio: end of download\0";
  * Requests a download once. Throws if a gateway responds with its own page or message instead of the file. Reading the
  * body fails if the file is cut off, even if a gateway makes the response look complete.
  */
-export const sendForFile: typeof send = (url, request, read) => {
+export const sendForFile: typeof send = (base, request, read) => {
   const { accept = "*/*", "x-request-id": requestId = "" } = request.headers ?? {};
   const headers = { ...request.headers, accept: `${accept}, ${MARKED_DOWNLOAD}` };
-  return send(url, { ...request, headers }, async (response) => {
+  return send(base, { ...request, headers }, async (response) => {
     const [type = ""] = (response.headers.get("content-type") ?? "").split(";");
     if (type === MARKED_DOWNLOAD) {
-      const endedEarly = new FolioError(NOT_EXECUTED, `the download from ${url.host} ended early`, { requestId });
+      const endedEarly = new FolioError("NOT_EXECUTED", `the download from ${base.host} ended early`, { requestId });
       try {
         return await read(new Response(response.body?.pipeThrough(withoutEnd(endedEarly))));
       } catch (error) {
@@ -168,7 +137,7 @@ export const sendForFile: typeof send = (url, request, read) => {
     }
     if (type === accept || !/^(text\/(html|plain)|application\/json|$)/.test(type)) return read(response);
     response.body?.cancel().catch(() => undefined);
-    throw foreignResponse(url, request);
+    throw foreignResponse(base, request);
   });
 };
 
@@ -195,7 +164,7 @@ function withoutEnd(endedEarly: FolioError): TransformStream<Uint8Array, Uint8Ar
  */
 function foreignResponse({ host }: URL, { headers }: RestRequest): FolioError {
   const message = `${host} sent a response that is not Folio's: check the address and any gateway`;
-  return new FolioError(OUTCOME_UNKNOWN, message, { requestId: headers?.["x-request-id"] ?? "" });
+  return new FolioError("OUTCOME_UNKNOWN", message, { requestId: headers?.["x-request-id"] ?? "" });
 }
 
 /** The body, with `replayed` if it repeats an earlier response. */
@@ -247,12 +216,12 @@ const PLAIN_PORT = "this port does not use TLS: write http://";
 export function networkError(error: unknown, server: string, requestId: string): FolioError {
   const details = { requestId, cause: error };
   if (Object(error).name === "TimeoutError") {
-    return new FolioError(OUTCOME_UNKNOWN, `${server} did not answer in time`, { ...details, isUnanswered: true });
+    return new FolioError("OUTCOME_UNKNOWN", `${server} did not answer in time`, { ...details, isUnanswered: true });
   }
   const { code, message, data } = rootCause(error);
   let reason = typeof code === "string" ? code : String(message);
   if (UNTRUSTED.test(reason)) {
-    return new FolioError(NOT_EXECUTED, `${CERTIFICATE} of ${server} is not trusted: ${message} (${reason})`, {
+    return new FolioError("NOT_EXECUTED", `${CERTIFICATE} of ${server} is not trusted: ${message} (${reason})`, {
       ...details,
       isUnreached: true,
     });
@@ -262,7 +231,7 @@ export function networkError(error: unknown, server: string, requestId: string):
   if (/wrong version number/.test(String(message))) reason = PLAIN_PORT;
   const isUnreached = NEVER_SENT.test(reason) || reason === GRPC_PORT || reason === PLAIN_PORT;
   const text = `${server} did not answer: ${reason}`;
-  return new FolioError(isUnreached ? NOT_EXECUTED : OUTCOME_UNKNOWN, text, { ...details, isUnreached });
+  return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", text, { ...details, isUnreached });
 }
 
 /**
@@ -287,14 +256,14 @@ export function explainUnreached(origins: readonly URL[], message: string): stri
  * shop and proxies also send it for calls that may have been executed.
  */
 const STATUS_CODES: Readonly<Record<number, FolioErrorCode>> = {
-  400: VALIDATION_ERROR,
+  400: "VALIDATION_ERROR",
   401: "UNAUTHENTICATED",
   403: "FORBIDDEN",
   404: "NOT_FOUND",
   409: "CONFLICT",
   412: "PRECONDITION_FAILED",
   413: "PAYLOAD_TOO_LARGE",
-  422: VALIDATION_ERROR,
+  422: "VALIDATION_ERROR",
   429: "RATE_LIMIT_EXCEEDED",
 };
 
@@ -311,10 +280,10 @@ function decodeError(response: Response, body: unknown, server: string, sentId: 
     const about = { field: errors?.[0]?.field, requestId, retryAfterMs };
     return new RestError(code, String(detail ?? title ?? code), about, status, body, true);
   }
-  const issues = isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
+  const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
   const text = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
   const about = { requestId: sentId, retryAfterMs };
-  return new RestError(STATUS_CODES[status] ?? OUTCOME_UNKNOWN, text, about, status, body, false);
+  return new RestError(STATUS_CODES[status] ?? "OUTCOME_UNKNOWN", text, about, status, body, false);
 }
 
 /** @returns undefined for a body that is not JSON */

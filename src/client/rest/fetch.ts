@@ -1,6 +1,5 @@
 import { request } from "node:https";
 import { Readable } from "node:stream";
-import { entriesOf, fromEntries } from "../globals.js";
 import type { Fetch, FetchInit } from "./core.js";
 
 /** `Response` throws if one of these statuses has a body. */
@@ -19,10 +18,10 @@ export function trustedFetch(ca: string | undefined): Fetch {
 function overTls(url: string | URL, options: FetchInit, ca: string): Promise<Response> {
   const { method = "GET", body, signal } = options;
   return new Promise((resolve, reject) => {
-    const headers = fromEntries(new Headers(options.headers));
+    const headers = Object.fromEntries(new Headers(options.headers));
     const call = request(url, { method, headers, ca, signal }, (answer) => {
       const { statusCode: status = 0 } = answer;
-      const pairs = entriesOf(answer.headers).map(([name, value]) => [name, String(value)] as [string, string]);
+      const pairs = Object.entries(answer.headers).map(([name, value]) => [name, String(value)] as [string, string]);
       const stream = BODILESS.has(status) ? null : (Readable.toWeb(answer) as ReadableStream<Uint8Array>);
       resolve(new Response(stream, { status, headers: pairs }));
     });

@@ -1,5 +1,4 @@
 import { rejectsLastNumbers } from "../../lib/older-phrases.js";
-import { VALIDATION_ERROR } from "../error.js";
 
 /** Sends an import's call with `last_numbers`, or without them to a node before 0.11.0, which rejects the field. */
 export async function withLastNumbers<Result>(
@@ -8,6 +7,6 @@ export async function withLastNumbers<Result>(
 ): Promise<Result> {
   if (lastNumbers.length === 0) return send({});
   return send({ last_numbers: lastNumbers }).catch((error: Error & { readonly code?: string }) =>
-    error.code === VALIDATION_ERROR && rejectsLastNumbers(error.message) ? send({}) : Promise.reject(error),
+    error.code === "VALIDATION_ERROR" && rejectsLastNumbers(error.message) ? send({}) : Promise.reject(error),
   );
 }

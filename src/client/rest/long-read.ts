@@ -1,4 +1,4 @@
-import { FolioError, NOT_EXECUTED } from "../error.js";
+import { FolioError } from "../error.js";
 import { type Fetch, type FetchInit, MARKED_DOWNLOAD, type RestRequest, TIMEOUT_MAX_MS } from "./core.js";
 
 // Reports and exports can take minutes. This waits for them as long as the node shows that it is working. The console
@@ -55,7 +55,7 @@ export function whileWorking(
     const { value: first } = await frames.next();
     if (first === undefined) {
       const what = headers.get("accept")?.includes(MARKED_DOWNLOAD) ? "download" : "response";
-      throw new FolioError(NOT_EXECUTED, `the ${what} from ${new URL(url).host} ended early`);
+      throw new FolioError("NOT_EXECUTED", `the ${what} from ${new URL(url).host} ended early`);
     }
     if (first.kind === FRAME.problem) {
       await cancel();

@@ -1,15 +1,15 @@
 import { saysNoRoute } from "../../lib/older-phrases.js";
 import { checkClientOptions, checkValue, invalid, snakeCase } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
-import { FolioError, NOT_EXECUTED } from "../error.js";
+import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
-import { entriesOf, fromEntries, isArray, keysOf, monotonicMs, rejectWith } from "../globals.js";
 import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
 import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
 import { withLastNumbers } from "./last-numbers.js";
+import { type Route, toHttp } from "./routes.js";
 
 export interface FolioClientOptions {
   /** The nodes' REST addresses, such as https://folio-1:8080 or https://gateway/folio. Calls go to each in turn, and fail over. */
@@ -41,7 +41,7 @@ export class RestTransport {
 
   constructor(options: FolioClientOptions) {
     this.#limits = retryLimits(options);
-    if (!isArray(options.addresses)) throw invalid("addresses", 'must be an array of "http://host:port"');
+    if (!Array.isArray(options.addresses)) throw invalid("addresses", 'must be an array of "http://host:port"');
     const origins = options.addresses.map((address) => originOf(address, "addresses"));
     const isSecure = origins.every(({ protocol }) => protocol === "https:");
     checkClientOptions(options, ["addresses", "token", "fetch"], isSecure, "write the addresses with https://");
@@ -67,13 +67,13 @@ export class RestTransport {
     // must allow one timeout per node, and still leave time to succeed.
     const rules = { ...call, attemptsInDeadline: this.#balancer.size + 2 };
     const response = await withToken(this.#token, deadlineMs, (authorization, callMs) => {
-      if (this.#balancer.closed) throw new FolioError(NOT_EXECUTED, "this client was closed");
+      if (this.#balancer.closed) throw new FolioError("NOT_EXECUTED", "this client was closed");
       const headers = { authorization, "x-api-key": this.#apiKey, "x-request-id": requestId };
       return sharedLanes
         .of(this.#addressesAndKey + subjectOf(authorization))
         .run(call.draw, request, callMs, (keyed, leftMs) =>
           withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
-            const ask = this.#asker(origin, headers, monotonicMs() + timeoutMs);
+            const ask = this.#asker(origin, headers, performance.now() + timeoutMs);
             return (CALLS[name] as RestCall)(toJson(keyed), ask);
           }),
         );
@@ -85,20 +85,14 @@ export class RestTransport {
   #asker(origin: URL, callHeaders: Json, endsAt: number): Ask {
     return async (route, given, extraHeaders) => {
       const { idempotency_key: key, deadline_ms: _deadline, request_id: _id, ...fields } = given;
-      const [method = "", template = ""] = route.split(" ");
-      const path = template
-        .replace(/^\b/, "/api/v1/")
-        .replace(/:(\w+)/, (_, field: string) => takeSegment(fields, field));
       const headers = { ...callHeaders, "idempotency-key": key, ...extraHeaders };
-      const answer = await sendJson(new URL(`.${path}`, origin), {
-        path,
-        method,
-        headers,
-        [method === "POST" ? "body" : "query"]: fields,
-        timeoutMs: Math.max(1, endsAt - monotonicMs()),
-        fetch: this.#fetch,
-      }).catch((error: unknown) => rejectWith(renameField(error, (field) => FIELDS[field] ?? field)));
-      return withReplayed(answer) as Json;
+      const timeoutMs = Math.max(1, endsAt - performance.now());
+      try {
+        const request = { ...toRequest(route, fields), headers, timeoutMs, fetch: this.#fetch };
+        return withReplayed(await sendJson(origin, request)) as Json;
+      } catch (error) {
+        throw renameField(error, (field) => FIELDS[field] ?? field);
+      }
     };
   }
 }
@@ -106,8 +100,8 @@ export class RestTransport {
 // biome-ignore lint/suspicious/noExplicitAny: JSON on its way between two typed forms, which test/client/fetch.test.ts compares
 type Json = Record<string, any>;
 
-/** Makes one request. A route's path is relative to /api/v1, unless it starts with a slash. */
-type Ask = (route: string, fields: Json, headers?: Json) => Promise<Json>;
+/** Makes one request. The health check is the only route outside /api/v1. */
+type Ask = (route: Route | "health", fields: Json, headers?: Json) => Promise<Json>;
 
 /** Takes a request's fields in snake_case, and returns the RPC's response message. */
 type RestCall = (request: Json, ask: Ask) => Promise<Json>;
@@ -130,19 +124,19 @@ const FULL_NUMBERS_MAX = 10_000;
  * Implements an RPC whose REST route has the same fields.
  * @param defaults the response's fields that REST may leave out
  */
-function same(route: string, defaults?: Json): RestCall {
+function same(route: Route, defaults?: Json): RestCall {
   return async (request, ask) => ({ ...defaults, ...toMessage(await ask(route, request)) });
 }
 
 /** Implements an RPC that returns one page of a list. Drops `prefix`, which only the REST response has. */
-function page(route: string): RestCall {
+function page(route: Route): RestCall {
   return async (request, ask) => toMessage(omit(await ask(route, request), /^prefix$/));
 }
 
 /** Implements confirm or release, which have one route for a reservation and another for a single number. */
-function settle(action: string): RestCall {
-  return (request, ask) =>
-    same("reservation_id" in request ? `POST reservations/:reservation_id/${action}` : `POST ${action}`)(request, ask);
+function settle(action: "confirm" | "release"): RestCall {
+  return ({ reservation_id: id, ...request }, ask) =>
+    id === undefined ? same(action)(request, ask) : same(`${action}Reservation`)({ id, ...request }, ask);
 }
 
 /** The flags that REST leaves out of a draw's response when they are false. */
@@ -150,69 +144,67 @@ const DRAWN = { replayed: false, created: false };
 
 /** Every unary RPC that the client calls. */
 const CALLS: Partial<Record<RpcName, RestCall>> = {
-  getNext: same("POST next", DRAWN),
+  getNext: same("drawNumber", DRAWN),
   getNextBatch: async (request, ask) =>
-    toBatch(await ask("POST batch", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
-  reserve: same("POST reservations"),
+    toBatch(await ask("drawNumbers", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
+  reserve: same("reserve"),
   confirm: settle("confirm"),
   release: settle("release"),
-  void: ({ reservation_id: _, ...request }, ask) => same("POST void")(request, ask),
-  listGaps: page("GET gaps/:prefix"),
-  listUnconfirmed: page("GET unconfirmed/:prefix"),
-  validate: same("GET validate"),
-  deleteSequence: same("DELETE sequences/:prefix"),
-  listTenants: same("GET tenants"),
-  addTenant: same("POST tenants/:tenant"),
-  suspendTenant: same("POST tenants/:tenant/suspend"),
-  resumeTenant: same("POST tenants/:tenant/resume"),
-  closePeriod: same("POST periods/:prefix/close"),
-  listClosings: same("GET periods/:prefix"),
-  explain: same("POST audit/:prefix"),
-  correctDate: same("POST dates/:prefix"),
-  listCheckpoints: same("GET checkpoints", { earlier: [] }),
+  void: ({ reservation_id: _, ...request }, ask) => same("void")(request, ask),
+  listGaps: page("listGaps"),
+  listUnconfirmed: page("listUnconfirmed"),
+  validate: same("validateNumbers"),
+  deleteSequence: same("deleteSequence"),
+  listTenants: same("listTenants"),
+  addTenant: same("addTenant"),
+  suspendTenant: same("suspendTenant"),
+  resumeTenant: same("resumeTenant"),
+  closePeriod: same("closePeriod"),
+  listClosings: same("listClosings"),
+  explain: same("explain"),
+  correctDate: same("correctDate"),
+  listCheckpoints: same("listCheckpoints", { earlier: [] }),
   importNumbers: ({ numbers, last_numbers: ends, ...request }, ask) => {
     const send = (more: Json) =>
-      same("POST import/:prefix", { drawnMeanwhile: [] })({ ...request, numbers: numbers.map(toJson), ...more }, ask);
+      same("takeNumbersOver", { drawnMeanwhile: [] })({ ...request, numbers: numbers.map(toJson), ...more }, ask);
     return withLastNumbers(ends, send);
   },
-  giveUpImport: same("POST import/:prefix/give-up"),
+  giveUpImport: same("giveUpImport"),
   resetCounter: ({ scope, ...request }, ask) =>
-    ask("POST reset", { ...request, ...toJson(scope) }).then(
+    ask("resetCounter", { ...request, ...toJson(scope) }).then(
       (done) => toMessage(omit(done, /^reset_id$/)),
       (error: unknown) =>
-        rejectWith(renameField(error, (field) => (camelCase(field) in scope ? `scope.${field}` : field))),
+        Promise.reject(renameField(error, (field) => (camelCase(field) in scope ? `scope.${field}` : field))),
     ),
   findDocument: (request, ask) =>
-    ask("GET numbers", request).then(
+    ask("findNumbers", request).then(
       (batch) => ({ found: true, numbers: toBatch({ ...batch, replayed: true }) }),
       notFound,
     ),
   // Uses /config/:prefix, because /sequences/:prefix can't read a sequence named "activity" or "plan": those two paths
   // belong to other routes.
   getConfig: (request, ask) =>
-    ask("GET config/:prefix", request).then((config) => ({ found: true, config: toConfig(config) }), notFound),
+    ask("getDefinition", request).then((config) => ({ found: true, config: toConfig(config) }), notFound),
   getStatus: async (request, ask) => {
     const { prefix, consistency } = request;
-    const status = toMessage(
-      omit(await ask("GET status/:prefix", request), /^(version|last_audit|redis|queue|database)/),
-    );
-    const config = await ask("GET config/:prefix", consistency === "local" ? { prefix, consistency } : { prefix });
+    const status = toMessage(omit(await ask("getStatus", request), /^(version|last_audit|redis|queue|database)/));
+    const config = await ask("getDefinition", consistency === "local" ? { prefix, consistency } : { prefix });
     return { unfinishedImports: [], ...status, config: toConfig(config) };
   },
   updateConfig,
   audit: async ({ limit, newest_first, from_time: from, to_time: to, ...filter }, ask) => {
     const query = { ...filter, from, to, limit: limit || undefined, order: newest_first ? "desc" : undefined };
-    const { records, next } = await ask("GET audit", query);
+    const { records, next } = await ask("listAllRecords", query);
     return { records: records.map(toEvent), next };
   },
   health: async (_request, ask) => {
-    const health = await ask("GET /health", {}).catch((error: unknown) => {
+    const health = await ask("health", {}).catch((error: unknown) => {
       // A node that isn't ready says why in a 503.
       if (error instanceof RestError && Object(error.body).ready === false) return error.body as Json;
       throw error;
     });
     const names = "version node_id leader_id term commit_index applied_index cluster_id cluster_healthy".split(" ");
-    const details = fromEntries(names.map((name) => [name, String(health[name] ?? "")]));
+    const details = Object.fromEntries(names.map((name) => [name, String(health[name] ?? "")]));
     // The statuses are SERVING (0) and NOT_SERVING (1) of gRPC's HealthResponse.
     return health["ready"]
       ? { status: 0, message: "serving", details }
@@ -222,7 +214,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
 
 async function updateConfig({ config, expected_version: _version, ...request }: Json, ask: Ask): Promise<Json> {
   const { version, template: _, ...settings } = config;
-  for (const [name, value] of entriesOf(settings)) {
+  for (const [name, value] of Object.entries(settings)) {
     // An empty string clears a setting, so it has to be sent.
     request[SETTINGS[snakeCase(name)] ?? snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
   }
@@ -230,22 +222,19 @@ async function updateConfig({ config, expected_version: _version, ...request }: 
   const headers = { "if-match": version === undefined ? undefined : `"${version}"` };
   const inConfig = (field: string) => {
     if (field === "If-Match") return "config.version";
-    const name = keysOf(SETTINGS).find((setting) => SETTINGS[setting] === field) ?? field;
+    const name = Object.keys(SETTINGS).find((setting) => SETTINGS[setting] === field) ?? field;
     return camelCase(name) in config ? `config.${name}` : field;
   };
-  const definition = await ask("POST config/:prefix", request, headers).catch((error: unknown) =>
-    rejectWith(renameField(error, inConfig)),
+  const definition = await ask("setDefinition", request, headers).catch((error: unknown) =>
+    Promise.reject(renameField(error, inConfig)),
   );
   return { config: toConfig(definition) };
 }
 
-/** Removes a field that belongs in the path, and encodes it. */
-function takeSegment(fields: Json, field: string): string {
-  const text = fields[field] ?? "";
-  delete fields[field];
-  // URLs drop such segments, so the request would go to another route.
-  if (/^\.{0,2}$/.test(text)) throw invalid(field, `must not be "${text}"`);
-  return encodeURIComponent(text);
+function toRequest(route: Route | "health", fields: Json) {
+  if (route === "health") return { path: "health" };
+  const call = toHttp(route, fields);
+  return { ...call, path: `api/v1${call.path}` };
 }
 
 function renameField(error: unknown, rename: (field: string) => string): unknown {
@@ -265,7 +254,7 @@ function notFound(error: unknown): Json {
 /** Converts a message's top-level fields to REST's JSON. Drops empty strings, which mean "absent" in protobuf. */
 function toJson(message: object): Json {
   const json: Json = {};
-  for (const [name, value] of entriesOf(message)) {
+  for (const [name, value] of Object.entries(message)) {
     if (value !== undefined && value !== "") json[snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
   }
   return json;
@@ -276,14 +265,16 @@ function toJson(message: object): Json {
  * message accepts both numbers and bigints.
  */
 function toMessage(json: Json): Json {
-  if (isArray(json)) return json.map(toMessage);
+  if (Array.isArray(json)) return json.map(toMessage);
   if (typeof json !== "object") return json;
-  return fromEntries(entriesOf(json).map(([name, value]) => [camelCase(name), toMessage(value ?? undefined)]));
+  return Object.fromEntries(
+    Object.entries(json).map(([name, value]) => [camelCase(name), toMessage(value ?? undefined)]),
+  );
 }
 
 /** Drops the fields that only REST has. */
 function omit(json: Json, names: RegExp): Json {
-  return fromEntries(entriesOf(json).filter(([name]) => !names.test(name)));
+  return Object.fromEntries(Object.entries(json).filter(([name]) => !names.test(name)));
 }
 
 function camelCase(name: string): string {
@@ -295,9 +286,9 @@ function toBatch({ first_counter: startCounter, last_counter: endCounter, contig
 }
 
 function toConfig(definition: Json): Json {
-  const renamed = entriesOf(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
+  const renamed = Object.entries(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
   const same = omit(definition, /^(format_template|padding_length|explicit|warning|message)$|_at$/);
-  return toMessage({ ...same, ...fromEntries(renamed), ranges: { items: same["ranges"] ?? [] } });
+  return toMessage({ ...same, ...Object.fromEntries(renamed), ranges: { items: same["ranges"] ?? [] } });
 }
 
 const EVENT_TEXTS =
@@ -309,7 +300,7 @@ function toEvent(record: Json): Json {
   const event: Json = { epoch: 0, count: 0, ranges: [], numbers: [] };
   const details: Json = {};
   for (const name of EVENT_TEXTS) event[name] = "";
-  for (const [name, value] of entriesOf(record)) {
+  for (const [name, value] of Object.entries(record)) {
     if (name in event) event[name] = value;
     else if (value !== "") details[name] = typeof value === "string" ? value : JSON.stringify(value);
   }

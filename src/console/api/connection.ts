@@ -105,7 +105,7 @@ export class Connection {
   /** Calls an endpoint by its name. Only the shop's pages spell out paths. */
   readonly call = callWith<CallOptions & Limits>(async ({ method, path, isLongRead, ...fields }, options = {}) => {
     const all = { ...fields, ...options, key: options.idempotencyKey };
-    const attempt: typeof sendJson = (url, request) => sendJson(url, isLongRead ? whileWorking(request) : request);
+    const attempt: typeof sendJson = (base, request) => sendJson(base, isLongRead ? whileWorking(request) : request);
     return bodyOf({ path }, await this.#call(method, `api/v1${path}`, all, attempt));
   });
 
@@ -137,7 +137,7 @@ export class Connection {
   }
 
   fetchTextFrom(base: string, path: string): Promise<string> {
-    return send(new URL(path, base), this.#request("GET", {}), (response) => response.text());
+    return send(new URL(base), this.#request("GET", path, {}), (response) => response.text());
   }
 
   /** Adds `replayed` to the result if the response repeats an earlier one. */
@@ -157,8 +157,8 @@ export class Connection {
   /** Downloads a file of any size. */
   file(path: string, query: Query, accept = "*/*", onBytes?: OnBytes): Promise<Blob> {
     const options = { query, headers: { accept }, timeoutMs: FILE_TIMEOUT_MS };
-    return this.#call("GET", path, options, (url, request) =>
-      sendForFile(url, whileWorking(request), (file) => readBlob(file, onBytes)),
+    return this.#call("GET", path, options, (base, request) =>
+      sendForFile(base, whileWorking(request), (file) => readBlob(file, onBytes)),
     );
   }
 
@@ -181,13 +181,13 @@ export class Connection {
     method: string,
     path: string,
     options: PathOptions,
-    attempt: (url: URL, request: RestRequest) => Promise<Result>,
+    attempt: (base: URL, request: RestRequest) => Promise<Result>,
   ): Promise<Result> {
     const mayRepeat = method === "GET" || options.key !== undefined;
     const errors: FolioError[] = [];
     for (const base of this.bases) {
       try {
-        return await attempt(new URL(path, base), this.#request(method, options));
+        return await attempt(new URL(base), this.#request(method, path, options));
       } catch (error) {
         if (!(error instanceof FolioError) || options.signal?.aborted === true) throw error;
         errors.unshift(error);
@@ -198,9 +198,14 @@ export class Connection {
     throw finalFailure(method, errors);
   }
 
-  #request(method: string, { query = {}, body, key, headers, signal, timeoutMs }: PathOptions): RestRequest {
+  #request(
+    method: string,
+    path: string,
+    { query = {}, body, key, headers, signal, timeoutMs }: PathOptions,
+  ): RestRequest {
     return {
       method,
+      path,
       query: Object.fromEntries(Object.entries(query).filter(([, value]) => value !== "")),
       body,
       headers: { "x-api-key": this.#apiKey || undefined, "idempotency-key": key, ...headers },

@@ -112,11 +112,11 @@ export async function callStock<Result>(
   body?: object,
   method: "POST" | "PUT" = "POST",
 ): Promise<Result> {
-  const url = `${server.replace(/\/+$/, "")}/v1/${path}`;
-  if (!URL.canParse(url)) throw new CommandFailure(exitCode.usage, `--server is ${server}; expected http://host:port`);
+  const base = server.replace(/\/*$/, "/");
+  if (!URL.canParse(base)) throw new CommandFailure(exitCode.usage, `--server is ${server}; expected http://host:port`);
   const request = { method: body === undefined ? "GET" : method, body, headers: credentialHeaders(credentials) };
   try {
-    return (await sendJson(new URL(url), { ...request, timeoutMs: TIMEOUT_MS })).body as Result;
+    return (await sendJson(new URL(base), { ...request, path: `v1/${path}`, timeoutMs: TIMEOUT_MS })).body as Result;
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
     // Only the REST port sends errors as problem documents.

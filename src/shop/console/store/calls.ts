@@ -71,7 +71,7 @@ export class StoreCalls {
     const method = body === undefined ? "GET" : "POST";
     const request = { method, body, headers: { "x-api-key": this.#key }, timeoutMs: TIMEOUT_MS };
     try {
-      return (await sendJson(new URL(path, this.#base), { ...request, fetch: pageFetch(undefined) })).body as Result;
+      return (await sendJson(new URL(this.#base), { ...request, path, fetch: pageFetch(undefined) })).body as Result;
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
       if (error.status === 401) throw new KeyNeeded("This store requires a different API key.");
